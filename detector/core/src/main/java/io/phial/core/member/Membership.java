@@ -163,7 +163,8 @@ public final class Membership {
       Peer known = roster.get(inquiry.from().id());
       boolean lives =
           known != null && (known.state == MemberState.ALIVE || known.state == MemberState.SUSPECT);
-      owner = lives ? known.node : null;
+      // An impaired node accuses nobody, so it may list crashed nodes as alive for ever.
+      owner = lives && !isImpaired() ? known.node : null;
     }
     Frame.InquiryReply reply = Discovery.answer(voice.speaker(), voice.self(), inquiry, owner);
     if (reply.holder() != null) {

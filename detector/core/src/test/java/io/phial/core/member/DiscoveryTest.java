@@ -63,6 +63,15 @@ final class DiscoveryTest {
         new Membership(MemberOptions.defaults(), node, incarnation, new Random(1), outbox);
     membership.start(List.of(), nowNanos);
     members.put(node.gossip(), membership);
+    run(membership, 5);
+  }
+
+  private void run(Membership membership, int seconds) {
+    long tickNanos = MemberOptions.defaults().tickNanos();
+    for (long passed = 0; passed < seconds * SECOND; passed += tickNanos) {
+      nowNanos += tickNanos;
+      membership.onTick(nowNanos);
+    }
   }
 
   private void deliver(Endpoint from, Endpoint to, Frame frame) {
@@ -136,5 +145,20 @@ final class DiscoveryTest {
     tick(first, second);
     assertThat(first.holder(nowNanos)).isNull();
     assertThat(second.holder(nowNanos)).isEqualTo(lower);
+  }
+
+  @Test
+  void shouldLetANodeReturnElsewhereWhenTheLastSurvivorHearsNobody() {
+    takesPart(node("n1", 1), 5);
+    Membership survivor = members.get(node("n1", 1).gossip());
+    for (NodeInfo lost : List.of(node("n2", 2), node("n3", 3))) {
+      Frame.Speaker speaker = new Frame.Speaker(lost.id(), 5, 5);
+      survivor.onFrame(lost.gossip(), new Frame.Join(speaker, lost), nowNanos);
+    }
+    run(survivor, 600);
+    Discovery replacement = starts(node("n2", 4), 6, node("n1", 1));
+    tick(replacement);
+    assertThat(replacement.found()).hasSize(1);
+    assertThat(replacement.holder(nowNanos)).isNull();
   }
 }
