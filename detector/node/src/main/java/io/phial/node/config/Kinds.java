@@ -156,7 +156,7 @@ final class Kinds {
         "a numeric IPv4 or IPv6 address" + (mayBeEmpty ? " or empty" : ""),
         text -> {
           require((mayBeEmpty && text.isEmpty()) || isNumeric(text));
-          return text;
+          return canonical(text);
         },
         value -> value);
   }
@@ -282,7 +282,14 @@ final class Kinds {
     Endpoint found =
         parsed.host().equals("localhost") ? new Endpoint("127.0.0.1", parsed.port()) : parsed;
     require(isNumeric(found.host()) || isName(found.host()));
-    return found;
+    return new Endpoint(canonical(found.host()), found.port());
+  }
+
+  /** Nodes compare addresses as text, so IPv6 gets one spelling (RFC 5952); a zone is kept. */
+  private static String canonical(String host) {
+    return NetUtil.isValidIpV6Address(host) && host.indexOf('%') < 0
+        ? NetUtil.toAddressString(NetUtil.createInetAddressFromIpAddressString(host))
+        : host;
   }
 
   private static boolean isNumeric(String address) {

@@ -1,6 +1,7 @@
 package io.phial.node.runtime;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.util.NetUtil;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.ViewCodec;
 import io.phial.core.registry.ClientRecordCodec;
@@ -62,7 +63,7 @@ record ClusterLink(ClusterStore store, NodeBus bus, @Nullable NodeKeys keys) {
         new HazelcastCluster(
             options(config),
             incarnation,
-            member -> isKnown.test(gossipOf(member, config)),
+            member -> isKnown.test(gossipOf(member, distance(config))),
             vertx,
             codecs,
             meters);
@@ -70,9 +71,9 @@ record ClusterLink(ClusterStore store, NodeBus bus, @Nullable NodeKeys keys) {
   }
 
   /** Ports of one node keep the same distance on all nodes. */
-  private static Endpoint gossipOf(InetSocketAddress member, NodeConfig config) {
-    int port = member.getPort() - config.hazelcast().port() + config.gossip().port();
-    return new Endpoint(member.getAddress().getHostAddress(), port);
+  static Endpoint gossipOf(InetSocketAddress member, int distance) {
+    int port = member.getPort() - distance;
+    return new Endpoint(NetUtil.toAddressString(member.getAddress()), port);
   }
 
   private static ClusterOptions options(NodeConfig config) {
@@ -101,8 +102,12 @@ record ClusterLink(ClusterStore store, NodeBus bus, @Nullable NodeKeys keys) {
   }
 
   /** All nodes have their Hazelcast port at the same distance from their gossip port. */
+  private static int distance(NodeConfig config) {
+    return config.hazelcast().port() - config.gossip().port();
+  }
+
   private static List<String> members(NodeConfig config) {
-    int distance = config.hazelcast().port() - config.gossip().port();
+    int distance = distance(config);
     return config.cluster().join().stream()
         .map(node -> new Endpoint(node.host(), node.port() + distance).toString())
         .toList();

@@ -193,7 +193,7 @@ final class GossipTransport {
       }
       InetSocketAddress sender = from.sender();
       onPacket(
-          new Endpoint(sender.getAddress().getHostAddress(), sender.getPort()),
+          new Endpoint(NetUtil.toAddressString(sender.getAddress()), sender.getPort()),
           Arrays.copyOf(data, length));
     }
 

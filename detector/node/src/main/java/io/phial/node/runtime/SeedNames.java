@@ -61,7 +61,7 @@ final class SeedNames {
     for (Endpoint name : names) {
       for (InetAddress address : addresses(name.host())) {
         if (found.size() < ADDRESSES_MAX) {
-          found.add(new Endpoint(address.getHostAddress(), name.port()));
+          found.add(new Endpoint(NetUtil.toAddressString(address), name.port()));
         }
       }
     }

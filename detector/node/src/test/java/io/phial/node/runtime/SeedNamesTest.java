@@ -60,4 +60,11 @@ class SeedNamesTest {
     assertThat(seeds.hasNames()).isFalse();
     assertThat(seeds.numeric()).containsExactly(new Endpoint("::1", 5));
   }
+
+  @Test
+  void shouldSpellIpv6AddressesAsNodesAdvertiseThem() {
+    zone.put("a", List.of("fd00::1"));
+    SeedNames seeds = new SeedNames(List.of(new Endpoint("a", 1)), this::lookup);
+    assertThat(seeds.resolve()).containsExactly(new Endpoint("fd00::1", 1));
+  }
 }
