@@ -51,10 +51,8 @@ final class ClusterProblems {
    */
   private static final int LOGS_MAX = 20;
 
-  private record Seen(long loggedNanos, long nanos) {}
-
   private final MeterRegistry meters;
-  private final Map<String, Seen> problems = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, Long> problems = new LinkedHashMap<>(16, 0.75f, true);
   private int logs;
   private long logsSinceNanos;
 
@@ -127,13 +125,11 @@ final class ClusterProblems {
 
   /** Remembers a problem; true when it is new, or was over for long. */
   private synchronized boolean see(String text, long nowNanos) {
-    Seen before = problems.get(text);
-    boolean isNew = before == null || nowNanos - before.loggedNanos() > LOGGED_NANOS;
-    problems.put(text, new Seen(isNew ? nowNanos : before.loggedNanos(), nowNanos));
+    Long seenNanos = problems.put(text, nowNanos);
     if (problems.size() > PROBLEMS_MAX) {
       problems.remove(problems.keySet().iterator().next());
     }
-    return isNew;
+    return seenNanos == null || nowNanos - seenNanos > LOGGED_NANOS;
   }
 
   private synchronized boolean mayLog(long nowNanos) {
@@ -153,7 +149,7 @@ final class ClusterProblems {
   /** The problems that show now, the latest last. */
   synchronized List<String> present(long nowNanos) {
     return problems.entrySet().stream()
-        .filter(problem -> nowNanos - problem.getValue().nanos() < LISTED_NANOS)
+        .filter(problem -> nowNanos - problem.getValue() < LISTED_NANOS)
         .map(Map.Entry::getKey)
         .toList();
   }

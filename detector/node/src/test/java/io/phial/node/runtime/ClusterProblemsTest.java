@@ -37,7 +37,7 @@ class ClusterProblemsTest {
   void shouldCountAProblemOnceAndListItForAsLongAsItShows() {
     for (int i = 0; i < 1_000; i++) {
       problems.onGossipRefused(OTHER, Kind.WRONG_KEY, now);
-      now += ClusterProblems.LISTED_NANOS / 500;
+      now += ClusterProblems.LISTED_NANOS / 10;
     }
     assertThat(counted("keys")).isEqualTo(1);
     assertThat(problems.present(now)).hasSize(1);
