@@ -121,7 +121,13 @@ public final class Membership {
       onInquiry(from, inquiry);
       return;
     }
-    if (by.id().equals(voice.self().id()) || frame instanceof Frame.InquiryReply) {
+    if (by.id().equals(voice.self().id())) {
+      if (frame instanceof Frame.Join join && !join.node().gossip().equals(voice.self().gossip())) {
+        outbox.idTaken(voice.self(), join.node());
+      }
+      return;
+    }
+    if (frame instanceof Frame.InquiryReply) {
       return;
     }
     if (frame instanceof Frame.Join join) {

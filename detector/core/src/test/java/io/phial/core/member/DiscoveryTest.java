@@ -161,4 +161,14 @@ final class DiscoveryTest {
     assertThat(replacement.found()).hasSize(1);
     assertThat(replacement.holder(nowNanos)).isNull();
   }
+
+  @Test
+  void shouldReportANamesakeThatStartedOutOfReach() {
+    takesPart(node("n1", 1), 5);
+    for (NodeInfo sender : List.of(node("n1", 1), node("n1", 2))) {
+      Frame join = new Frame.Join(new Frame.Speaker("n1", 5, 5), sender);
+      deliver(sender.gossip(), node("n1", 1).gossip(), join);
+    }
+    assertThat(clashes).containsExactly("n1: 10.0.0.1 10.0.0.2");
+  }
 }

@@ -191,6 +191,13 @@ final class GossipLoop extends VerticleBase {
     return found.future();
   }
 
+  /** Fails when another living node turned out to have this one's id after all; any thread. */
+  Future<Void> confirmId() {
+    Promise<Void> free = Promise.promise();
+    context.runOnContext(v -> start.confirm(free, System.nanoTime()));
+    return free.future();
+  }
+
   /** Begins to take part; any thread. */
   void join() {
     context.runOnContext(

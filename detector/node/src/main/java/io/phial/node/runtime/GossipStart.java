@@ -54,6 +54,12 @@ final class GossipStart {
     onTick(nowNanos);
   }
 
+  /** Checks the id again: a node with the same one may have answered since the first outcome. */
+  void confirm(Promise<Void> end, long nowNanos) {
+    outcome = end;
+    onTick(nowNanos);
+  }
+
   void seeds(Collection<Endpoint> now) {
     seeds = List.copyOf(now);
     discovery.seeds(now);

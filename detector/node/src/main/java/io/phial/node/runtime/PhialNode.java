@@ -203,6 +203,7 @@ public final class PhialNode implements RunningNode {
         .compose(bound -> startGossip(self(bound.resultAt(0), bound.resultAt(1))))
         .compose(self -> discover().map(self))
         .compose(self -> cluster.store().start().map(self))
+        .compose(self -> requireGossip().confirmId().map(self))
         .compose(self -> warm.revive().onSuccess(this::tellRevived).map(self))
         .compose(this::join);
   }

@@ -118,4 +118,20 @@ class GossipStartTest {
     assertThat(start.isShutOut(true, now)).isFalse();
     assertThat(problems.present(now)).isEmpty();
   }
+
+  @Test
+  void shouldGiveUpWhenItsIdIsTakenWhileTheStoreStarts() {
+    begin(other.gossip());
+    answer(null);
+    pass(0.1);
+    NodeInfo twin = new NodeInfo("n1", "", other.gossip(), self.tcp(), self.udp(), self.http(), 1);
+    answer(twin);
+    Promise<Void> confirmed = Promise.promise();
+    start.confirm(confirmed, now);
+    for (int i = 0; i < 30; i++) {
+      answer(twin);
+      pass(0.5);
+    }
+    assertThat(confirmed.future().cause()).hasMessageContaining("node.id n1");
+  }
 }
