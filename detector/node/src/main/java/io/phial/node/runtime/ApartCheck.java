@@ -1,14 +1,16 @@
 package io.phial.node.runtime;
 
+import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.NodeInfo;
 import io.phial.node.runtime.ClusterProblems.Cause;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -23,7 +25,7 @@ final class ApartCheck {
 
   private final String selfId;
   private final Supplier<Collection<Endpoint>> seeds;
-  private final IntSupplier storeMembers;
+  private final Supplier<Set<String>> storeMembers;
   private final ClusterProblems problems;
   private final Map<Cause, String> told = new EnumMap<>(Cause.class);
   private long metNanos;
@@ -33,12 +35,12 @@ final class ApartCheck {
    * Creates it.
    *
    * @param seeds the other nodes that this one was told to join
-   * @param storeMembers how many nodes share the store, this one included; 0 while it is away
+   * @param storeMembers ids of the nodes that share the store; empty while it is away or embedded
    */
   ApartCheck(
       String selfId,
       Supplier<Collection<Endpoint>> seeds,
-      IntSupplier storeMembers,
+      Supplier<Set<String>> storeMembers,
       ClusterProblems problems,
       long nowNanos) {
     this.selfId = selfId;
@@ -51,17 +53,24 @@ final class ApartCheck {
 
   /** Looks; call every few seconds. */
   void look(GossipLoop.Snapshot now, long nowNanos) {
-    List<String> others =
+    List<NodeInfo> others =
         now.members().stream()
             .filter(member -> member.state() == MemberState.ALIVE)
-            .map(member -> member.node().id())
-            .filter(id -> !id.equals(selfId))
+            .map(Member::node)
+            .filter(node -> !node.id().equals(selfId))
             .toList();
-    Collection<Endpoint> wanted = seeds.get();
+    Set<String> sharing = storeMembers.get();
+    List<String> apart =
+        others.stream()
+            .filter(node -> !sharing.contains(node.id()))
+            .map(node -> node.id() + " at " + node.gossip())
+            .toList();
+    // Sorted: DNS shuffles its answers, and another text would be logged as another problem.
+    List<String> wanted = seeds.get().stream().map(Endpoint::toString).sorted().toList();
     if (!others.isEmpty() || wanted.isEmpty() || now.shutOut()) {
       metNanos = nowNanos;
     }
-    if (others.isEmpty() || storeMembers.getAsInt() != 1) {
+    if (apart.isEmpty() || sharing.isEmpty()) {
       sharedNanos = nowNanos;
     }
     tell(
@@ -76,8 +85,9 @@ final class ApartCheck {
         Cause.HAZELCAST,
         nowNanos - sharedNanos >= STORE_NANOS
             ? "gossip reaches "
-                + others
-                + ", but Hazelcast does not: check that hazelcast.port is open between the nodes"
+                + apart
+                + ", but Hazelcast does not: check that hazelcast.port is open between the nodes,"
+                + " and compare join, cluster.view and the cluster id in gossip.keys"
             : "",
         nowNanos);
   }

@@ -26,6 +26,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.net.InetAddress;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -54,6 +55,7 @@ public final class PhialNode implements RunningNode {
   private final Metrics metrics;
   private final Vertx vertx;
   private final ClusterProblems problems;
+  private final SeedNames seedNames;
   private final ClusterLink cluster;
   private final SlotRouter router;
   private final Clients clients;
@@ -95,6 +97,7 @@ public final class PhialNode implements RunningNode {
     int shards = config.node().eventLoops();
     this.vertx = NodeVertx.open(config);
     this.problems = new ClusterProblems(meters);
+    this.seedNames = new SeedNames(config.cluster().join(), InetAddress::getAllByName);
     this.cluster =
         ClusterLink.of(config, () -> heard().incarnation(), this::isKnown, vertx, meters);
     Desk.Links links = new Desk.Links(cluster.store(), cluster.bus());
@@ -259,8 +262,7 @@ public final class PhialNode implements RunningNode {
   /** Looks for the others first: whoever cannot talk to them must not share their store. */
   private Future<Void> discover() {
     GossipLoop loop = requireGossip();
-    SeedNames configured = new SeedNames(config.cluster().join(), InetAddress::getAllByName);
-    SeedAddresses seeds = new SeedAddresses(vertx, configured, remembered());
+    SeedAddresses seeds = new SeedAddresses(vertx, seedNames, remembered());
     Future<Void> found = loop.discover(seeds.known(), seeds.hasNames());
     seeds.follow(loop::seeds);
     return found;
@@ -272,17 +274,18 @@ public final class PhialNode implements RunningNode {
     keeper = views;
     requireGossip().join();
     ApartCheck apart =
-        new ApartCheck(
-            id,
-            requireGossip()::otherSeeds,
-            isEmbedded() ? () -> 0 : cluster.store()::members,
-            problems,
-            System.nanoTime());
+        new ApartCheck(id, this::toJoin, cluster.store()::memberIds, problems, System.nanoTime());
     vertx.setPeriodic(SWEEP_MILLIS, timer -> sweep(apart, System.nanoTime()));
     checkpoint.start(vertx, config.cluster().checkpoint());
     warm.start(config.cluster().checkpoint().toMillis());
     solitude.start(vertx);
     return vertx.deployVerticle(views).compose(deployed -> inView.future());
+  }
+
+  private List<Endpoint> toJoin() {
+    List<Endpoint> all = new ArrayList<>(requireGossip().otherSeeds());
+    all.addAll(seedNames.unresolved());
+    return all;
   }
 
   private void soon(Runnable flush) {

@@ -30,6 +30,7 @@ final class SeedNames {
   private final List<Endpoint> names = new ArrayList<>();
   private final Lookup lookup;
   private @Nullable List<Endpoint> last;
+  private volatile List<Endpoint> unresolved = List.of();
 
   SeedNames(List<Endpoint> configured, Lookup lookup) {
     this.lookup = lookup;
@@ -45,6 +46,11 @@ final class SeedNames {
     return List.copyOf(numeric);
   }
 
+  /** The names that had no address at the last look-up. */
+  List<Endpoint> unresolved() {
+    return unresolved;
+  }
+
   /** True when there is something to look up. */
   boolean hasNames() {
     return !names.isEmpty();
@@ -58,13 +64,19 @@ final class SeedNames {
    */
   synchronized @Nullable List<Endpoint> resolve() {
     Set<Endpoint> found = new LinkedHashSet<>(numeric);
+    List<Endpoint> unknown = new ArrayList<>();
     for (Endpoint name : names) {
-      for (InetAddress address : addresses(name.host())) {
+      InetAddress[] addresses = addresses(name.host());
+      if (addresses.length == 0) {
+        unknown.add(name);
+      }
+      for (InetAddress address : addresses) {
         if (found.size() < ADDRESSES_MAX) {
           found.add(new Endpoint(NetUtil.toAddressString(address), name.port()));
         }
       }
     }
+    unresolved = List.copyOf(unknown);
     List<Endpoint> now = List.copyOf(found);
     boolean same = now.equals(last);
     last = now;

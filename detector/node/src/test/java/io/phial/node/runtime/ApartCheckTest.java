@@ -8,6 +8,7 @@ import io.phial.core.member.MemberState;
 import io.phial.core.wire.Endpoint;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class ApartCheckTest {
@@ -15,7 +16,7 @@ class ApartCheckTest {
 
   private final ClusterProblems problems = new ClusterProblems(new SimpleMeterRegistry());
   private List<Endpoint> seeds = List.of(new Endpoint("10.0.0.2", 7946));
-  private int storeMembers = 1;
+  private Set<String> storeMembers = Set.of("n1");
   private long now = Long.MAX_VALUE - SECOND;
   private final ApartCheck check =
       new ApartCheck("n1", () -> seeds, () -> storeMembers, problems, now);
@@ -36,7 +37,7 @@ class ApartCheckTest {
   void shouldTellThatNobodyOfTheListAnswers() {
     assertThat(after(10, "n1")).isEmpty();
     assertThat(after(10, "n1")).singleElement().asString().contains("10.0.0.2:7946", "gossip.port");
-    storeMembers = 2;
+    storeMembers = Set.of("n1", "n2");
     assertThat(after(5, "n1", "n2")).as("it is over at once").isEmpty();
   }
 
@@ -50,5 +51,24 @@ class ApartCheckTest {
   void shouldTellThatHazelcastIsCutOffWhileGossipIsNot() {
     assertThat(after(50, "n1", "n2")).isEmpty();
     assertThat(after(20, "n1", "n2")).singleElement().asString().contains("n2", "hazelcast.port");
+  }
+
+  @Test
+  void shouldNameTheNodeThatHazelcastLacksOnTheLargerSideToo() {
+    storeMembers = Set.of("n1", "n2");
+    assertThat(after(70, "n1", "n2", "n3"))
+        .singleElement()
+        .asString()
+        .contains("[n3 at " + Parts.node("n3").gossip() + "]", "cluster.view");
+    storeMembers = Set.of();
+    assertThat(after(70, "n1", "n2", "n3")).as("without a shared store").isEmpty();
+  }
+
+  @Test
+  void shouldTellTheSameProblemWhenDnsShufflesItsAnswer() {
+    seeds = List.of(new Endpoint("10.0.0.2", 1), new Endpoint("10.0.0.3", 1));
+    List<String> first = after(20, "n1");
+    seeds = List.of(seeds.get(1), seeds.get(0));
+    assertThat(after(5, "n1")).isEqualTo(first);
   }
 }

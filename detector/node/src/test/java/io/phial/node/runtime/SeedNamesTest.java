@@ -48,8 +48,10 @@ class SeedNamesTest {
         new SeedNames(List.of(new Endpoint("a", 1), new Endpoint("b", 1)), this::lookup);
     assertThat(seeds.resolve()).containsExactly(new Endpoint("10.0.0.1", 1));
     assertThat(seeds.resolve()).isNull();
+    assertThat(seeds.unresolved()).containsExactly(new Endpoint("b", 1));
     zone.put("b", List.of("10.0.0.2"));
     assertThat(seeds.resolve()).hasSize(2);
+    assertThat(seeds.unresolved()).isEmpty();
     zone.clear();
     assertThat(seeds.resolve()).isEmpty();
   }
