@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tells a node why its frames are not taken. Whoever is set up wrongly cannot open any other
  * answer, so this one is in plain text: {@value #MAGIC}, then one byte for the reason. Anybody can
- * forge it, so it may lead to a message for people and to nothing else.
+ * forge it, so a node that has met others only reports it.
  */
 public final class Refusal {
   private static final String MAGIC = "PHIAL-NO";
