@@ -1,6 +1,7 @@
 package io.phial.node.cluster;
 
 import com.hazelcast.ringbuffer.Ringbuffer;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -18,14 +19,15 @@ import org.slf4j.LoggerFactory;
  * It begins when for some seconds nobody has appended under another key: until then some node has
  * not changed yet, and it would have to be done again. Free places are filled with copies of the
  * first entry before the rest follows, because what is left of the old entries would come first for
- * a node that starts later. It goes in steps with pauses, so that no reader falls behind.
+ * a node that starts later. It appends exactly as many entries as the log can hold, so an idle
+ * reader is not overrun. It goes in steps with pauses, so that busy readers keep up.
  */
 final class LogRenewal {
   private static final Logger LOG = LoggerFactory.getLogger(LogRenewal.class);
   private static final int QUIET_PASSES = 5;
   private static final int PAUSE_MILLIS = 100;
 
-  /** Readers ask four times a second: in that time at most a fifth of the log is overwritten. */
+  /** Nodes read 300 ms after a new event: in that time a fifth of the log is overwritten. */
   private static final int STEPS_MIN = 16;
 
   private final HazelcastLog log;
@@ -75,14 +77,21 @@ final class LogRenewal {
     if (head == end) {
       return; // it began anew
     }
-    List<byte[]> first = await(log.read(head, 1)).entries();
-    for (long free = ring.capacity() - (end - head); free > 0; free -= step) {
-      append(Collections.nCopies((int) Math.min(free, step), first.get(0)));
-    }
+    // All is read first: events that nodes append meanwhile overwrite the oldest entries.
+    List<byte[]> held = new ArrayList<>();
     for (long at = head; at < end; ) {
-      LogPage page = await(log.read(at, step));
-      append(page.entries());
+      LogPage page = await(log.read(at, (int) Math.min(step, end - at)));
+      if (page.entries().isEmpty()) {
+        return; // it began anew
+      }
+      held.addAll(page.entries());
       at = page.next();
+    }
+    for (long free = ring.capacity() - held.size(); free > 0; free -= step) {
+      append(Collections.nCopies((int) Math.min(free, step), held.get(0)));
+    }
+    for (int from = 0; from < held.size(); from += step) {
+      append(held.subList(from, Math.min(held.size(), from + step)));
     }
     looked = end;
     LOG.info("the log of events is sealed with the first key entries={}", end - head);

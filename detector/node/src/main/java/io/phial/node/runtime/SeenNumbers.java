@@ -70,9 +70,7 @@ final class SeenNumbers {
       return 0;
     }
     long missed = 0;
-    if (logged == 0) {
-      gaps.headMap(number).clear();
-    } else {
+    if (logged > 0) {
       for (Map.Entry<Long, Long> gap : gaps.subMap(logged, number).entrySet()) {
         missed += gap.getValue() - gap.getKey() + 1;
       }

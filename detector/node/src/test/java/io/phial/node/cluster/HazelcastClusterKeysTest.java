@@ -245,6 +245,27 @@ final class HazelcastClusterKeysTest {
     assertAllReadable();
   }
 
+  /** An idle node reads every 10 s, and would tell its readers that they missed events. */
+  @Test
+  void shouldNotOverrunAReaderAtTheEndOfTheLogWhenKeysChange() throws Exception {
+    HazelcastCluster node = start(CLUSTER + KEY);
+    await(node.appendEvents(events(0, 10)));
+    keys.get(0).ring(KeyRing.parse(CLUSTER + NEW + KEY));
+    until("nothing under the old key", 120, () -> left() == 0);
+    assertThat(await(node.readEvents(10, 1)).first()).isEqualTo(10);
+  }
+
+  @Test
+  void shouldKeepOldEventsWhenNewOnesComeWhileKeysChange() throws Exception {
+    HazelcastCluster node = start(CLUSTER + KEY);
+    await(node.appendEvents(events(0, 10)));
+    keys.get(0).ring(KeyRing.parse(CLUSTER + NEW + KEY));
+    until("copying has begun", 120, () -> await(node.readEvents(0, 1)).end() > 10);
+    await(node.appendEvents(events(10, 15)));
+    until("nothing under the old key", 120, () -> left() == 0);
+    assertThat(log(node)).hasSize(15);
+  }
+
   private double left() {
     return meters.stream()
         .mapToDouble(registry -> registry.get("phial_cluster_values_old_key").gauge().value())

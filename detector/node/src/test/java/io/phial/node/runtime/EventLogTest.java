@@ -301,6 +301,17 @@ class EventLogTest {
     assertThat(n1.count("phial.events.log.restarts")).isGreaterThanOrEqualTo(1);
   }
 
+  /** So they stand after a change of keys, and in a log that began anew. */
+  @Test
+  void shouldReadOlderEventsThatFollowANewerOneInTheLog() {
+    n1.say("a");
+    n1.say("b");
+    n1.say("c");
+    flush();
+    store.log.add(0, store.log.remove(2));
+    assertThat(new Side("n3", 8).read()).containsExactly("c", "a", "b");
+  }
+
   @Test
   void shouldSayOfANodeOnceWhatTwoNodesSaid() {
     n1.outbox.offer(event(VerdictEvent.Kind.NODE, "n3", "DEAD"), 3, false);

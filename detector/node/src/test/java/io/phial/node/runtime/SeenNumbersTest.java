@@ -29,7 +29,7 @@ class SeenNumbersTest {
     SeenNumbers seen = new SeenNumbers();
     seen.see(5);
     assertThat(seen.missedBefore(5)).as("before the first one").isZero();
-    assertThat(seen.see(3)).isEqualTo(Sight.AGAIN);
+    assertThat(seen.see(3)).isEqualTo(Sight.LATE);
     seen.see(7);
     seen.see(12);
     seen.see(9);
