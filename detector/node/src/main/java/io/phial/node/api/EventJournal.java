@@ -2,6 +2,7 @@ package io.phial.node.api;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -68,6 +69,9 @@ public final class EventJournal {
           return size() > NODES_MAX;
         }
       };
+
+  /** When the newest event in the ring was decided, for each client. */
+  private final Map<String, Long> newestEpochMillis = new HashMap<>();
 
   /** Items ever kept; the newest one is at this minus 1. */
   private long count;
@@ -136,7 +140,7 @@ public final class EventJournal {
    * @param id the reader may resume after it; empty for a gap
    * @param event null for a gap
    * @param missed events lost in a gap; 0 for an event
-   * @param late true when newer events of its judge were told before: no word about the present
+   * @param late true when newer events of its judge or about its client were told before
    */
   public record Item(String id, @Nullable VerdictEvent event, long missed, boolean late) {}
 
@@ -206,18 +210,33 @@ public final class EventJournal {
    *
    * @param logPosition its position in the log, from 0
    * @param late true when newer ones of its judge were told
-   * @return false when it says of a node what was said last
+   * @return false when it says of a node what was said last, or what may be outdated here
    */
   public boolean append(long logPosition, VerdictEvent event, boolean late) {
     synchronized (lock) {
-      if (repeats(event)) {
+      if (isBehindSight(event) || repeats(event)) {
         return false;
       }
       newest = Mark.of(logPosition, originOf(event));
-      keep(new Kept(loaded ? complete : newest, newest, event, 0, late), 1);
+      keep(new Kept(loaded ? complete : newest, newest, event, 0, late || isOvertaken(event)), 1);
     }
     listeners.forEach(Runnable::run);
     return true;
+  }
+
+  /** True when this node has told a change of the same node that the log has not reached yet. */
+  private boolean isBehindSight(VerdictEvent event) {
+    return event.kind() == VerdictEvent.Kind.NODE
+        && awaited.values().stream()
+            .map(kept -> kept.event)
+            .anyMatch(
+                told -> told != null && originOf(told).isSight() && told.id().equals(event.id()));
+  }
+
+  /** The client may have moved to another judge, whose numbers say nothing about this event. */
+  private boolean isOvertaken(VerdictEvent event) {
+    return event.kind() == VerdictEvent.Kind.CLIENT
+        && event.atEpochMillis() < newestEpochMillis.getOrDefault(event.id(), Long.MIN_VALUE);
   }
 
   /**
@@ -348,6 +367,13 @@ public final class EventJournal {
   }
 
   private void keep(Kept kept, long weight) {
+    Kept gone = ring[index(count)];
+    if (gone != null && gone.event != null) {
+      newestEpochMillis.remove(gone.event.id(), gone.event.atEpochMillis());
+    }
+    if (kept.event != null && kept.event.kind() == VerdictEvent.Kind.CLIENT) {
+      newestEpochMillis.merge(kept.event.id(), kept.event.atEpochMillis(), Math::max);
+    }
     kept.position = position;
     ring[index(count)] = kept;
     count++;

@@ -161,6 +161,31 @@ class EventJournalTest {
     assertThat(journal.awaited()).as("the log was away").isEqualTo(1);
   }
 
+  /** Gossip may bring DEAD without the SUSPECT that the writer of the log saw before. */
+  @Test
+  void shouldNotTellAnOlderVerdictOfANodeAfterTheOneItSawItself() {
+    EventJournal journal = journal(8);
+    journal.tell(node("DEAD", new EventOrigin("n2", 7, -1, 1, false)));
+    VerdictEvent dead = node("DEAD", new EventOrigin("n1", 5, 2, 1, false));
+    journal.append(0, node("SUSPECT", new EventOrigin("n1", 5, 1, 1, false)), false);
+    assertThat(journal.place(1, dead)).isTrue();
+    assertThat(journal.read(0, 9).items())
+        .extracting(EventJournal.Item::event)
+        .containsExactly(dead);
+  }
+
+  @Test
+  void shouldMarkAnEntryLateWhenAnotherJudgeToldANewerVerdictOfTheClient() {
+    EventJournal journal = journal(8);
+    journal.tell(event(5).withOrigin(new EventOrigin("n2", 7, 1, 1, false)));
+    journal.append(0, event(3), false);
+    journal.append(1, event(4), false);
+    journal.append(2, event(6), false);
+    assertThat(journal.read(0, 9).items())
+        .extracting(EventJournal.Item::late)
+        .containsExactly(false, true, true, false);
+  }
+
   @Test
   void shouldKnowInTheLogWhatItSawOfANodeItself() {
     EventJournal journal = journal(8);
