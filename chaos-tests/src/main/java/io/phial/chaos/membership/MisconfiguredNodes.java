@@ -166,7 +166,8 @@ final class MisconfiguredNodes {
     if (said.size() < HEALTHY) {
       throw new DemoException("the killed client was DEAD only at " + said.keySet());
     }
-    return said.values().stream().mapToLong(VerdictEvent::atMillis).max().orElseThrow() - killed;
+    // Not the time in the event: what counts is when it has arrived at both.
+    return System.currentTimeMillis() - killed;
   }
 
   /** The healthy ones must name both causes; each of the others its own. */
@@ -176,12 +177,16 @@ final class MisconfiguredNodes {
     for (String healthy : List.of("n1", "n2")) {
       String problems = problems(cluster.ask(healthy, "/v1/nodes"));
       ledger.note("  " + healthy + ": " + problems);
-      unnamed += problems.contains("gossip.keys") && problems.contains("node.id") ? 0 : 1;
+      unnamed += namesBoth(problems) && namesBoth(cluster.logOf(healthy)) ? 0 : 1;
     }
     boolean ended = sameId.awaitExit(NAMED_LIMIT);
-    unnamed += ended && cluster.logOf(sameId).contains("node.id n2 is used by") ? 0 : 1;
-    unnamed += cluster.logOf(otherKey).contains("compare gossip.keys") ? 0 : 1;
+    unnamed += ended && cluster.logOf(sameId.name()).contains("node.id n2 is used by") ? 0 : 1;
+    unnamed += cluster.logOf(otherKey.name()).contains("compare gossip.keys") ? 0 : 1;
     return unnamed;
+  }
+
+  private static boolean namesBoth(String text) {
+    return text.contains("compare gossip.keys") && text.contains("node.id n2");
   }
 
   private static String problems(JsonNode answer) {

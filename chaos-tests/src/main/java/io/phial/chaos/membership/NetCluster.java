@@ -115,8 +115,8 @@ public final class NetCluster implements AutoCloseable {
   }
 
   /** What a process has logged so far. */
-  String logOf(ChildProcess process) throws IOException {
-    return Files.readString(logs.resolve(process.name() + ".log"));
+  String logOf(String process) throws IOException {
+    return Files.readString(logs.resolve(process + ".log"));
   }
 
   private ChildProcess startNode(String child, String id, Host host, String nodeKeys)
