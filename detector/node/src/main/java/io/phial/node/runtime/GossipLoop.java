@@ -303,14 +303,15 @@ final class GossipLoop extends VerticleBase {
     }
     snapshotNanos = now;
     turnedAway = membership.turnedAway();
+    List<Member> members = membership.members(now);
     snapshot =
         new Snapshot(
-            membership.members(now),
+            members,
             membership.isImpaired(),
             membership.hasMajority(),
             membership.incarnation(),
             membership.isDeaf(),
-            start.isShutOut(membership.members(now).size() == 1, now));
+            start.isShutOut(members.size() == 1, now));
     for (MemberEvent event = events.poll(); event != null; event = events.poll()) {
       listener.onMemberEvent(event);
     }
