@@ -111,7 +111,9 @@ final class Witness {
     return stage
         .client(observer, id)
         .filter(row -> row.verdict().equals(verdict))
-        .map(row -> new VerdictEvent(stage.nowMillis(), CLIENT, id, "", verdict, row.reason(), 0));
+        .map(
+            row ->
+                new VerdictEvent(stage.nowMillis(), CLIENT, id, "", verdict, row.reason(), 0, ""));
   }
 
   private static void note(

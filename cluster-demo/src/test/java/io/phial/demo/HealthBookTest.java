@@ -8,7 +8,7 @@ class HealthBookTest {
   private final HealthBook book = new HealthBook();
 
   private boolean isFalse(String kind, String id, String to, long at) {
-    VerdictEvent event = new VerdictEvent(at, kind, id, "ALIVE", to, "", 1);
+    VerdictEvent event = new VerdictEvent(at, kind, id, "ALIVE", to, "", 1, "n1");
     return book.isFalseDead().test(new Sighting("n1", event, 0));
   }
 

@@ -16,7 +16,14 @@ class VerdictEventTest {
     assertThat(VerdictEvent.parse(line))
         .contains(
             new VerdictEvent(
-                1795000000123L, "node", "n3", "ALIVE", "UNREACHABLE", "silent for 1.4 s", 9.125));
+                1795000000123L,
+                "node",
+                "n3",
+                "ALIVE",
+                "UNREACHABLE",
+                "silent for 1.4 s",
+                9.125,
+                ""));
   }
 
   @Test

@@ -15,7 +15,8 @@ class VerdictLogTest {
   private final VerdictLog log = new VerdictLog();
 
   private static Sighting sighting(String observer, String id, String to, long at) {
-    return new Sighting(observer, new VerdictEvent(at, "node", id, "ALIVE", to, "", 1), at);
+    return new Sighting(
+        observer, new VerdictEvent(at, "node", id, "ALIVE", to, "", 1, observer), at);
   }
 
   @Test

@@ -10,7 +10,9 @@ import io.phial.demo.Sighting;
 import io.phial.demo.VerdictEvent;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
@@ -121,7 +123,25 @@ final class Partition {
                             && isWell(s.event())
                             && s.event()
                                 .id()
-                                .startsWith(farSide.contains(s.observer()) ? FAR : NEAR))));
+                                .startsWith(farSide.contains(s.event().judge()) ? FAR : NEAR))));
+    sheet.put(claims.staleEvents(), staleEvents(sheet, cluster));
+  }
+
+  /** Waits until every node's last event about each living client is ALIVE; counts the others. */
+  private static long staleEvents(Sheet sheet, NetCluster cluster) throws InterruptedException {
+    long deadline = System.nanoTime() + LIMIT.toNanos();
+    List<Sighting> stale;
+    do {
+      Thread.sleep(POLL_MILLIS);
+      Map<String, Sighting> last = new HashMap<>();
+      cluster
+          .verdicts()
+          .find(s -> s.event().kind().equals(VerdictEvent.CLIENT) && isWell(s.event()))
+          .forEach(s -> last.put(s.observer() + " " + s.event().id(), s));
+      stale = last.values().stream().filter(s -> !s.event().to().equals("ALIVE")).toList();
+    } while (!stale.isEmpty() && System.nanoTime() - deadline < 0);
+    stale.stream().limit(3).forEach(s -> sheet.note("stale: " + s));
+    return stale.size();
   }
 
   private void awaitDead(NetCluster cluster, String lost, long at) throws InterruptedException {

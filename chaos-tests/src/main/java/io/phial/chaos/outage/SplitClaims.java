@@ -12,9 +12,15 @@ import java.util.List;
  * @param sure what is said of the other side's clients is marked partial
  * @param falseAfter nobody who is well becomes DEAD from the healing on
  * @param healSeconds until all clients are ALIVE again
+ * @param staleEvents readers of events learn that the living clients are ALIVE
  */
 record SplitClaims(
-    Claim falseDead, Claim unjudged, Claim sure, Claim falseAfter, Claim healSeconds) {
+    Claim falseDead,
+    Claim unjudged,
+    Claim sure,
+    Claim falseAfter,
+    Claim healSeconds,
+    Claim staleEvents) {
 
   static SplitClaims of(String partition) {
     return new SplitClaims(
@@ -36,11 +42,14 @@ record SplitClaims(
             OutageClaims.AREA,
             "time from the healing of " + partition + " until all clients are judged ALIVE",
             Bound.atMost(60),
-            "s"));
+            "s"),
+        zero(
+            "living clients whose last event at a node is not ALIVE after " + partition + " heals",
+            "clients"));
   }
 
   List<Claim> all() {
-    return List.of(falseDead, unjudged, sure, falseAfter, healSeconds);
+    return List.of(falseDead, unjudged, sure, falseAfter, healSeconds, staleEvents);
   }
 
   private static Claim zero(String text, String unit) {
