@@ -7,8 +7,8 @@ package io.phial.node.api;
  *
  * @param judge the node that decided it
  * @param life which life of that node: a start, or a return after it was held dead
- * @param number counts the events of that life from 1; below 0 for what happens to another node as
- *     the judge alone saw it so far
+ * @param number counts the events of that life from 1; below 0 for what a node tells only its own
+ *     readers
  * @param epoch of the view in force there
  * @param partial true when the judge did not reach all nodes of its view: others may know better
  */

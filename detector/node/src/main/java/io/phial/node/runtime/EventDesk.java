@@ -7,6 +7,7 @@ import io.phial.node.api.VerdictEvent;
 import io.phial.node.api.Webhook;
 import io.phial.node.cluster.ClusterStore;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.ingress.StatusFeed;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -21,6 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster's log of events at this node: what is decided here goes into the journal, to the
@@ -51,6 +53,7 @@ final class EventDesk {
   private long flushedNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(GATHER_MILLIS);
   private boolean isReadDue;
   private boolean wasUsable;
+  private @Nullable StaleVerdictRepair repair;
 
   /** Takes what another node decided about a client. */
   @FunctionalInterface
@@ -113,6 +116,23 @@ final class EventDesk {
           loop.runOnContext(v -> onNews(events));
         });
     loop.runOnContext(v -> arm(settings, random));
+  }
+
+  /** Begins to correct verdicts that a partition left behind, for so many clients at most. */
+  void repairFrom(StatusFeed status, int clientsMax) {
+    loop.runOnContext(
+        v ->
+            repair =
+                new StaleVerdictRepair(
+                    parts.journal(),
+                    clientsMax,
+                    id -> onLoop(status.one(id)),
+                    this::tellOwnReaders,
+                    parts.meters()));
+  }
+
+  private <T> Future<T> onLoop(Future<T> answer) {
+    return Future.fromCompletionStage(answer.toCompletionStage(), loop);
   }
 
   private void onNews(List<VerdictEvent> events) {
@@ -192,14 +212,18 @@ final class EventDesk {
     if (nodes.isMine(event.id(), parts.gossip().get().members())) {
       offer(event, false);
     } else {
-      long number = -sights.incrementAndGet();
-      long epoch = parts.router().epoch();
-      parts
-          .journal()
-          .tell(
-              event.withOrigin(
-                  new EventOrigin(parts.selfId(), outbox.life(), number, epoch, isPartial(false))));
+      tellOwnReaders(event);
     }
+  }
+
+  private void tellOwnReaders(VerdictEvent event) {
+    long number = -sights.incrementAndGet();
+    long epoch = parts.router().epoch();
+    parts
+        .journal()
+        .tell(
+            event.withOrigin(
+                new EventOrigin(parts.selfId(), outbox.life(), number, epoch, isPartial(false))));
   }
 
   /** This node was held dead. */
@@ -243,6 +267,9 @@ final class EventDesk {
     boolean settled = parts.journal().isLoaded() && outbox.size() == 0 && !now.impaired();
     if (settled && isUsable) {
       nodes.reconcile(now.members(), System.nanoTime(), System.currentTimeMillis());
+    }
+    if (repair != null) {
+      repair.tick(isUsable && !now.impaired() && !isPartial(false));
     }
   }
 

@@ -192,6 +192,7 @@ public final class PhialNode implements RunningNode {
         config.webhooks(),
         new SplittableRandom(new SecureRandom().nextLong()),
         (node, event) -> desk.claims().onDoubt(node, event, e -> decided(e, false, false)));
+    log.repairFrom(new ClusterStatus(journal, queries), config.clients().max());
     cluster.bus().listen(WARM, from -> takeover.again());
     clients.all().forEach(shard -> shard.offer((c, at) -> c.shard().impaired(true, at)));
     return warm.load()
