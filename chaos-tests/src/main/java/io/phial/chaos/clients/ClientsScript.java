@@ -181,7 +181,7 @@ final class ClientsScript {
                 .formatted(stage.ports(index).webSocket()));
     stage.awaitAll("redirected", "ALIVE", 0);
     stage.awaitAll("redirected-ws", "ALIVE", 0);
-    long left = stage.cluster().leave(leaving);
+    stage.cluster().leave(leaving);
     mqtt.exit();
     socket.exit();
     stage.note(mqtt.output().strip() + "; " + socket.output().strip());
@@ -189,7 +189,17 @@ final class ClientsScript {
     told += mqtt.output().matches("(?s).*told 156 127\\.0\\.0\\.1:\\d+.*") ? 1 : 0;
     told += socket.output().matches("(?s).*told 1001 use 127\\.0\\.0\\.1:\\d+.*") ? 1 : 0;
     stage.put(ClientsClaims.REDIRECTED, told);
-    stage.awaitAll("probed", "ALIVE", left);
+    // A takeover of a living client is no event, so only the API shows the new node's first
+    // success.
+    for (DemoNode node : stage.cluster().nodesUp()) {
+      Stage.await(
+          "a successful probe by another node",
+          () ->
+              node.api()
+                  .client("probed")
+                  .filter(row -> row.verdict().equals("ALIVE") && !row.home().equals(leaving.id()))
+                  .isPresent());
+    }
     stage.put(ClientsClaims.PROBED_DEAD, stage.events("probed", "DEAD", 0).size());
   }
 
