@@ -8,6 +8,7 @@ import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoException;
 import io.phial.demo.DemoNode;
 import io.phial.demo.Poll;
+import io.phial.demo.Sighting;
 import io.phial.demo.VerdictEvent;
 import java.io.IOException;
 import java.net.URI;
@@ -100,7 +101,7 @@ final class Stage implements AutoCloseable {
         .toList();
   }
 
-  /** When the last node told of it, by the nodes' own clocks, which are one. */
+  /** When the verdict arrived at the last node, in milliseconds of the wall clock. */
   long awaitAll(String id, String to, long since) throws InterruptedException {
     List<String> up = cluster.nodesUp().stream().map(DemoNode::id).toList();
     Map<String, VerdictEvent> found =
@@ -111,7 +112,10 @@ final class Stage implements AutoCloseable {
     if (found.size() < up.size()) {
       throw new DemoException(id + " is not " + to + " on all nodes: " + found.keySet());
     }
-    return found.values().stream().mapToLong(VerdictEvent::atMillis).max().orElseThrow();
+    return cluster.verdicts().find(s -> s.event().equals(found.get(s.observer()))).stream()
+        .mapToLong(Sighting::readMillis)
+        .max()
+        .orElseThrow();
   }
 
   /** What a node says about a client, as JSON. */
