@@ -90,6 +90,7 @@ class AgentTest {
           connection.getOutputStream().write("ACK\n".getBytes(StandardCharsets.US_ASCII));
           send("PUT", port, "/v1/beat", "load=4");
           assertThat(lines.readLine()).isEqualTo("HEARTBEAT payload=load=4");
+          connection.getOutputStream().write("ACK\n".getBytes(StandardCharsets.US_ASCII));
           assertThat(send("PUT", port, "/v1/beat", "two words").statusCode()).isEqualTo(400);
           shouldListTheLivingFirst(port);
           assertThat(send("GET", port, "/v1/self", "").body())
