@@ -296,6 +296,8 @@ final class ViewScript {
           lines +=
               text.filter(line -> line.contains("has been blocked for"))
                   .peek(line -> sheet.note(file.getFileName() + ": " + line))
+                  // The workers of the clustered event bus wait for Hazelcast while it hangs.
+                  .filter(line -> !line.contains("vert.x-worker-thread"))
                   .count();
         }
       }
