@@ -52,7 +52,7 @@ final class EventDesk {
   private final AtomicBoolean isFlushDue = new AtomicBoolean();
   private long flushedNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(GATHER_MILLIS);
   private boolean isReadDue;
-  private boolean wasUsable;
+  private int storeMembers;
   private @Nullable StaleVerdictRepair repair;
 
   /** Takes what another node decided about a client. */
@@ -258,11 +258,13 @@ final class EventDesk {
   private void tick() {
     flush();
     boolean isUsable = parts.links().store().isUsable();
-    if (isUsable && !wasUsable) {
+    int members = isUsable ? parts.links().store().members() : 0;
+    if (members != storeMembers) {
       // It may be another log by now.
       readSoon();
     }
-    wasUsable = isUsable;
+    storeMembers = members;
+    follower.tick();
     GossipLoop.Snapshot now = parts.gossip().get();
     boolean settled = parts.journal().isLoaded() && outbox.size() == 0 && !now.impaired();
     if (settled && isUsable) {

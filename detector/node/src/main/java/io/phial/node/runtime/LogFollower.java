@@ -9,6 +9,7 @@ import io.phial.node.api.VerdictEvent;
 import io.phial.node.cluster.LogPage;
 import io.phial.node.cluster.SharedLog;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -33,6 +34,13 @@ import org.slf4j.LoggerFactory;
 final class LogFollower {
   private static final Logger LOG = LoggerFactory.getLogger(LogFollower.class);
   private static final int LIVES_MAX = 4_096;
+  private static final int GAPS_MAX = 1_024;
+
+  /** Time for a judge to notice that the log lost some of its events, and to append them again. */
+  static final int GAP_PATIENCE_TICKS = 15;
+
+  /** Numbers that a judge skipped in the log; {@code size} shrinks when they turn up. */
+  private record Gap(long dueTick, long position, LongSupplier size) {}
 
   private final SharedLog log;
   private final BooleanSupplier usable;
@@ -50,6 +58,8 @@ final class LogFollower {
       };
   private final Map<String, VerdictEvent> nodes = new LinkedHashMap<>();
 
+  private final ArrayDeque<Gap> gaps = new ArrayDeque<>();
+  private long ticks;
   private long next;
   private byte @Nullable [] last;
   private boolean busy;
@@ -245,14 +255,35 @@ final class LogFollower {
     }
     SeenNumbers numbers = numbersOf(origin);
     SeenNumbers.Sight sight = numbers.see(origin.number());
-    long gap = gap(lifeOf(origin), numbers.missedBefore(origin.number()));
-    if (gap > 0) {
-      journal.appendGap(position, gap);
-    }
+    checkForGap(position, origin, numbers);
     boolean isLate = restarted || sight == SeenNumbers.Sight.LATE;
     if (!journal.place(position, event)
         && (sight == SeenNumbers.Sight.AGAIN || !journal.append(position, event, isLate))) {
       doubled.increment();
+    }
+  }
+
+  private void checkForGap(long position, EventOrigin origin, SeenNumbers numbers) {
+    long before = numbers.logged();
+    long missed = numbers.missedBefore(origin.number());
+    long untold = gap(lifeOf(origin), missed);
+    if (untold > 0 && journal.isLoaded() && gaps.size() < GAPS_MAX) {
+      LongSupplier size = () -> numbers.unseenBetween(before, origin.number()) - (missed - untold);
+      gaps.add(new Gap(ticks + GAP_PATIENCE_TICKS, position, size));
+    } else if (untold > 0) {
+      journal.appendGap(position, untold);
+    }
+  }
+
+  /** Reports skipped events that have not turned up as missed; call once a second. */
+  void tick() {
+    ticks++;
+    while (!gaps.isEmpty() && gaps.element().dueTick() <= ticks) {
+      Gap gap = gaps.remove();
+      long missed = gap.size().getAsLong();
+      if (missed > 0) {
+        journal.appendGap(gap.position(), missed);
+      }
     }
   }
 

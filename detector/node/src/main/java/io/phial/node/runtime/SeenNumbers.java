@@ -69,13 +69,22 @@ final class SeenNumbers {
     if (number <= logged) {
       return 0;
     }
-    long missed = 0;
-    if (logged > 0) {
-      for (Map.Entry<Long, Long> gap : gaps.subMap(logged, number).entrySet()) {
-        missed += gap.getValue() - gap.getKey() + 1;
-      }
-    }
+    long missed = logged > 0 ? unseenBetween(logged, number) : 0;
     logged = number;
     return missed;
+  }
+
+  /** The highest number found in the log. */
+  long logged() {
+    return logged;
+  }
+
+  /** How many numbers between two that were seen have not been seen. */
+  long unseenBetween(long low, long high) {
+    long unseen = 0;
+    for (Map.Entry<Long, Long> gap : gaps.subMap(low, high).entrySet()) {
+      unseen += gap.getValue() - gap.getKey() + 1;
+    }
+    return unseen;
   }
 }

@@ -61,6 +61,9 @@ class EventLogTest {
     /** Ids of the journal in order; a gap as its size. */
     List<String> read() {
       follower.poll();
+      for (int i = 0; i < LogFollower.GAP_PATIENCE_TICKS; i++) {
+        follower.tick();
+      }
       return journal.read(0, 1_000).items().stream()
           .map(item -> item.event() == null ? "missed " + item.missed() : item.event().id())
           .toList();
@@ -214,7 +217,7 @@ class EventLogTest {
     flushFor(100);
     assertThat(n1.count("phial.events.dropped")).isEqualTo(3);
     assertThat(n2.read())
-        .containsExactly("first", "missed 3", "c3", "c4", "c5", "c6", "c7", "c8", "c9", "c10");
+        .containsExactly("first", "c3", "c4", "c5", "c6", "c7", "c8", "c9", "c10", "missed 3");
   }
 
   @Test
@@ -273,6 +276,22 @@ class EventLogTest {
     flush();
     n1.outbox.resend(Set.of());
     assertThat(n1.outbox.size()).isZero();
+  }
+
+  /** After a merge, a judge may append a new event before it notices that older ones are lost. */
+  @Test
+  void shouldNotReportEventsAsMissedThatTheirJudgeAppendsAgain() {
+    n1.say("a");
+    n1.say("b");
+    flush();
+    n1.follower.poll();
+    store.log.remove(1);
+    n1.say("c");
+    flush();
+    n2.follower.poll();
+    n1.follower.poll();
+    flush();
+    assertThat(n2.read()).containsExactly("a", "c", "b");
   }
 
   @Test
