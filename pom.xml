@@ -36,12 +36,10 @@
 
     <!-- The stack. docs/decisions.md says why these and not others. -->
     <vertx.version>5.2.3</vertx.version>
-    <!-- The newest vertx-hazelcast that resolves; it runs with the newer core. -->
-    <vertx-hazelcast.version>5.1.5</vertx-hazelcast.version>
     <!-- Never below 5.7.0: earlier community releases have an open remote hole. -->
     <hazelcast.version>5.7.0</hazelcast.version>
-    <!-- The newest whose native parts resolve; Java and native parts must be of one version. -->
-    <netty.version>4.2.18.Final</netty.version>
+    <!-- Netty's Java and native parts must be of one version. -->
+    <netty.version>4.2.21.Final</netty.version>
     <jna.version>5.19.1</jna.version>
     <jctools.version>4.0.7</jctools.version>
     <jackson.version>2.22.4</jackson.version>
@@ -124,7 +122,7 @@
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-hazelcast</artifactId>
-        <version>${vertx-hazelcast.version}</version>
+        <version>${vertx.version}</version>
       </dependency>
       <dependency>
         <groupId>com.hazelcast</groupId>
