@@ -165,7 +165,7 @@
         <artifactId>jboss-logging</artifactId>
         <version>3.6.3.Final</version>
       </dependency>
-      <!-- The parts of grpc-java disagree about both. -->
+      <!-- The parts of grpc-java disagree about both. The node ships this protobuf, too. -->
       <dependency>
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>

@@ -1,9 +1,9 @@
 package io.phial.node.ingress.grpc;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.ingress.StatusFeed;
-import io.phial.node.ingress.grpc.HealthMessages.MalformedMessageException;
 import io.phial.node.sockets.ConnectionRoom;
 import io.phial.node.sockets.OwnLoop;
 import io.vertx.core.Context;
@@ -19,11 +19,16 @@ import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
+import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.grpc.server.GrpcServer;
+import io.vertx.grpc.server.GrpcServerRequest;
+import io.vertx.grpc.server.StatusException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +37,13 @@ import org.jspecify.annotations.Nullable;
  * that whatever asks for health by gRPC can ask for the verdicts. One event loop serves all.
  */
 public final class GrpcIngress {
-  private static final int REQUEST_BYTES_MAX = 1024;
+  private static final Set<String> CONTENT_TYPES =
+      Set.of("application/grpc", "application/grpc+proto");
+  private static final Set<String> PATHS =
+      Set.of(
+          HealthMessages.PATH + "Check",
+          HealthMessages.PATH + "Watch",
+          HealthMessages.PATH + "List");
   // Calls of one connection beside its watches; more wait at the client.
   private static final int CHECKS_MAX = 100;
   // Requests that have begun and not ended; whole ones end at once.
@@ -44,12 +55,6 @@ public final class GrpcIngress {
   // What the questions that are asked again cost together, each time: 256 clients or 4 groups.
   private static final int AGAIN_COST_MAX = 256;
   private static final int PING_BYTES = 8;
-  private static final int OK = 0;
-  private static final int INVALID_ARGUMENT = 3;
-  private static final int NOT_FOUND = 5;
-  private static final int RESOURCE_EXHAUSTED = 8;
-  private static final int UNIMPLEMENTED = 12;
-  private static final int UNAVAILABLE = 14;
 
   private final Vertx vertx;
   private final String host;
@@ -65,6 +70,7 @@ public final class GrpcIngress {
   private final Map<Watch, HttpConnection> watches = new HashMap<>();
   private final LinkedHashSet<Watch> unsure = new LinkedHashSet<>();
   private final ConnectionRoom room;
+  private final GrpcServer grpc;
   private long pinging;
   private long asking;
   private int reading;
@@ -93,6 +99,7 @@ public final class GrpcIngress {
     this.host = host;
     this.wantedPort = port;
     this.room = new ConnectionRoom(connectionsMax);
+    this.grpc = GrpcServer.server(vertx);
     this.watchesMax = watchesMax;
     this.feed = feed;
     this.service = new HealthService(feed);
@@ -181,7 +188,7 @@ public final class GrpcIngress {
     if (request.version() != HttpVersion.HTTP_2
         || !request.method().equals(HttpMethod.POST)
         || type == null
-        || !type.startsWith("application/grpc")) {
+        || !CONTENT_TYPES.contains(type)) {
       malformed.increment();
       request.response().setStatusCode(415).end().onFailure(failure -> malformed.increment());
       return;
@@ -191,109 +198,120 @@ public final class GrpcIngress {
       request.response().reset();
       return;
     }
-    reading++;
-    Buffer body = Buffer.buffer();
-    boolean[] taken = {false};
-    boolean[] read = {false};
-    request.exceptionHandler(
-        failure -> {
-          taken[0] = true;
-          read(read);
-        });
-    request.handler(
-        chunk -> {
-          if (!taken[0] && body.length() + chunk.length() > REQUEST_BYTES_MAX) {
-            taken[0] = true;
-            read(read);
-            malformed.increment();
-            finish(request, RESOURCE_EXHAUSTED, "request is too long");
-          } else if (!taken[0]) {
-            body.appendBuffer(chunk);
-          }
-        });
-    request.endHandler(
-        end -> {
-          read(read);
-          if (!taken[0]) {
-            call(request, body);
-          }
-        });
-  }
-
-  private void read(boolean[] before) {
-    if (!before[0]) {
-      before[0] = true;
-      reading--;
-    }
-  }
-
-  private void call(HttpServerRequest request, Buffer body) {
-    String path = String.valueOf(request.path());
-    String method =
-        path.startsWith(HealthMessages.PATH) ? path.substring(HealthMessages.PATH.length()) : "";
-    try {
-      Buffer message = message(body);
-      switch (method) {
-        case "Check" -> check(request, HealthMessages.serviceOf(message));
-        case "Watch" -> watch(request, HealthMessages.serviceOf(message));
-        case "List" -> list(request);
-        default -> finish(request, UNIMPLEMENTED, "no such method");
-      }
-    } catch (MalformedMessageException e) {
-      malformed.increment();
-      finish(request, INVALID_ARGUMENT, String.valueOf(e.getMessage()));
-    }
-  }
-
-  private static Buffer message(Buffer body) throws MalformedMessageException {
-    if (body.length() < HealthMessages.PREFIX_BYTES
-        || body.getByte(0) != 0
-        || body.getInt(1) != body.length() - HealthMessages.PREFIX_BYTES) {
-      throw new MalformedMessageException("expected one message without compression");
-    }
-    return body.getBuffer(HealthMessages.PREFIX_BYTES, body.length());
-  }
-
-  private void check(HttpServerRequest request, String name) {
-    onLoop(service.check(name))
-        .onFailure(e -> finish(request, UNAVAILABLE, "the node cannot answer now"))
-        .onSuccess(
-            known -> {
-              if (known.serving() == Serving.SERVICE_UNKNOWN) {
-                finish(request, NOT_FOUND, "unknown service");
-              } else {
-                answer(request, HealthMessages.response(known.serving()));
-              }
-            });
-  }
-
-  private void list(HttpServerRequest request) {
-    onLoop(service.list())
-        .onFailure(e -> finish(request, UNAVAILABLE, "the node cannot answer now"))
-        .onSuccess(
-            all -> {
-              if (all.size() > HealthService.LIST_MAX) {
-                refused.increment();
-                finish(request, RESOURCE_EXHAUSTED, "too many services to list");
-              } else {
-                answer(request, HealthMessages.list(all));
-              }
-            });
-  }
-
-  private void watch(HttpServerRequest request, String name) {
-    HttpConnection connection = request.connection();
-    if (watches.size() >= watchesMax || !room.hold(connection)) {
-      refused.increment();
-      finish(request, RESOURCE_EXHAUSTED, "too many watches");
+    HttpServerResponse response = request.response();
+    if (!PATHS.contains(String.valueOf(request.path()))) {
+      // The library would echo the path, or match it with a recursive pattern.
+      response
+          .putHeader("content-type", type)
+          .putHeader("grpc-status", GrpcStatus.UNIMPLEMENTED.toString())
+          .putHeader("grpc-message", "no such method")
+          .end()
+          .onFailure(failure -> malformed.increment());
       return;
     }
-    HttpServerResponse response = begun(request);
-    Watch watch = new Watch(vertx, name, service, feed, response, new Calls());
-    watches.put(watch, connection);
-    response.exceptionHandler(failure -> watch.close());
-    response.closeHandler(closed -> watch.close());
-    watch.start();
+    // The library offers gzip, which this port refuses.
+    response.headersEndHandler(end -> response.headers().remove("grpc-accept-encoding"));
+    BoundedGrpcRequest bounded = new BoundedGrpcRequest(request);
+    // A call does not expose its HTTP request, so each gets its own handler. It runs at once.
+    grpc.callHandler(call -> new HealthCall(bounded, call).start()).handle(bounded);
+  }
+
+  /** One call of Check, Watch or List. */
+  private final class HealthCall {
+    private final BoundedGrpcRequest request;
+    private final GrpcServerRequest<Buffer, Buffer> call;
+
+    HealthCall(BoundedGrpcRequest request, GrpcServerRequest<Buffer, Buffer> call) {
+      this.request = request;
+      this.call = call;
+    }
+
+    void start() {
+      reading++;
+      request
+          .readMessage(call)
+          .onComplete(
+              read -> {
+                reading--;
+                if (read.succeeded()) {
+                  dispatch(read.result());
+                } else if (read.cause() instanceof StatusException refusal) {
+                  malformed.increment();
+                  finish(refusal.status(), refusal.message());
+                }
+              });
+    }
+
+    private void dispatch(Buffer message) {
+      try {
+        switch (call.methodName()) {
+          case "Check" -> check(HealthMessages.serviceOf(message));
+          case "Watch" -> watch(HealthMessages.serviceOf(message));
+          default -> list();
+        }
+      } catch (InvalidProtocolBufferException e) {
+        malformed.increment();
+        finish(GrpcStatus.INVALID_ARGUMENT, "malformed message");
+      }
+    }
+
+    private void check(String name) {
+      onLoop(service.check(name))
+          .onFailure(e -> finish(GrpcStatus.UNAVAILABLE, "the node cannot answer now"))
+          .onSuccess(
+              known -> {
+                if (known.serving() == Serving.SERVICE_UNKNOWN) {
+                  finish(GrpcStatus.NOT_FOUND, "unknown service");
+                } else {
+                  answer(HealthMessages.response(known.serving()));
+                }
+              });
+    }
+
+    private void list() {
+      onLoop(service.list())
+          .onFailure(e -> finish(GrpcStatus.UNAVAILABLE, "the node cannot answer now"))
+          .onSuccess(
+              all -> {
+                if (all.size() > HealthService.LIST_MAX) {
+                  refused.increment();
+                  finish(GrpcStatus.RESOURCE_EXHAUSTED, "too many services to list");
+                } else {
+                  answer(HealthMessages.list(all));
+                }
+              });
+    }
+
+    private void watch(String name) {
+      HttpConnection connection = request.connection();
+      if (watches.size() >= watchesMax || !room.hold(connection)) {
+        refused.increment();
+        finish(GrpcStatus.RESOURCE_EXHAUSTED, "too many watches");
+        return;
+      }
+      Watch watch = new Watch(vertx, name, service, feed, call.response(), new Calls());
+      watches.put(watch, connection);
+      request.response().exceptionHandler(failure -> watch.close());
+      request.response().closeHandler(closed -> watch.close());
+      watch.start();
+    }
+
+    private void answer(Buffer message) {
+      if (!request.response().closed()) {
+        answered.increment();
+        call.response().end(message).onFailure(failure -> malformed.increment());
+      }
+    }
+
+    private void finish(GrpcStatus status, String message) {
+      if (!request.response().closed()) {
+        call.response()
+            .status(status)
+            .statusMessage(message)
+            .end()
+            .onFailure(failure -> malformed.increment());
+      }
+    }
   }
 
   private final class Calls implements Watch.Calls {
@@ -332,33 +350,5 @@ public final class GrpcIngress {
         .timeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
         .onComplete(done -> own.runOnContext(nothing -> promise.handle(done)));
     return promise.future();
-  }
-
-  private static HttpServerResponse begun(HttpServerRequest request) {
-    return request.response().setChunked(true).putHeader("content-type", "application/grpc+proto");
-  }
-
-  private void answer(HttpServerRequest request, Buffer message) {
-    if (request.response().closed()) {
-      return;
-    }
-    answered.increment();
-    begun(request)
-        .putTrailer("grpc-status", Integer.toString(OK))
-        .end(HealthMessages.framed(message))
-        .onFailure(failure -> malformed.increment());
-  }
-
-  private void finish(HttpServerRequest request, int status, String message) {
-    if (request.response().ended() || request.response().closed()) {
-      return;
-    }
-    request
-        .response()
-        .putHeader("content-type", "application/grpc+proto")
-        .putHeader("grpc-status", Integer.toString(status))
-        .putHeader("grpc-message", message)
-        .end()
-        .onFailure(failure -> malformed.increment());
   }
 }

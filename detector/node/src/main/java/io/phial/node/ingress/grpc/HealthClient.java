@@ -1,6 +1,6 @@
 package io.phial.node.ingress.grpc;
 
-import io.phial.node.ingress.grpc.HealthMessages.MalformedMessageException;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -87,7 +87,7 @@ public final class HealthClient {
       return whole
           && HealthMessages.statusOf(body.getBuffer(HealthMessages.PREFIX_BYTES, body.length()))
               == Serving.SERVING;
-    } catch (MalformedMessageException e) {
+    } catch (InvalidProtocolBufferException e) {
       return false;
     }
   }

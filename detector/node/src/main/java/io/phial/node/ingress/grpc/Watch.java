@@ -3,7 +3,9 @@ package io.phial.node.ingress.grpc;
 import io.phial.node.ingress.StatusFeed;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.grpc.server.GrpcServerResponse;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +29,7 @@ final class Watch {
   private final String service;
   private final HealthService health;
   private final StatusFeed feed;
-  private final HttpServerResponse response;
+  private final GrpcServerResponse<Buffer, Buffer> response;
   private final Calls calls;
   private final AtomicBoolean woken = new AtomicBoolean();
   private StatusFeed.@Nullable Subscription subscription;
@@ -52,7 +54,7 @@ final class Watch {
       String service,
       HealthService health,
       StatusFeed feed,
-      HttpServerResponse response,
+      GrpcServerResponse<Buffer, Buffer> response,
       Calls calls) {
     this.vertx = vertx;
     this.context = vertx.getOrCreateContext();
@@ -147,9 +149,7 @@ final class Watch {
   private void tell(Serving status) {
     if (!isClosed && status != told) {
       told = status;
-      response
-          .write(HealthMessages.framed(HealthMessages.response(status)))
-          .onFailure(failure -> close());
+      response.write(HealthMessages.response(status)).onFailure(failure -> close());
     }
   }
 
@@ -167,6 +167,6 @@ final class Watch {
   /** Ends the call: the node stops, and the client shall ask another one. */
   void end() {
     close();
-    response.putTrailer("grpc-status", "14").end().onFailure(failure -> response.reset());
+    response.status(GrpcStatus.UNAVAILABLE).end().otherwiseEmpty();
   }
 }

@@ -13,17 +13,21 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.node.ingress.Await;
 import io.phial.node.ingress.FakeFeed;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientConnection;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpConnectOptions;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.http.RequestOptions;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,13 +43,14 @@ class GrpcIngressTest {
   private final Vertx vertx = Vertx.vertx();
   private final FakeFeed feed = new FakeFeed();
   private final List<ManagedChannel> channels = new ArrayList<>();
+  private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+  private final List<Throwable> unhandled = new CopyOnWriteArrayList<>();
   private GrpcIngress ingress;
 
   @BeforeEach
   void start() throws Exception {
-    ingress =
-        new GrpcIngress(
-            vertx, "127.0.0.1", 0, CONNECTIONS_MAX, WATCHES_MAX, feed, new SimpleMeterRegistry());
+    vertx.exceptionHandler(unhandled::add);
+    ingress = new GrpcIngress(vertx, "127.0.0.1", 0, CONNECTIONS_MAX, WATCHES_MAX, feed, meters);
     Await.completed(ingress.start());
   }
 
@@ -153,6 +158,51 @@ class GrpcIngressTest {
       Await.completed(connection.close());
     }
     assertThat(check(client())).isEqualTo(ServingStatus.SERVING);
+  }
+
+  @Test
+  void shouldRefuseMalformedCallsWithoutExceptions() throws Exception {
+    HttpClientAgent raw =
+        vertx.createHttpClient(
+            new HttpClientOptions()
+                .setProtocolVersion(HttpVersion.HTTP_2)
+                .setHttp2ClearTextUpgrade(false));
+    // Empty, cut off, compressed, two messages, trailing byte, huge length, not protobuf.
+    for (String body :
+        List.of(
+            "",
+            "0000",
+            "0100000000",
+            "00".repeat(10),
+            "00".repeat(6),
+            "00ffffffff",
+            "00000000010a")) {
+      assertThat(status(raw, "Check", body)).as(body).isEqualTo("3");
+    }
+    assertThat(status(raw, "Check", "00".repeat(50_000))).isEqualTo("8");
+    assertThat(status(raw, "Check", "01" + "00".repeat(50_000))).isEqualTo("8");
+    assertThat(status(raw, "Other", "00".repeat(5))).isEqualTo("12");
+    assertThat(meters.counter("phial_grpc_malformed").count()).isEqualTo(9);
+    assertThat(check(client())).isEqualTo(ServingStatus.SERVING);
+    assertThat(unhandled).isEmpty();
+  }
+
+  private String status(HttpClientAgent raw, String method, String hex) throws Exception {
+    Buffer body = Buffer.buffer(HexFormat.of().parseHex(hex));
+    HttpClientResponse response =
+        Await.completed(
+            raw.request(HttpMethod.POST, ingress.port(), "127.0.0.1", HealthMessages.PATH + method)
+                .compose(
+                    request -> request.putHeader("content-type", "application/grpc").send(body)));
+    return response.getHeader("grpc-status");
+  }
+
+  @Test
+  void shouldEndWatchesAsUnavailableWhenStopped() throws Exception {
+    Iterator<HealthCheckResponse> watch = client().watch(request(""));
+    assertThat(watch.next().getStatus()).isEqualTo(ServingStatus.SERVING);
+    Await.completed(ingress.stop());
+    assertThatThrownBy(watch::next).hasMessage("UNAVAILABLE");
   }
 
   @Test

@@ -2,7 +2,7 @@ package io.phial.node.ingress.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.node.ingress.grpc.HealthMessages.MalformedMessageException;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.phial.testkit.Fuzz;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
@@ -36,10 +36,10 @@ class HealthMessagesTest {
     Fuzz.check(
         harmful,
         bytes -> HealthMessages.request(HealthMessages.serviceOf(Buffer.buffer(bytes))),
-        MalformedMessageException.class);
+        InvalidProtocolBufferException.class);
     Fuzz.check(
         harmful,
         bytes -> HealthMessages.response(HealthMessages.statusOf(Buffer.buffer(bytes))),
-        MalformedMessageException.class);
+        InvalidProtocolBufferException.class);
   }
 }
