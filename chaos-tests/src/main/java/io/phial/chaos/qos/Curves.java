@@ -1,6 +1,6 @@
 package io.phial.chaos.qos;
 
-import io.phial.core.phi.classic.DetectorKind;
+import io.phial.chaos.detectors.DetectorKind;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.phial.chaos.qos;
 import io.phial.chaos.claim.Bound;
 import io.phial.chaos.claim.Claim;
 import io.phial.chaos.claim.Ledger;
-import io.phial.core.phi.classic.DetectorKind;
+import io.phial.chaos.detectors.DetectorKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

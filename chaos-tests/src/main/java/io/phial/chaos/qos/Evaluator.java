@@ -1,7 +1,7 @@
 package io.phial.chaos.qos;
 
-import io.phial.core.phi.classic.Detector;
-import io.phial.core.phi.classic.DetectorKind;
+import io.phial.chaos.detectors.Detector;
+import io.phial.chaos.detectors.DetectorKind;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.phial.chaos.qos;
 
-import io.phial.core.phi.classic.Detector;
+import io.phial.chaos.detectors.Detector;
 import java.util.function.DoubleUnaryOperator;
 
 /**

@@ -1,6 +1,6 @@
 package io.phial.chaos.qos;
 
-import io.phial.core.phi.classic.DetectorKind;
+import io.phial.chaos.detectors.DetectorKind;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.phial.chaos.qos;
 
-import io.phial.core.phi.classic.DetectorKind;
+import io.phial.chaos.detectors.DetectorKind;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.stream.DoubleStream;

@@ -3,8 +3,8 @@ package io.phial.chaos.qos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.phial.core.phi.classic.Detector;
-import io.phial.core.phi.classic.DetectorKind;
+import io.phial.chaos.detectors.Detector;
+import io.phial.chaos.detectors.DetectorKind;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

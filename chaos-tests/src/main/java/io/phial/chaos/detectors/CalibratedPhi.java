@@ -1,4 +1,4 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 import io.phial.core.phi.ArrivalModel;
 
@@ -10,7 +10,7 @@ public final class CalibratedPhi implements Detector {
   private final ArrivalModel model;
   private final double learnPhi;
   private final long[] state = new long[ArrivalModel.WORDS];
-  private final Silence silence;
+  private final LastArrival silence;
 
   /**
    * Starts as if a beat had just come.
@@ -21,7 +21,7 @@ public final class CalibratedPhi implements Detector {
   public CalibratedPhi(ArrivalModel model, double learnPhi, long intervalNanos, long nowNanos) {
     this.model = model;
     this.learnPhi = learnPhi;
-    silence = new Silence(nowNanos);
+    silence = new LastArrival(nowNanos);
     model.start(state, 0, intervalNanos, nowNanos);
   }
 

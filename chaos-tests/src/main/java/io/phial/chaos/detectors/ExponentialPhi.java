@@ -1,4 +1,4 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 /**
  * Phi under an exponential distribution of gaps, as Cassandra computes it: silence / (mean gap * ln
@@ -15,13 +15,13 @@ public final class ExponentialPhi implements Detector {
   private static final double LEARNED_INTERVALS_MAX = 2;
   private static final double LN10 = Math.log(10);
 
-  private final Silence silence;
-  private final Window gaps = new Window(WINDOW);
+  private final LastArrival silence;
+  private final SlidingWindow gaps = new SlidingWindow(WINDOW);
   private final double learnedNanosMax;
 
   /** Starts as if a beat had just come. */
   public ExponentialPhi(long intervalNanos, long nowNanos) {
-    silence = new Silence(nowNanos);
+    silence = new LastArrival(nowNanos);
     learnedNanosMax = LEARNED_INTERVALS_MAX * intervalNanos;
     gaps.add(FIRST_GAP_INTERVALS * intervalNanos);
   }

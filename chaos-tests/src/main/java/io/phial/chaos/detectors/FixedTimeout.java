@@ -1,14 +1,14 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 /** A fixed timeout after the last beat. Suspicion is the silence in seconds. */
 public final class FixedTimeout implements Detector {
   private static final double SECOND_NANOS = 1e9;
 
-  private final Silence silence;
+  private final LastArrival silence;
 
   /** Starts as if a beat had just come. */
   public FixedTimeout(long nowNanos) {
-    silence = new Silence(nowNanos);
+    silence = new LastArrival(nowNanos);
   }
 
   @Override

@@ -1,4 +1,4 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 import io.phial.core.phi.CalibratedModel;
 import io.phial.core.phi.Cohort;

@@ -1,11 +1,11 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 /**
  * The last so many samples with their mean and variance, in constant time. Sums run over
  * differences to a recent mean and are taken anew each time the ring is full, so that rounding
  * neither grows nor makes a variance negative.
  */
-final class Window {
+final class SlidingWindow {
   private final double[] samples;
   private int size;
   private int next;
@@ -18,7 +18,7 @@ final class Window {
    *
    * @param samplesMax 1 or more
    */
-  Window(int samplesMax) {
+  SlidingWindow(int samplesMax) {
     if (samplesMax < 1) {
       throw new IllegalArgumentException("samplesMax must be 1 or more, was " + samplesMax);
     }

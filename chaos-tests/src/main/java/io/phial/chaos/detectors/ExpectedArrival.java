@@ -1,20 +1,20 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 /**
  * When the next beat is expected by sequence numbers: the mean of the last arrivals, each shifted
  * to the next beat by the interval (Chen, Toueg, Aguilera 2002, section 6.3, estimate of NFD-E).
  */
 final class ExpectedArrival {
-  private final Silence silence;
-  private final Window offsets;
+  private final LastArrival silence;
+  private final SlidingWindow offsets;
   private long intervalNanos;
   private long originNanos;
   private long originSequence;
 
   /** As if a beat had just come, the next one due an interval later. */
-  ExpectedArrival(int samplesMax, long intervalNanos, Silence silence) {
+  ExpectedArrival(int samplesMax, long intervalNanos, LastArrival silence) {
     this.silence = silence;
-    this.offsets = new Window(samplesMax);
+    this.offsets = new SlidingWindow(samplesMax);
     this.intervalNanos = intervalNanos;
   }
 

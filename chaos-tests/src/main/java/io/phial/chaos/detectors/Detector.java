@@ -1,4 +1,4 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 /**
  * Judges one sender by its beats. Times are nanoseconds of any monotonic clock, compared by

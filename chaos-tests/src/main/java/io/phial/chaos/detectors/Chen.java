@@ -1,4 +1,4 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 /**
  * NFD-E: a constant safety margin after the expected arrival, which is estimated from the last 1000
@@ -12,12 +12,12 @@ public final class Chen implements Detector {
 
   private static final double SECOND_NANOS = 1e9;
 
-  private final Silence silence;
+  private final LastArrival silence;
   private final ExpectedArrival expected;
 
   /** Starts as if a beat had just come. */
   public Chen(long intervalNanos, long nowNanos) {
-    silence = new Silence(nowNanos);
+    silence = new LastArrival(nowNanos);
     expected = new ExpectedArrival(WINDOW, intervalNanos, silence);
   }
 

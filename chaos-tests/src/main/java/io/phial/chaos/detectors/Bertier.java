@@ -1,4 +1,4 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 /**
  * Chen's expected arrival with a margin that follows the estimate's own error as TCP's
@@ -19,14 +19,14 @@ public final class Bertier implements Detector {
   private static final double PHI = 4;
   private static final double MARGIN_NANOS_MIN = 1_000;
 
-  private final Silence silence;
+  private final LastArrival silence;
   private final ExpectedArrival expected;
   private double delayNanos;
   private double varNanos;
 
   /** Starts as if a beat had just come, with a first margin of an interval. */
   public Bertier(long intervalNanos, long nowNanos) {
-    silence = new Silence(nowNanos);
+    silence = new LastArrival(nowNanos);
     expected = new ExpectedArrival(WINDOW, intervalNanos, silence);
     varNanos = intervalNanos / PHI;
   }

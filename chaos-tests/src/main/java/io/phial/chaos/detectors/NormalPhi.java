@@ -1,4 +1,4 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 import io.phial.core.phi.Normal;
 
@@ -19,12 +19,12 @@ public final class NormalPhi implements Detector {
   private static final double DEVIATION_NANOS_MIN = 1_000;
   private static final double LN10 = Math.log(10);
 
-  private final Silence silence;
-  private final Window gaps = new Window(WINDOW);
+  private final LastArrival silence;
+  private final SlidingWindow gaps = new SlidingWindow(WINDOW);
 
   /** Starts as if a beat had just come. */
   public NormalPhi(long intervalNanos, long nowNanos) {
-    silence = new Silence(nowNanos);
+    silence = new LastArrival(nowNanos);
     gaps.add(0.75 * intervalNanos);
     gaps.add(1.25 * intervalNanos);
   }

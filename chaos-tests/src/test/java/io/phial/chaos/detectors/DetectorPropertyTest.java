@@ -1,4 +1,4 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;

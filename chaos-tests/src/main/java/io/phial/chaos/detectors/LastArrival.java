@@ -1,12 +1,12 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 /** What every detector keeps: the freshest beat, and where silence begins. */
-final class Silence {
+final class LastArrival {
   private boolean heard;
   private long sequence;
   private long lastNanos;
 
-  Silence(long nowNanos) {
+  LastArrival(long nowNanos) {
     lastNanos = nowNanos;
   }
 

@@ -1,4 +1,4 @@
-package io.phial.core.phi.classic;
+package io.phial.chaos.detectors;
 
 /**
  * 2W-FD: a constant safety margin after the later of two expected arrivals, one from the last beat
@@ -11,13 +11,13 @@ public final class TwoWindow implements Detector {
 
   private static final double SECOND_NANOS = 1e9;
 
-  private final Silence silence;
+  private final LastArrival silence;
   private final ExpectedArrival shortTerm;
   private final ExpectedArrival longTerm;
 
   /** Starts as if a beat had just come. */
   public TwoWindow(long intervalNanos, long nowNanos) {
-    silence = new Silence(nowNanos);
+    silence = new LastArrival(nowNanos);
     shortTerm = new ExpectedArrival(1, intervalNanos, silence);
     longTerm = new ExpectedArrival(WINDOW, intervalNanos, silence);
   }
