@@ -1,5 +1,6 @@
 package io.phial.chaos;
 
+import io.phial.chaos.bench.BenchCommand;
 import io.phial.chaos.qos.QosCommand;
 import io.phial.chaos.sim.SimCommand;
 import picocli.CommandLine;
@@ -14,7 +15,7 @@ import picocli.CommandLine.ParameterException;
         "Checks that Phial does what it says: on real processes and sockets, and in virtual time.",
     mixinStandardHelpOptions = true,
     versionProvider = Main.Version.class,
-    subcommands = {ProveCommand.class, QosCommand.class, SimCommand.class})
+    subcommands = {BenchCommand.class, ProveCommand.class, QosCommand.class, SimCommand.class})
 public final class Main {
   private Main() {}
 

@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DemoCluster implements AutoCloseable {
   private static final int START_ATTEMPTS_MAX = 3;
-  private static final int BENCH_MEGABYTES = 512;
   private static final Duration GRACEFUL_LIMIT = Duration.ofSeconds(8);
 
   private final ClusterSpec spec;
@@ -295,52 +294,12 @@ public final class DemoCluster implements AutoCloseable {
     return at;
   }
 
-  /** Starts {@code phial bench} against these nodes, without the bad network between. */
-  public ChildProcess startBench(
-      List<DemoNode> targets, List<String> args, java.util.function.Consumer<String> lines)
-      throws IOException {
-    List<Endpoint> ports = targets.stream().map(node -> node.ports().udpEndpoint()).toList();
-    return startBench("bench", ports, args, lines);
-  }
-
-  /**
-   * The same under a name of its own, towards any ports.
-   *
-   * @param childName of the process and its log
-   */
-  public ChildProcess startBench(
-      String childName,
-      List<Endpoint> ports,
-      List<String> args,
-      java.util.function.Consumer<String> lines)
-      throws IOException {
-    return startBench(childName, BENCH_MEGABYTES, ports, args, lines);
-  }
-
-  /**
-   * The same for very many clients.
-   *
-   * @param megabytes of heap; a datagram client takes about a kilobyte
-   */
-  public ChildProcess startBench(
-      String childName,
-      int megabytes,
-      List<Endpoint> ports,
-      List<String> args,
-      java.util.function.Consumer<String> lines)
-      throws IOException {
-    List<String> all = new ArrayList<>(List.of("bench", "--nodes"));
-    all.add(
-        ports.stream().map(Endpoint::toString).collect(java.util.stream.Collectors.joining(",")));
-    all.addAll(args);
-    return startChild(childName, JavaCommand.phial(megabytes, all), lines);
-  }
-
   private List<Endpoint> relayEndpoints() {
     return relays.stream().map(LossyRelay::endpoint).toList();
   }
 
-  private ChildProcess startChild(
+  /** Starts a process that logs beside the nodes and ends with the cluster. */
+  public ChildProcess startChild(
       String childName, List<String> command, java.util.function.Consumer<String> lines)
       throws IOException {
     Path log = started(logs).file(childName + ".log");

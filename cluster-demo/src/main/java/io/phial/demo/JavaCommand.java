@@ -57,8 +57,8 @@ public final class JavaCommand {
     return command;
   }
 
-  /** Another command of {@code phial} with these arguments. */
-  public static List<String> phial(int heapMegabytes, List<String> args) {
+  /** Any main class with this heap and these arguments. */
+  public static List<String> of(String main, int heapMegabytes, List<String> args) {
     List<String> command = new ArrayList<>();
     command.add(program(Path.of(System.getProperty("java.home"))));
     command.addAll(SMALL);
@@ -66,7 +66,7 @@ public final class JavaCommand {
     if (heapMegabytes >= LARGE_MEGABYTES) {
       command.add("-XX:TieredStopAtLevel=4");
     }
-    command.addAll(List.of("-cp", classPath(), NODE_MAIN));
+    command.addAll(List.of("-cp", classPath(), main));
     command.addAll(args);
     return command;
   }

@@ -2,6 +2,7 @@ package io.phial.chaos.clients;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.claim.Bound;
 import io.phial.chaos.claim.Claim;
 import io.phial.chaos.job.Sheet;
@@ -219,7 +220,8 @@ final class IdleConnections {
             "1500");
     List<Endpoint> to = List.of(new Endpoint(NodePorts.HOST, port));
     ChildProcess bench =
-        cluster.startBench(ids + "clients", to, args, line -> registered.set(registered(line)));
+        BenchLauncher.start(
+            cluster, ids + "clients", to, args, line -> registered.set(registered(line)));
     await(count + " " + what, () -> registered.get() == count);
     return bench;
   }

@@ -3,6 +3,7 @@ package io.phial.chaos.clients;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.claim.Bound;
 import io.phial.chaos.claim.Claim;
 import io.phial.chaos.job.Sheet;
@@ -84,21 +85,22 @@ final class MillionClients {
   private static void measure(Sheet sheet, DemoCluster cluster, DemoNode node) throws Exception {
     AtomicReference<JsonNode> status = new AtomicReference<>(JSON.createObjectNode());
     ChildProcess load =
-        cluster.startBench(
+        cluster.startChild(
             "million",
-            LOAD_MEGABYTES,
-            List.of(node.ports().udpEndpoint()),
-            List.of(
-                "--clients",
-                Integer.toString(CLIENTS),
-                "--interval",
-                "30s",
-                "--duration",
-                "1h",
-                "--starts-per-second",
-                Integer.toString(STARTS_PER_SECOND),
-                "--api",
-                NodePorts.HOST + ":" + node.ports().http()),
+            BenchLauncher.command(
+                LOAD_MEGABYTES,
+                List.of(node.ports().udpEndpoint()),
+                List.of(
+                    "--clients",
+                    Integer.toString(CLIENTS),
+                    "--interval",
+                    "30s",
+                    "--duration",
+                    "1h",
+                    "--starts-per-second",
+                    Integer.toString(STARTS_PER_SECOND),
+                    "--api",
+                    NodePorts.HOST + ":" + node.ports().http())),
             line -> read(line, status));
     if (!Poll.until(COME_LIMIT, () -> status.get().path("registered").asInt() == CLIENTS)) {
       throw new DemoException("not all clients registered: " + status.get());

@@ -3,6 +3,7 @@ package io.phial.chaos.clients;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.job.Scrape;
 import io.phial.chaos.job.Sheet;
 import io.phial.core.wire.Endpoint;
@@ -86,7 +87,8 @@ final class Storm {
               "--id-prefix",
               name);
       process =
-          cluster.startBench(name + "load", nodes.stream().map(port).toList(), args, this::take);
+          BenchLauncher.start(
+              cluster, name + "load", nodes.stream().map(port).toList(), args, this::take);
     }
 
     private void take(String line) {

@@ -3,8 +3,10 @@ package io.phial.chaos.membership;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.net.Host;
 import io.phial.chaos.net.NetLab;
+import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import io.phial.demo.ChildProcess;
 import io.phial.demo.DemoException;
@@ -132,18 +134,18 @@ public final class NetCluster implements AutoCloseable {
         child, command, environment, logs.resolve(child + ".log"), lines, warden);
   }
 
-  /** Clients on the host of a node, {@code phial bench} with these arguments, that beat to it. */
+  /**
+   * Clients on the host of a node, {@code phial-chaos bench} with these arguments, that beat to it.
+   */
   public ChildProcess startBench(String id, List<String> args, Consumer<String> lines)
       throws IOException {
     Host host = host(id);
     String child = "bench-" + id;
-    List<String> all = new ArrayList<>(List.of("bench", "--nodes"));
-    all.add(host.address() + ":" + BEAT_PORT);
-    all.addAll(args);
+    List<Endpoint> ports = List.of(new Endpoint(host.address(), BEAT_PORT));
     ChildProcess process =
         ChildProcess.start(
             child,
-            host.command(JavaCommand.phial(BENCH_MEGABYTES, all)),
+            host.command(BenchLauncher.command(BENCH_MEGABYTES, ports, args)),
             Map.of(),
             logs.resolve(child + ".log"),
             lines,

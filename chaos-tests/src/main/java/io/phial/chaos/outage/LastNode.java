@@ -1,5 +1,6 @@
 package io.phial.chaos.outage;
 
+import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.job.Sheet;
 import io.phial.demo.ChildProcess;
 import io.phial.demo.ClusterSpec;
@@ -30,7 +31,7 @@ final class LastNode {
   void measure(Sheet sheet) throws Exception {
     try (DemoCluster cluster = new DemoCluster(ClusterSpec.defaults().withSeed(seed))) {
       cluster.start();
-      ChildProcess bench = cluster.startBench(cluster.nodes(), clients(), line -> {});
+      ChildProcess bench = BenchLauncher.start(cluster, cluster.nodes(), clients(), line -> {});
       DemoNode last = cluster.nodes().get(0);
       long missing = listed.missing(last, PREFIX, "ALIVE", CLIENTS);
       long position = cluster.verdicts().position();

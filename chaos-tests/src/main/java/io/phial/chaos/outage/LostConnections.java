@@ -1,5 +1,6 @@
 package io.phial.chaos.outage;
 
+import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.job.Sheet;
 import io.phial.core.wire.Endpoint;
 import io.phial.demo.ChildProcess;
@@ -65,7 +66,7 @@ final class LostConnections {
             "1h",
             "--id-prefix",
             PREFIX);
-    return cluster.startBench("connections", ports, args, line -> {});
+    return BenchLauncher.start(cluster, "connections", ports, args, line -> {});
   }
 
   private static boolean lives(String id) {

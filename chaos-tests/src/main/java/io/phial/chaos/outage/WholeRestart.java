@@ -1,5 +1,6 @@
 package io.phial.chaos.outage;
 
+import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.job.Sheet;
 import io.phial.demo.ChildProcess;
 import io.phial.demo.ClientRow;
@@ -80,9 +81,9 @@ final class WholeRestart {
   private void measure(Sheet sheet, DemoCluster cluster) throws Exception {
     DemoNode first = cluster.nodes().get(0);
     ChildProcess quick =
-        cluster.startBench(cluster.nodes(), clients(QUICK, QUICK_CLIENTS, 500), l -> {});
+        BenchLauncher.start(cluster, cluster.nodes(), clients(QUICK, QUICK_CLIENTS, 500), l -> {});
     ChildProcess slow =
-        cluster.startBench(cluster.nodes(), clients(SLOW, SLOW_CLIENTS, 30_000), l -> {});
+        BenchLauncher.start(cluster, cluster.nodes(), clients(SLOW, SLOW_CLIENTS, 30_000), l -> {});
     for (int i = 0; i < LEAVING_CLIENTS; i++) {
       say(first, "PUT", LEAVING + i);
     }

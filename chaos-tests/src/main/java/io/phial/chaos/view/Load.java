@@ -3,6 +3,7 @@ package io.phial.chaos.view;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.chaos.bench.BenchLauncher;
 import io.phial.demo.ChildProcess;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
@@ -10,7 +11,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** The clients: {@code phial bench} in a process of its own, and what it last said of them. */
+/**
+ * The clients: {@code phial-chaos bench} in a process of its own, and what it last said of them.
+ */
 final class Load implements AutoCloseable {
   static final String PREFIX = "bench-";
 
@@ -37,7 +40,7 @@ final class Load implements AutoCloseable {
             "4000",
             "--id-prefix",
             PREFIX);
-    process = cluster.startBench(nodes, args, this::take);
+    process = BenchLauncher.start(cluster, nodes, args, this::take);
   }
 
   private void take(String line) {

@@ -97,6 +97,16 @@ public final class DrivenClient {
     beater.background(value, nowNanos);
   }
 
+  /** The index of the node that it beats to. */
+  public int node() {
+    return beater.node();
+  }
+
+  /** Registers again at the node of this index, as after a network outage. */
+  public void rejoin(int node, long nowNanos) {
+    beater.rejoin(node, nowNanos);
+  }
+
   /** Says goodbye; goes on needing its calls until {@link #isOver}, a second or so. */
   public void leave(long nowNanos) {
     beater.goodbye(nowNanos);

@@ -161,10 +161,7 @@ public final class Phial implements AutoCloseable {
    */
   public void beat(String payload) {
     requireManual();
-    if (!BeatLine.isPayload(payload)) {
-      throw new IllegalArgumentException(
-          "payload must be at most 64 printable characters without blanks, was " + payload);
-    }
+    requirePayload(payload);
     channel.loop().execute(() -> channel.beat(payload, System.nanoTime()));
   }
 
@@ -197,6 +194,13 @@ public final class Phial implements AutoCloseable {
     }
     channel.loop().execute(() -> channel.handOver((int) limit.toMillis(), System.nanoTime()));
     awaitEnd();
+  }
+
+  private static void requirePayload(String payload) {
+    if (!BeatLine.isPayload(payload)) {
+      throw new IllegalArgumentException(
+          "payload must be at most 64 printable characters without blanks, was " + payload);
+    }
   }
 
   private void requireManual() {
@@ -391,10 +395,22 @@ public final class Phial implements AutoCloseable {
      *     UDP
      */
     public DrivenClient driven(DrivenClient.Network network) {
+      return driven(network, "");
+    }
+
+    /**
+     * The same with a fixed payload in every beat that asks for an answer.
+     *
+     * @param network takes what it sends
+     * @param payload up to 64 printable ASCII characters without blanks; empty for none
+     */
+    public DrivenClient driven(DrivenClient.Network network, String payload) {
+      requirePayload(payload);
       if (transport != Transport.UDP) {
         throw new IllegalArgumentException("transport must be UDP, was " + transport);
       }
-      return new DrivenClient(options(), new GuardedListener(listener, () -> {}), random, network);
+      return new DrivenClient(
+          options().saying(payload), new GuardedListener(listener, () -> {}), random, network);
     }
 
     private BeaterOptions options() {

@@ -9,16 +9,10 @@ import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Registration;
 import io.phial.core.wire.SessionKey;
 import io.phial.testkit.Fuzz;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
-import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
-import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -132,36 +126,5 @@ class AnswersFuzzTest {
       beater.onWake(now);
     }
     assertThat(beater.isDone()).isFalse();
-  }
-
-  @Example
-  void shouldRegisterAFleetAtANodeThatTalksNonsenseFirst() throws Exception {
-    try (DatagramSocket node = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
-      node.setSoTimeout(20_000);
-      Endpoint endpoint = new Endpoint("127.0.0.1", node.getLocalPort());
-      UdpFleet.Options options =
-          new UdpFleet.Options(
-              List.of(endpoint), 1, "f-", Duration.ofMillis(10), 0, 1, 1_000, 1, 7);
-      Fuzz fuzz = new Fuzz(7);
-      try (UdpFleet fleet = new UdpFleet(options, new StandingListener() {}, late -> {})) {
-        fleet.start();
-        DatagramPacket packet = new DatagramPacket(new byte[512], 512);
-        for (int asks = 0; fleet.totals().acknowledged() < 20; asks++) {
-          assertThat(asks).as("questions until twenty beats were acknowledged").isLessThan(20_000);
-          packet.setLength(512);
-          node.receive(packet);
-          byte[] asked = Arrays.copyOf(packet.getData(), packet.getLength());
-          List<byte[]> valid = answers(asked);
-          for (int i = 0; i < 20; i++) {
-            send(node, packet, fuzz.bytes(valid));
-          }
-          send(node, packet, valid.get(asked.length >= Registration.HELLO_BYTES_MIN ? 1 : 0));
-        }
-      }
-    }
-  }
-
-  private static void send(DatagramSocket node, DatagramPacket to, byte[] bytes) throws Exception {
-    node.send(new DatagramPacket(bytes, bytes.length, to.getSocketAddress()));
   }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * interface and so is reached by reflection; where it is missing or the JVM runs with {@code -Xrs},
  * a shutdown hook takes its place.
  */
-final class StopSignals {
+public final class StopSignals {
   private static final List<String> NAMES = List.of("TERM", "INT", "HUP");
   private static final int SIGNALLED = 128;
 
@@ -29,7 +29,7 @@ final class StopSignals {
   }
 
   /** Follows the signals of this process once installed. */
-  static StopSignals ofProcess() {
+  public static StopSignals ofProcess() {
     return new StopSignals(true);
   }
 
@@ -43,7 +43,7 @@ final class StopSignals {
    *
    * @param stopMillisMax a hook waits at most this long for {@link #finished}
    */
-  void install(long stopMillisMax) {
+  public void install(long stopMillisMax) {
     if (!isOfProcess) {
       return;
     }
@@ -68,12 +68,12 @@ final class StopSignals {
   }
 
   /** True once a stop is wanted. */
-  boolean isRequested() {
+  public boolean isRequested() {
     return requested.getCount() == 0;
   }
 
   /** The graceful stop is over. */
-  void finished() {
+  public void finished() {
     finished.countDown();
   }
 

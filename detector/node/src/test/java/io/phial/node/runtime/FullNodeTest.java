@@ -4,10 +4,7 @@ import static io.phial.node.runtime.NodeFixture.await;
 import static io.phial.node.runtime.NodeFixture.config;
 import static io.phial.node.runtime.NodeFixture.until;
 
-import io.phial.client.StandingListener;
-import io.phial.client.UdpFleet;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,12 +20,9 @@ class FullNodeTest {
         Map.of("clients.max", Integer.toString(CLIENTS), "node.event-loops", "4");
     PhialNode node = new PhialNode(config("n1", options), "test");
     await(node.start());
-    UdpFleet.Options fleet =
-        new UdpFleet.Options(
-            List.of(node.info().udp()), CLIENTS, "c", Duration.ofSeconds(5), 0, 4, 2_000, 1, 1);
-    try (UdpFleet clients = new UdpFleet(fleet, new StandingListener() {}, late -> {})) {
-      clients.start();
-      until("all to be registered", () -> clients.totals().registered() == CLIENTS);
+    try (UdpClients clients = new UdpClients()) {
+      clients.connect(node, CLIENTS, "c", Duration.ofSeconds(5));
+      until("all to be registered", () -> clients.registered() == CLIENTS);
     } finally {
       await(node.stop());
     }

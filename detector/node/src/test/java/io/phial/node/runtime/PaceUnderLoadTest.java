@@ -8,8 +8,6 @@ import static io.phial.node.runtime.NodeFixture.until;
 import static io.phial.node.runtime.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.client.StandingListener;
-import io.phial.client.UdpFleet;
 import io.phial.node.config.NodeConfig;
 import java.time.Duration;
 import java.util.List;
@@ -76,8 +74,9 @@ class PaceUnderLoadTest {
       untilLast(node, "follower", "ALIVE");
       untilLast(node, "keeper", "ALIVE");
       assertThat(interval("follower")).isEqualTo(250);
-      try (UdpFleet crowd = crowd()) {
-        crowd.start();
+      try (UdpClients crowd = new UdpClients()) {
+        // Enough beats to keep the node busier than it wants to be.
+        crowd.connect(node, 4_000, "crowd-", Duration.ofMillis(100));
         until("a longer interval: " + follower.output(), () -> interval("follower") >= 500);
       }
       assertThat(interval("keeper")).isEqualTo(1_000);
@@ -94,13 +93,5 @@ class PaceUnderLoadTest {
 
   private static long interval(String id) throws Exception {
     return json(node, "/v1/clients/" + id).path("intervalMs").asLong();
-  }
-
-  /** Enough beats to keep the node busier than it wants to be. */
-  private static UdpFleet crowd() {
-    UdpFleet.Options options =
-        new UdpFleet.Options(
-            List.of(node.info().udp()), 4_000, "crowd-", Duration.ofMillis(100), 0, 4, 2_000, 1, 7);
-    return new UdpFleet(options, new StandingListener() {}, late -> {});
   }
 }

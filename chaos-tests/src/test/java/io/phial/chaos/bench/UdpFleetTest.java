@@ -1,8 +1,9 @@
-package io.phial.client;
+package io.phial.chaos.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.client.StandingListener;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Registration;
@@ -133,8 +134,9 @@ class UdpFleetTest {
         new Endpoint("127.0.0.1", ((InetSocketAddress) socket.getLocalAddress()).getPort());
     UdpFleet.Options options =
         new UdpFleet.Options(List.of(endpoint), 20, "f-", Duration.ofMillis(50), 0, 2, 5_000, 7, 1);
-    Habits habits = new Habits(0.2, 50, 8);
-    try (UdpFleet fleet = new UdpFleet(options, habits, new StandingListener() {}, nanos -> {})) {
+    UdpFaultOptions faultOptions = new UdpFaultOptions(0.2, 50, 8);
+    try (UdpFleet fleet =
+        new UdpFleet(options, faultOptions, new StandingListener() {}, nanos -> {})) {
       fleet.start();
       until(() -> fleet.totals().registrations() > 60 && incarnations.size() > 40);
       until(() -> fleet.totals().beats() - fleet.totals().acknowledged() > 20);
@@ -144,8 +146,8 @@ class UdpFleetTest {
   }
 
   @Test
-  void shouldRefuseHabitsOutOfBounds() {
-    assertThatThrownBy(() -> new Habits(1.5, 0, 0))
+  void shouldRefuseFaultOptionsOutOfBounds() {
+    assertThatThrownBy(() -> new UdpFaultOptions(1.5, 0, 0))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("loss must be 0 to 99%, was 1.5");
   }

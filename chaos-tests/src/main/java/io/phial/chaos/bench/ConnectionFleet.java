@@ -1,4 +1,4 @@
-package io.phial.node.load;
+package io.phial.chaos.bench;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -9,7 +9,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.phial.client.UdpFleet.Totals;
+import io.phial.chaos.bench.UdpFleet.Totals;
 import io.phial.core.wire.Endpoint;
 import java.util.ArrayDeque;
 import java.util.SplittableRandom;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * is made anew after a pause with full jitter. Thread-safe; the consumers are called on the fleet's
  * thread.
  */
-public final class ConnectionFleet implements AutoCloseable {
+final class ConnectionFleet implements AutoCloseable {
   private static final long TURN_MILLIS = 10;
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final long BACKOFF_NANOS_MAX = 30 * SECOND_NANOS;
@@ -30,7 +30,7 @@ public final class ConnectionFleet implements AutoCloseable {
   private static final int UNANSWERED_MAX = 64;
   private static final int SOURCE_CLIENTS = 20_000;
 
-  private final LoadOptions options;
+  private final ConnectionFleetOptions options;
   private final LongConsumer roundTripNanos;
   private final LongConsumer lateNanos;
   private final SplittableRandom random;
@@ -58,7 +58,8 @@ public final class ConnectionFleet implements AutoCloseable {
    * @param roundTripNanos told how long each answer took
    * @param lateNanos told how late each beat was sent
    */
-  public ConnectionFleet(LoadOptions options, LongConsumer roundTripNanos, LongConsumer lateNanos) {
+  ConnectionFleet(
+      ConnectionFleetOptions options, LongConsumer roundTripNanos, LongConsumer lateNanos) {
     this.options = options;
     this.roundTripNanos = roundTripNanos;
     this.lateNanos = lateNanos;
@@ -68,7 +69,7 @@ public final class ConnectionFleet implements AutoCloseable {
   }
 
   /** Begins to connect the clients. */
-  public void start() {
+  void start() {
     loop.execute(
         () -> {
           beganNanos = System.nanoTime();
@@ -78,7 +79,7 @@ public final class ConnectionFleet implements AutoCloseable {
   }
 
   /** The clients from one number up to another end their connections without a word. */
-  public void abandon(int from, int until) {
+  void abandon(int from, int until) {
     loop.execute(
         () -> {
           for (int i = Math.max(0, from); i < Math.min(until, clients.length); i++) {
@@ -95,7 +96,7 @@ public final class ConnectionFleet implements AutoCloseable {
    *
    * @param lost the number of a node that is gone; -1 for none
    */
-  public void rejoin(int lost) {
+  void rejoin(int lost) {
     loop.execute(
         () -> {
           for (int i = 0; i < started; i++) {
@@ -108,7 +109,7 @@ public final class ConnectionFleet implements AutoCloseable {
   }
 
   /** How it stands, as of the last turn. */
-  public Totals totals() {
+  Totals totals() {
     return totals;
   }
 
@@ -137,10 +138,10 @@ public final class ConnectionFleet implements AutoCloseable {
   }
 
   /** One client; it survives its connections. */
-  private final class Client implements Speaker.Ears {
+  private final class Client implements ClientHandler.Listener {
     private final int index;
     private final ArrayDeque<Long> sentNanos = new ArrayDeque<>(2);
-    private @Nullable Speaker speaker;
+    private @Nullable ClientHandler speaker;
     private @Nullable ChannelHandlerContext context;
     private long incarnation = options.incarnation();
     private long dueNanos;
@@ -158,11 +159,11 @@ public final class ConnectionFleet implements AutoCloseable {
         return;
       }
       Endpoint node = options.node(index + attempts);
-      Speaker next =
+      ClientHandler next =
           options
               .protocol()
               .speaker(
-                  new Speaker.Role(
+                  new ClientHandler.Role(
                       options.id(index), incarnation, node, options.interval(), payload, this));
       speaker = next;
       Bootstrap bootstrap =
@@ -196,7 +197,7 @@ public final class ConnectionFleet implements AutoCloseable {
       arm();
     }
 
-    private @Nullable ChannelHandlerContext clientContext(Speaker of) {
+    private @Nullable ChannelHandlerContext clientContext(ClientHandler of) {
       Channel channel = channel();
       return channel == null ? null : channel.pipeline().context(of);
     }
@@ -224,7 +225,7 @@ public final class ConnectionFleet implements AutoCloseable {
       }
       long nowNanos = System.nanoTime();
       lateNanos.accept(nowNanos - atNanos);
-      Speaker own = speaker;
+      ClientHandler own = speaker;
       if (own != null
           && sentNanos.size() < UNANSWERED_MAX
           && (options.loss() == 0 || random.nextDouble() >= options.loss())) {
@@ -296,9 +297,9 @@ public final class ConnectionFleet implements AutoCloseable {
 
     /** Builds the pipeline of a new connection. */
     private final class Setup extends ChannelInitializer<Channel> {
-      private final Speaker of;
+      private final ClientHandler of;
 
-      Setup(Speaker of) {
+      Setup(ClientHandler of) {
         this.of = of;
       }
 

@@ -1,4 +1,4 @@
-package io.phial.node.load;
+package io.phial.chaos.bench;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -6,9 +6,9 @@ import io.phial.core.wire.Endpoint;
 import java.time.Duration;
 
 /** One connection's side of a protocol; belongs to its event loop. */
-abstract class Speaker extends ChannelInboundHandlerAdapter {
+abstract class ClientHandler extends ChannelInboundHandlerAdapter {
   /** Hears what became of the connection. */
-  interface Ears {
+  interface Listener {
     /** The node took the client. */
     void onWelcome();
 
@@ -27,14 +27,19 @@ abstract class Speaker extends ChannelInboundHandlerAdapter {
    * @param node where it is connected to
    * @param interval promised
    * @param payload of each beat; may be empty
-   * @param ears told of answers
+   * @param listener told of answers
    */
   record Role(
-      String id, long incarnation, Endpoint node, Duration interval, String payload, Ears ears) {}
+      String id,
+      long incarnation,
+      Endpoint node,
+      Duration interval,
+      String payload,
+      Listener listener) {}
 
   final Role role;
 
-  Speaker(Role role) {
+  ClientHandler(Role role) {
     this.role = role;
   }
 
@@ -49,7 +54,7 @@ abstract class Speaker extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    role.ears().onEnd();
+    role.listener().onEnd();
   }
 
   @Override

@@ -1,4 +1,4 @@
-package io.phial.node.load;
+package io.phial.chaos.bench;
 
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
@@ -15,12 +15,12 @@ import io.netty.handler.codec.mqtt.MqttVersion;
 import io.netty.util.ReferenceCountUtil;
 
 /** MQTT 3.1.1: PINGREQ is a beat, or PUBLISH with QoS 1 when there is a payload. */
-final class MqttSpeaker extends Speaker {
+final class MqttClientHandler extends ClientHandler {
   private static final int KEEP_ALIVE_SECONDS_MAX = 65_535;
 
   private int packetId;
 
-  MqttSpeaker(Role role) {
+  MqttClientHandler(Role role) {
     super(role);
   }
 
@@ -79,11 +79,11 @@ final class MqttSpeaker extends Speaker {
       } else if (packet instanceof MqttConnAckMessage answer) {
         if (answer.variableHeader().connectReturnCode()
             == MqttConnectReturnCode.CONNECTION_ACCEPTED) {
-          role.ears().onWelcome();
+          role.listener().onWelcome();
         }
       } else if (packet.fixedHeader().messageType() == MqttMessageType.PINGRESP
           || packet.fixedHeader().messageType() == MqttMessageType.PUBACK) {
-        role.ears().onAck();
+        role.listener().onAck();
       }
     } finally {
       ReferenceCountUtil.release(message);

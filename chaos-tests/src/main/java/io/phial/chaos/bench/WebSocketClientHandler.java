@@ -1,4 +1,4 @@
-package io.phial.node.load;
+package io.phial.chaos.bench;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
@@ -15,10 +15,10 @@ import io.netty.util.ReferenceCountUtil;
 import java.net.URI;
 
 /** RFC 6455: text messages are beats; the node's pings are answered as well. */
-final class WebSocketSpeaker extends Speaker {
+final class WebSocketClientHandler extends ClientHandler {
   private static final int ANSWER_BYTES_MAX = 8_192;
 
-  WebSocketSpeaker(Role role) {
+  WebSocketClientHandler(Role role) {
     super(role);
   }
 
@@ -49,7 +49,7 @@ final class WebSocketSpeaker extends Speaker {
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (event == ClientHandshakeStateEvent.HANDSHAKE_COMPLETE) {
-      role.ears().onWelcome();
+      role.listener().onWelcome();
     }
   }
 
@@ -68,7 +68,7 @@ final class WebSocketSpeaker extends Speaker {
   public void channelRead(ChannelHandlerContext context, Object message) {
     try {
       if (message instanceof TextWebSocketFrame text && text.text().equals("ACK")) {
-        role.ears().onAck();
+        role.listener().onAck();
       }
     } finally {
       ReferenceCountUtil.release(message);

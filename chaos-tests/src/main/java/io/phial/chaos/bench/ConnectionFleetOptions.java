@@ -1,4 +1,4 @@
-package io.phial.node.load;
+package io.phial.chaos.bench;
 
 import io.phial.core.wire.Endpoint;
 import java.time.Duration;
@@ -20,8 +20,8 @@ import java.util.List;
  * @param incarnation of every client; grows when it comes back
  * @param seed of phases, jitter, loss and churn
  */
-public record LoadOptions(
-    LoadProtocol protocol,
+record ConnectionFleetOptions(
+    ConnectionProtocol protocol,
     List<Endpoint> nodes,
     int clients,
     String idPrefix,
@@ -34,13 +34,13 @@ public record LoadOptions(
     long incarnation,
     long seed) {
   /** More do not fit behind one address and one table of files. */
-  public static final int CLIENTS_MAX = 60_000;
+  static final int CLIENTS_MAX = 60_000;
 
   /** What a line of the plain protocol can carry. */
-  public static final int PAYLOAD_BYTES_MAX = 64;
+  static final int PAYLOAD_BYTES_MAX = 64;
 
   /** Checks the bounds. */
-  public LoadOptions {
+  ConnectionFleetOptions {
     nodes = List.copyOf(nodes);
     check(!nodes.isEmpty(), "nodes must be 1 or more", nodes.size());
     check(clients >= 1 && clients <= CLIENTS_MAX, "clients must be 1 to 60000", clients);

@@ -1,4 +1,4 @@
-package io.phial.node.cli;
+package io.phial.chaos.bench;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;

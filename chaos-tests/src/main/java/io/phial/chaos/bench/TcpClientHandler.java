@@ -1,17 +1,17 @@
-package io.phial.node.load;
+package io.phial.chaos.bench;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
 
 /** Plain lines: the first names the client, bare ones follow. */
-final class TcpSpeaker extends Speaker {
+final class TcpClientHandler extends ClientHandler {
   private static final byte[] ACK_END = {'K', '\n'};
 
   private boolean welcome;
   private byte last;
 
-  TcpSpeaker(Role role) {
+  TcpClientHandler(Role role) {
     super(role);
   }
 
@@ -63,10 +63,10 @@ final class TcpSpeaker extends Speaker {
 
   private void onAck() {
     if (welcome) {
-      role.ears().onAck();
+      role.listener().onAck();
     } else {
       welcome = true;
-      role.ears().onWelcome();
+      role.listener().onWelcome();
     }
   }
 }

@@ -1,4 +1,4 @@
-package io.phial.node.cli;
+package io.phial.chaos.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * Counts what a node says about the clients of a load, as its API streams it. A verdict against a
  * client that was not stopped is wrong. Thread-safe.
  */
-final class Verdicts implements AutoCloseable {
+final class VerdictCounts implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String DATA = "data: ";
 
@@ -32,7 +32,7 @@ final class Verdicts implements AutoCloseable {
   private volatile boolean closed;
 
   /** Opens the stream; waits for it at most 5 s. */
-  Verdicts(Endpoint api, String idPrefix) {
+  VerdictCounts(Endpoint api, String idPrefix) {
     this.idPrefix = idPrefix;
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://" + api + "/v1/events")).build();

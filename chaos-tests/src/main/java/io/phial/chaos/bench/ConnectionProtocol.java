@@ -1,11 +1,11 @@
-package io.phial.node.load;
+package io.phial.chaos.bench;
 
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The protocols with connections that a fleet can speak. */
-public enum LoadProtocol {
+enum ConnectionProtocol {
   /** Plain lines. */
   TCP,
   /** RFC 6455. */
@@ -16,18 +16,18 @@ public enum LoadProtocol {
   HTTP;
 
   /** By its lower-case name. */
-  public static Optional<LoadProtocol> named(String name) {
+  static Optional<ConnectionProtocol> named(String name) {
     return Stream.of(values())
         .filter(protocol -> protocol.name().toLowerCase(Locale.ROOT).equals(name))
         .findFirst();
   }
 
-  Speaker speaker(Speaker.Role role) {
+  ClientHandler speaker(ClientHandler.Role role) {
     return switch (this) {
-      case TCP -> new TcpSpeaker(role);
-      case WEBSOCKET -> new WebSocketSpeaker(role);
-      case MQTT -> new MqttSpeaker(role);
-      case HTTP -> new HttpSpeaker(role);
+      case TCP -> new TcpClientHandler(role);
+      case WEBSOCKET -> new WebSocketClientHandler(role);
+      case MQTT -> new MqttClientHandler(role);
+      case HTTP -> new HttpClientHandler(role);
     };
   }
 }

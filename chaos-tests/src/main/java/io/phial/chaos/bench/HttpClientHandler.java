@@ -1,4 +1,4 @@
-package io.phial.node.load;
+package io.phial.chaos.bench;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -15,12 +15,12 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 
 /** Requests over a connection that is kept alive; the first registers. */
-final class HttpSpeaker extends Speaker {
+final class HttpClientHandler extends ClientHandler {
   private static final int ANSWER_BYTES_MAX = 8_192;
 
   private boolean welcome;
 
-  HttpSpeaker(Role role) {
+  HttpClientHandler(Role role) {
     super(role);
   }
 
@@ -62,10 +62,10 @@ final class HttpSpeaker extends Speaker {
     try {
       if (message instanceof FullHttpResponse answer && answer.status().code() == 200) {
         if (welcome) {
-          role.ears().onAck();
+          role.listener().onAck();
         } else {
           welcome = true;
-          role.ears().onWelcome();
+          role.listener().onWelcome();
         }
       }
     } finally {

@@ -1,13 +1,9 @@
-package io.phial.node.cli;
+package io.phial.chaos.bench;
 
-import io.phial.client.Habits;
 import io.phial.client.StandingListener;
-import io.phial.client.UdpFleet;
 import io.phial.core.wire.Endpoint;
+import io.phial.node.cli.StopSignals;
 import io.phial.node.config.Durations;
-import io.phial.node.load.ConnectionFleet;
-import io.phial.node.load.LoadOptions;
-import io.phial.node.load.LoadProtocol;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -26,6 +22,7 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -39,24 +36,25 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "bench",
+    mixinStandardHelpOptions = true,
     description = {
       "Load nodes with many clients from one process and report.",
       "Lines on standard input: 'abandon FROM UNTIL' stops these clients without a goodbye, 'rejoin"
           + " N' has all clients register anew at once, at other nodes than the N-th (from 0; -1 for"
           + " none), 'reset' forgets the latencies until then, 'stop' ends."
     })
-final class BenchCommand implements Callable<Integer> {
+public final class BenchCommand implements Callable<Integer> {
   private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
   private static final long TURN_MILLIS = 50;
   private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final StopSignals signals;
+  private final StopSignals signals = StopSignals.ofProcess();
   private final Histogram roundTrips = new ConcurrentHistogram(1_000, LATENCY_NANOS_MAX, 3);
   private final Histogram lateness = new ConcurrentHistogram(1_000, LATENCY_NANOS_MAX, 3);
   private final RefusalCounts refused = new RefusalCounts();
   private final AtomicLong redirected = new AtomicLong();
   private volatile boolean stopAsked;
-  private volatile @Nullable Verdicts verdicts;
+  private volatile @Nullable VerdictCounts verdicts;
 
   @Option(
       names = "--protocol",
@@ -165,16 +163,16 @@ final class BenchCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec;
 
-  BenchCommand(StopSignals signals) {
-    this.signals = signals;
-  }
+  BenchCommand() {}
 
   @Override
   public Integer call() throws InterruptedException {
     Duration lasts = duration("--duration", duration);
+    // By default Netty runs tasks for up to a second before it reads the answers.
+    System.getProperties().putIfAbsent("io.netty.eventLoop.maxTaskProcessingQuantumMs", "100");
     Fleet fleet = fleet();
     signals.install(TimeUnit.SECONDS.toMillis(10));
-    try (Verdicts heard = api == null ? null : verdicts(api)) {
+    try (VerdictCounts heard = api == null ? null : verdicts(api)) {
       verdicts = heard;
       fleet.start();
       startSteering(fleet);
@@ -191,7 +189,7 @@ final class BenchCommand implements Callable<Integer> {
       // The last turn of counting.
       TimeUnit.MILLISECONDS.sleep(4 * TURN_MILLIS);
       report("summary", fleet.totals(), begun);
-      return fleet.totals().acknowledged() > 0 ? Main.OK : Main.FAILED;
+      return fleet.totals().acknowledged() > 0 ? ExitCode.OK : ExitCode.SOFTWARE;
     } finally {
       fleet.close();
       signals.finished();
@@ -232,11 +230,11 @@ final class BenchCommand implements Callable<Integer> {
 
   private Fleet fleet() {
     if (protocol.equals("udp")) {
-      UdpFleet udp = new UdpFleet(options(), habits(), new Ears(), this::late);
+      UdpFleet udp = new UdpFleet(options(), faultOptions(), new Listener(), this::late);
       return new Fleet(udp::start, udp::totals, udp::abandon, udp::rejoin, udp::close);
     }
-    LoadProtocol spoken =
-        LoadProtocol.named(protocol)
+    ConnectionProtocol spoken =
+        ConnectionProtocol.named(protocol)
             .orElseThrow(
                 () ->
                     new ParameterException(
@@ -252,9 +250,9 @@ final class BenchCommand implements Callable<Integer> {
         connections::close);
   }
 
-  private LoadOptions loadOptions(LoadProtocol spoken) {
+  private ConnectionFleetOptions loadOptions(ConnectionProtocol spoken) {
     try {
-      return new LoadOptions(
+      return new ConnectionFleetOptions(
           spoken,
           endpoints(),
           clients,
@@ -272,8 +270,8 @@ final class BenchCommand implements Callable<Integer> {
     }
   }
 
-  private Verdicts verdicts(String address) {
-    return new Verdicts(read("--api", "host:port", address, Endpoint::parse), idPrefix);
+  private VerdictCounts verdicts(String address) {
+    return new VerdictCounts(read("--api", "host:port", address, Endpoint::parse), idPrefix);
   }
 
   private List<Endpoint> endpoints() {
@@ -316,9 +314,9 @@ final class BenchCommand implements Callable<Integer> {
     }
   }
 
-  private Habits habits() {
+  private UdpFaultOptions faultOptions() {
     try {
-      return new Habits(lossPercent / 100, churnPerSecond, payloadBytes);
+      return new UdpFaultOptions(lossPercent / 100, churnPerSecond, payloadBytes);
     } catch (IllegalArgumentException e) {
       throw new ParameterException(spec.commandLine(), "--" + e.getMessage(), e);
     }
@@ -365,7 +363,7 @@ final class BenchCommand implements Callable<Integer> {
       String[] words = line.split(" ", -1);
       int from = Integer.parseInt(words[1]);
       int until = Integer.parseInt(words[2]);
-      Verdicts heard = verdicts;
+      VerdictCounts heard = verdicts;
       if (heard != null) {
         heard.expect(from, until);
       }
@@ -435,7 +433,7 @@ final class BenchCommand implements Callable<Integer> {
   }
 
   /** Hears of all clients. */
-  private final class Ears implements StandingListener {
+  private final class Listener implements StandingListener {
     @Override
     public void onAcknowledged(Endpoint node, Duration roundTrip) {
       roundTrip(roundTrip.toNanos());

@@ -1,4 +1,4 @@
-package io.phial.client;
+package io.phial.chaos.bench;
 
 import org.jspecify.annotations.Nullable;
 
@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * Lauck 1987, scheme 6). To put one in, move it or take it out costs the same however many there
  * are. Belongs to one thread.
  */
-final class WakeWheel<T extends WakeWheel.Sleeper<T>> {
+final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
   /** Somebody wakes up to so much later than wanted. */
   static final long TICK_NANOS = 1_000_000L;
 
@@ -41,7 +41,7 @@ final class WakeWheel<T extends WakeWheel.Sleeper<T>> {
   private @Nullable T at;
 
   /** Creates an empty wheel whose time begins now. */
-  WakeWheel(long nowNanos) {
+  ClientTimingWheel(long nowNanos) {
     startNanos = nowNanos;
   }
 

@@ -1,4 +1,4 @@
-package io.phial.client;
+package io.phial.chaos.bench;
 
 import io.phial.core.wire.BeatCodec;
 
@@ -10,12 +10,12 @@ import io.phial.core.wire.BeatCodec;
  * @param payloadBytes printable bytes that each beat carries, 0 to {@value
  *     BeatCodec#PAYLOAD_BYTES_MAX}
  */
-public record Habits(double loss, double churnPerSecond, int payloadBytes) {
+record UdpFaultOptions(double loss, double churnPerSecond, int payloadBytes) {
   /** Nothing gets lost, all stay, and they have nothing to say. */
-  public static final Habits NONE = new Habits(0, 0, 0);
+  static final UdpFaultOptions NONE = new UdpFaultOptions(0, 0, 0);
 
   /** Checks the bounds. */
-  public Habits {
+  UdpFaultOptions {
     check(loss >= 0 && loss <= 0.99, "loss must be 0 to 99%", loss);
     check(churnPerSecond >= 0, "churn must be 0 or more", churnPerSecond);
     check(

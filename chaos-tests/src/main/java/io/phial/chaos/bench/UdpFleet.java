@@ -1,6 +1,9 @@
-package io.phial.client;
+package io.phial.chaos.bench;
 
-import io.phial.core.registry.Transport;
+import io.phial.client.DrivenClient;
+import io.phial.client.Phial;
+import io.phial.client.Standing;
+import io.phial.client.StandingListener;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.Endpoint;
 import java.io.IOException;
@@ -28,11 +31,11 @@ import org.jspecify.annotations.Nullable;
  * find their client by session, or by nonce while it registers.
  *
  * <p>Thread-safe; the listener is called on the fleet's thread for all clients alike. A client
- * costs some 700 bytes here.
+ * costs some 800 bytes here.
  */
-public final class UdpFleet implements AutoCloseable {
+final class UdpFleet implements AutoCloseable {
   /** The most clients of one fleet. */
-  public static final int CLIENTS_MAX = 1_000_000;
+  static final int CLIENTS_MAX = 1_000_000;
 
   private static final int BUFFER_BYTES = 4 << 20;
   private static final int DATAGRAM_BYTES_MAX = 256;
@@ -55,13 +58,13 @@ public final class UdpFleet implements AutoCloseable {
   private final @Nullable Client[] clients;
   private final Map<Long, Client> byNonce = new HashMap<>();
   private final Map<Integer, Client> bySession = new HashMap<>();
-  private final WakeWheel<Client> wakes = new WakeWheel<>(System.nanoTime());
+  private final ClientTimingWheel<Client> wakes = new ClientTimingWheel<>(System.nanoTime());
   private final ConcurrentLinkedQueue<Runnable> commands = new ConcurrentLinkedQueue<>();
   private final StandingListener listener;
   private final LongConsumer lateNanos;
   private final SplittableRandom random;
   private final String payload;
-  private final Unrest unrest;
+  private final UdpFaultInjector faults;
   private int started;
   private long beganNanos;
   private volatile boolean closed;
@@ -80,7 +83,7 @@ public final class UdpFleet implements AutoCloseable {
    * @param incarnation of every client; grows when it comes back
    * @param seed of phases, jitter, loss and churn
    */
-  public record Options(
+  record Options(
       List<Endpoint> nodes,
       int clients,
       String idPrefix,
@@ -91,7 +94,7 @@ public final class UdpFleet implements AutoCloseable {
       long incarnation,
       long seed) {
     /** Checks the bounds. */
-    public Options {
+    Options {
       nodes = List.copyOf(nodes);
       check(!nodes.isEmpty(), "nodes must be 1 or more", nodes.size());
       check(clients >= 1 && clients <= CLIENTS_MAX, "clients must be 1 to 1000000", clients);
@@ -117,7 +120,7 @@ public final class UdpFleet implements AutoCloseable {
    * @param registrations that succeeded
    * @param sendsFailed datagrams that the socket did not take
    */
-  public record Totals(
+  record Totals(
       int started,
       int registered,
       long beats,
@@ -126,11 +129,12 @@ public final class UdpFleet implements AutoCloseable {
       long sendsFailed) {}
 
   /** One client with its place. */
-  private final class Client extends WakeWheel.Sleeper<Client> implements UdpOutbox {
+  private final class Client extends ClientTimingWheel.Sleeper<Client>
+      implements DrivenClient.Network {
     final DatagramChannel socket;
     final int first;
     private final int index;
-    UdpBeater beater;
+    DrivenClient protocol;
     long wantedNanos;
     boolean gone;
     long nonce;
@@ -140,43 +144,43 @@ public final class UdpFleet implements AutoCloseable {
       socket = sockets.get(index % sockets.size());
       first = index % nodes.size();
       this.index = index;
-      beater = live(options.incarnation());
+      protocol = live(options.incarnation());
     }
 
-    private UdpBeater live(long incarnation) {
+    private DrivenClient live(long incarnation) {
       List<Endpoint> mine = new ArrayList<>();
       for (int i = 0; i < nodes.size(); i++) {
         mine.add(options.nodes().get((first + i) % nodes.size()));
       }
-      BeaterOptions settings =
-          BeaterOptions.of(
-              options.idPrefix() + index,
-              mine,
-              Transport.UDP,
-              options.interval().toNanos(),
-              incarnation);
-      return new UdpBeater(settings.saying(payload), listener, random.split(), this);
+      return Phial.builder()
+          .id(options.idPrefix() + index)
+          .nodes(mine)
+          .interval(options.interval())
+          .incarnation(incarnation)
+          .listener(listener)
+          .random(random.split())
+          .driven(this, payload);
     }
 
     void leave(long nowNanos) {
-      if (!gone && beater.standing().registered()) {
-        beater.goodbye(nowNanos);
+      if (!gone && protocol.standing().registered()) {
+        protocol.leave(nowNanos);
         arm(nowNanos);
       }
     }
 
     /** It has said goodbye, and comes back as if its program had been started again. */
     private void comeBack(long nowNanos) {
-      Standing last = beater.standing();
+      Standing last = protocol.standing();
       pastBeats += last.beats();
       pastAcknowledged += last.acknowledged();
       pastRegistrations += last.registrations();
-      beater = live(options.incarnation() + ++returns);
-      beater.start(nowNanos);
+      protocol = live(options.incarnation() + ++returns);
+      protocol.start(nowNanos);
     }
 
     @Override
-    public void datagram(int node, byte[] data) {
+    public void send(int node, byte[] data) {
       int to = BeatCodec.session(data);
       if (to != 0 && to != session) {
         bySession.remove(session, this);
@@ -188,7 +192,7 @@ public final class UdpFleet implements AutoCloseable {
         nonce = ByteBuffer.wrap(data).getLong(NONCE_AT);
         byNonce.put(nonce, this);
       }
-      if (unrest.isLost()) {
+      if (faults.isLost()) {
         return;
       }
       try {
@@ -201,21 +205,11 @@ public final class UdpFleet implements AutoCloseable {
       }
     }
 
-    @Override
-    public boolean isKnown(int node) {
-      return true;
-    }
-
-    @Override
-    public void refresh(int node) {
-      // Addresses are numeric.
-    }
-
     void arm(long nowNanos) {
-      if (beater.isDone() && !gone) {
+      if (protocol.isOver() && !gone) {
         comeBack(nowNanos);
       }
-      long at = beater.wakeAtNanos();
+      long at = protocol.wakeAtNanos();
       if (!gone && (at != wantedNanos || !isAsleep())) {
         wantedNanos = at;
         long jitter = options.jitterNanos() == 0 ? 0 : random.nextLong(options.jitterNanos() + 1);
@@ -238,19 +232,22 @@ public final class UdpFleet implements AutoCloseable {
    * @param lateNanos told how late each wake-up of a client came, in nanoseconds
    * @throws UncheckedIOException when a socket cannot be opened
    */
-  public UdpFleet(Options options, StandingListener listener, LongConsumer lateNanos) {
-    this(options, Habits.NONE, listener, lateNanos);
+  UdpFleet(Options options, StandingListener listener, LongConsumer lateNanos) {
+    this(options, UdpFaultOptions.NONE, listener, lateNanos);
   }
 
-  /** The same with clients of other habits. */
-  public UdpFleet(
-      Options options, Habits habits, StandingListener listener, LongConsumer lateNanos) {
+  /** The same with loss, churn or payloads. */
+  UdpFleet(
+      Options options,
+      UdpFaultOptions faultOptions,
+      StandingListener listener,
+      LongConsumer lateNanos) {
     this.options = options;
     this.listener = listener;
     this.lateNanos = lateNanos;
     this.random = new SplittableRandom(options.seed());
-    this.payload = "x".repeat(habits.payloadBytes());
-    this.unrest = new Unrest(habits, random.split(), System.nanoTime());
+    this.payload = "x".repeat(faultOptions.payloadBytes());
+    this.faults = new UdpFaultInjector(faultOptions, random.split(), System.nanoTime());
     this.clients = new Client[options.clients()];
     for (Endpoint node : options.nodes()) {
       InetSocketAddress address = new InetSocketAddress(node.host(), node.port());
@@ -275,12 +272,12 @@ public final class UdpFleet implements AutoCloseable {
   }
 
   /** Begins to register the clients. */
-  public void start() {
+  void start() {
     thread.start();
   }
 
   /** The clients from one number up to another stop without a word, as if killed. */
-  public void abandon(int from, int until) {
+  void abandon(int from, int until) {
     commands.add(
         () -> {
           for (int i = Math.max(0, from); i < Math.min(until, clients.length); i++) {
@@ -302,14 +299,14 @@ public final class UdpFleet implements AutoCloseable {
    * @param lost the number of a node that is gone, whose clients go evenly to the others; -1 for
    *     none
    */
-  public void rejoin(int lost) {
+  void rejoin(int lost) {
     commands.add(
         () -> {
           for (int i = 0; i < started; i++) {
             Client client = clients[i];
             if (client != null && !client.gone) {
               long now = System.nanoTime();
-              client.beater.rejoin(nodeBeside(client, lost, i), now);
+              client.protocol.rejoin(nodeBeside(client, lost, i), now);
               client.arm(now);
             }
           }
@@ -318,13 +315,13 @@ public final class UdpFleet implements AutoCloseable {
   }
 
   private int nodeBeside(Client client, int lost, int number) {
-    int node = client.beater.node();
+    int node = client.protocol.node();
     boolean stays = lost < 0 || nodes.size() < 2 || (client.first + node) % nodes.size() != lost;
     return stays ? node : (node + 1 + number / nodes.size() % (nodes.size() - 1)) % nodes.size();
   }
 
   /** How it stands, as of the last turn. */
-  public Totals totals() {
+  Totals totals() {
     return totals;
   }
 
@@ -368,13 +365,13 @@ public final class UdpFleet implements AutoCloseable {
     for (int i = 0; started < Math.min(due, clients.length) && i < WAKES_MAX; i++) {
       Client client = new Client(started);
       clients[started++] = client;
-      client.beater.start(now);
+      client.protocol.start(now);
       client.arm(now);
     }
   }
 
   private void churn(long now) {
-    for (int due = unrest.leaving(now); due > 0; due--) {
+    for (int due = faults.leaving(now); due > 0; due--) {
       Client client = clients[random.nextInt(started)];
       if (client != null) {
         client.leave(now);
@@ -389,7 +386,7 @@ public final class UdpFleet implements AutoCloseable {
         return;
       }
       lateNanos.accept(now - client.wokenAtNanos());
-      client.beater.onWake(now);
+      client.protocol.wake(now);
       client.arm(now);
     }
   }
@@ -412,7 +409,7 @@ public final class UdpFleet implements AutoCloseable {
       if (from == null) {
         return;
       }
-      if (in.position() >= BeatCodec.ACK_BYTES && !unrest.isLost()) {
+      if (in.position() >= BeatCodec.ACK_BYTES && !faults.isLost()) {
         take(from, in.array(), in.position());
       }
     }
@@ -430,9 +427,10 @@ public final class UdpFleet implements AutoCloseable {
       return;
     }
     Integer node = nodeOf.get(from);
-    int index = node == null ? -1 : Math.floorMod(node - client.first, nodes.size());
+    int index =
+        node == null ? DrivenClient.ANY_NODE : Math.floorMod(node - client.first, nodes.size());
     long now = System.nanoTime();
-    client.beater.onDatagram(index, data, length, now);
+    client.protocol.receive(index, data, length, now);
     client.arm(now);
   }
 
@@ -444,7 +442,7 @@ public final class UdpFleet implements AutoCloseable {
     for (int i = 0; i < started; i++) {
       Client client = clients[i];
       if (client != null) {
-        Standing standing = client.beater.standing();
+        Standing standing = client.protocol.standing();
         registered += standing.registered() && !client.gone ? 1 : 0;
         beats += standing.beats();
         acknowledged += standing.acknowledged();

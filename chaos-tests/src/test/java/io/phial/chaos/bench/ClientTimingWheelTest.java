@@ -1,4 +1,4 @@
-package io.phial.client;
+package io.phial.chaos.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,11 +10,11 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
-class WakeWheelTest {
+class ClientTimingWheelTest {
   private static final long BEGAN = Long.MAX_VALUE - 5_000_000_000L;
-  private static final long TICK = WakeWheel.TICK_NANOS;
+  private static final long TICK = ClientTimingWheel.TICK_NANOS;
 
-  private static final class Sleeper extends WakeWheel.Sleeper<Sleeper> {
+  private static final class Sleeper extends ClientTimingWheel.Sleeper<Sleeper> {
     private final long wantedNanos;
 
     Sleeper(long wantedNanos) {
@@ -22,9 +22,9 @@ class WakeWheelTest {
     }
   }
 
-  private final WakeWheel<Sleeper> wheel = new WakeWheel<>(BEGAN);
+  private final ClientTimingWheel<Sleeper> wheel = new ClientTimingWheel<>(BEGAN);
 
-  private static List<Sleeper> woken(WakeWheel<Sleeper> wheel, long nowNanos) {
+  private static List<Sleeper> woken(ClientTimingWheel<Sleeper> wheel, long nowNanos) {
     List<Sleeper> woken = new ArrayList<>();
     for (Sleeper next = wheel.poll(nowNanos); next != null; next = wheel.poll(nowNanos)) {
       woken.add(next);
@@ -36,7 +36,7 @@ class WakeWheelTest {
   @Property(tries = 200)
   void shouldWakeEverybodyInTimeAndOnce(
       @ForAll @Size(max = 50) List<@IntRange(max = 200_000) Integer> millis) {
-    WakeWheel<Sleeper> wheel = new WakeWheel<>(BEGAN);
+    ClientTimingWheel<Sleeper> wheel = new ClientTimingWheel<>(BEGAN);
     List<Sleeper> all = new ArrayList<>();
     for (int ahead : millis) {
       Sleeper sleeper = new Sleeper(BEGAN + ahead * 1_000_000L + 1);

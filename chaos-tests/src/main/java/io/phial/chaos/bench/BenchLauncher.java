@@ -1,0 +1,47 @@
+package io.phial.chaos.bench;
+
+import io.phial.core.wire.Endpoint;
+import io.phial.demo.ChildProcess;
+import io.phial.demo.DemoCluster;
+import io.phial.demo.DemoNode;
+import io.phial.demo.JavaCommand;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** Starts {@code phial-chaos bench} in a process of its own. */
+public final class BenchLauncher {
+  private static final String MAIN = "io.phial.chaos.Main";
+  private static final int HEAP_MEGABYTES = 512;
+
+  private BenchLauncher() {}
+
+  /** Starts datagram clients that beat straight to these nodes and end with the cluster. */
+  public static ChildProcess start(
+      DemoCluster cluster, List<DemoNode> targets, List<String> args, Consumer<String> lines)
+      throws IOException {
+    List<Endpoint> ports = targets.stream().map(node -> node.ports().udpEndpoint()).toList();
+    return start(cluster, "bench", ports, args, lines);
+  }
+
+  /** The same towards any ports, with a name for the process and its log. */
+  public static ChildProcess start(
+      DemoCluster cluster,
+      String name,
+      List<Endpoint> ports,
+      List<String> args,
+      Consumer<String> lines)
+      throws IOException {
+    return cluster.startChild(name, command(HEAP_MEGABYTES, ports, args), lines);
+  }
+
+  /** The command line. A datagram client takes about a kilobyte of heap. */
+  public static List<String> command(int heapMegabytes, List<Endpoint> ports, List<String> args) {
+    List<String> all = new ArrayList<>(List.of("bench", "--nodes"));
+    all.add(ports.stream().map(Endpoint::toString).collect(Collectors.joining(",")));
+    all.addAll(args);
+    return JavaCommand.of(MAIN, heapMegabytes, all);
+  }
+}

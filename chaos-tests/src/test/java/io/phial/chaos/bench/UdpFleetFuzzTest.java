@@ -1,0 +1,71 @@
+package io.phial.chaos.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.client.StandingListener;
+import io.phial.core.wire.BeatCodec;
+import io.phial.core.wire.ClientSecret;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.Registration;
+import io.phial.core.wire.SessionKey;
+import io.phial.testkit.Fuzz;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Whatever a node answers, the fleet goes on. */
+class UdpFleetFuzzTest {
+  private static final int SESSION = 77;
+  private static final SessionKey KEY = ClientSecret.of(new byte[16]).keyOf(SESSION);
+
+  /** What a node could answer to this datagram, whatever it is. */
+  private static List<byte[]> answers(byte[] datagram) {
+    if (Registration.decode(datagram, datagram.length) instanceof Registration.Hello hello) {
+      return List.of(
+          new Registration.Challenge(hello.nonce(), 5).encode(),
+          new Registration.Welcome(hello.nonce(), SESSION, KEY, 1_000).encode(),
+          new Registration.Welcome(hello.nonce(), SESSION, KEY, 1_000, 400).encode(),
+          new Registration.Refused(hello.nonce(), 500, "busy").encode());
+    }
+    int counter = BeatCodec.counter(datagram);
+    return List.of(
+        BeatCodec.ack(KEY, SESSION, counter, 0, 0),
+        BeatCodec.ack(KEY, SESSION, counter, BeatCodec.REGISTER_AGAIN, 5_000),
+        BeatCodec.ack(KEY, SESSION, counter, BeatCodec.GO_ELSEWHERE, 10));
+  }
+
+  @Test
+  void shouldRegisterAFleetAtANodeThatTalksNonsenseFirst() throws Exception {
+    try (DatagramSocket node = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+      node.setSoTimeout(20_000);
+      Endpoint endpoint = new Endpoint("127.0.0.1", node.getLocalPort());
+      UdpFleet.Options options =
+          new UdpFleet.Options(
+              List.of(endpoint), 1, "f-", Duration.ofMillis(10), 0, 1, 1_000, 1, 7);
+      Fuzz fuzz = new Fuzz(7);
+      try (UdpFleet fleet = new UdpFleet(options, new StandingListener() {}, late -> {})) {
+        fleet.start();
+        DatagramPacket packet = new DatagramPacket(new byte[512], 512);
+        for (int asks = 0; fleet.totals().acknowledged() < 20; asks++) {
+          assertThat(asks).as("questions until twenty beats were acknowledged").isLessThan(20_000);
+          packet.setLength(512);
+          node.receive(packet);
+          byte[] asked = Arrays.copyOf(packet.getData(), packet.getLength());
+          List<byte[]> valid = answers(asked);
+          for (int i = 0; i < 20; i++) {
+            send(node, packet, fuzz.bytes(valid));
+          }
+          send(node, packet, valid.get(asked.length >= Registration.HELLO_BYTES_MIN ? 1 : 0));
+        }
+      }
+    }
+  }
+
+  private static void send(DatagramSocket node, DatagramPacket to, byte[] bytes) throws Exception {
+    node.send(new DatagramPacket(bytes, bytes.length, to.getSocketAddress()));
+  }
+}
