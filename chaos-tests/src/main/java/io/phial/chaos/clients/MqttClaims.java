@@ -8,13 +8,6 @@ import java.util.List;
 final class MqttClaims {
   static final Claim MOSQUITTO_DEAD =
       claim("a killed mosquitto_sub is DEAD on all nodes", Bound.atMost(6_000), "ms");
-  static final Claim WILL =
-      claim(
-          "the last will of a killed mosquitto_sub reaches a subscriber at another node",
-          Bound.atMost(6_000),
-          "ms");
-  static final Claim WILLS_EARLY =
-      claim("last wills told before the verdict DEAD", Bound.exactly(0), "wills");
   static final Claim STATUS_MISSING =
       claim(
           "verdicts about MQTT clients that a wildcard subscriber at another node does not see",
@@ -22,11 +15,6 @@ final class MqttClaims {
           "verdicts");
   static final Claim PAHO_KILLED =
       claim("a killed paho client is DEAD on all nodes", Bound.atMost(6_000), "ms");
-  static final Claim PAHO_WILL =
-      claim(
-          "the last will of a killed paho client reaches a subscriber at another node",
-          Bound.atMost(6_000),
-          "ms");
   static final Claim PAHO_STOPPED =
       claim(
           "a SIGSTOPped paho client (keep alive 2 s) is DEAD on all nodes",
@@ -66,11 +54,8 @@ final class MqttClaims {
   static List<Claim> all() {
     return List.of(
         MOSQUITTO_DEAD,
-        WILL,
-        WILLS_EARLY,
         STATUS_MISSING,
         PAHO_KILLED,
-        PAHO_WILL,
         PAHO_STOPPED,
         TAKEN_OVER,
         BEATS_UNSEEN,

@@ -1,7 +1,5 @@
 package io.phial.chaos.clients;
 
-import io.phial.chaos.claim.Claim;
-import io.phial.demo.DemoException;
 import io.phial.demo.DemoNode;
 import io.phial.demo.Poll;
 import java.io.IOException;
@@ -11,8 +9,6 @@ import java.util.List;
 
 /** The part of {@link ClientsScript} that mosquitto and paho play. */
 final class MqttScript {
-  // The watcher's output is looked at from outside, the verdict is stamped by the node.
-  private static final long CLOCK_MILLIS = 20;
   private static final Duration SOON = Duration.ofSeconds(3);
   private static final int PUBLISHED_MIN = 5;
 
@@ -30,14 +26,8 @@ final class MqttScript {
             MqttClaims.MALFORMED_UNCOUNTED,
             MqttClaims.MALFORMED_OTHERS),
         new MalformedMqtt(stage)::measure);
-    stage.step(
-        List.of(
-            MqttClaims.MOSQUITTO_DEAD,
-            MqttClaims.WILL,
-            MqttClaims.WILLS_EARLY,
-            MqttClaims.STATUS_MISSING),
-        this::mosquitto);
-    stage.step(List.of(MqttClaims.PAHO_KILLED, MqttClaims.PAHO_WILL), this::killedPaho);
+    stage.step(List.of(MqttClaims.MOSQUITTO_DEAD, MqttClaims.STATUS_MISSING), this::mosquitto);
+    stage.step(List.of(MqttClaims.PAHO_KILLED), this::killedPaho);
     stage.step(List.of(MqttClaims.PAHO_STOPPED), this::stoppedPaho);
     stage.step(List.of(MqttClaims.TAKEN_OVER), this::takeover);
     stage.step(List.of(MqttClaims.BEATS_UNSEEN, MqttClaims.UNRETAINED), this::published);
@@ -50,7 +40,8 @@ final class MqttScript {
   }
 
   private void mosquitto() throws Exception {
-    RealProgram watcher = sub("watcher", 1, "-v", "-t", "lwt/#", "-t", "phial/clients/+/status");
+    RealProgram watcher = sub("watcher", 1, "-v", "-t", "phial/clients/+/status");
+    // Many devices set a will. The node ignores it, but must accept them.
     RealProgram client =
         sub(
             "mosquitto",
@@ -66,11 +57,6 @@ final class MqttScript {
     stage.awaitAll("mosquitto", "ALIVE", 0);
     Stage.await("status of mosquitto", () -> watcher.output().contains("clients/mosquitto/status"));
     long killed = client.signal("KILL");
-    long told = awaitWill(watcher, "mosquitto", killed, MqttClaims.WILL);
-    boolean early =
-        !Poll.until(SOON, () -> !stage.events("mosquitto", "DEAD", killed).isEmpty())
-            || stage.events("mosquitto", "DEAD", killed).get(0).atMillis() > told + CLOCK_MILLIS;
-    stage.put(MqttClaims.WILLS_EARLY, early ? 1 : 0);
     stage.put(MqttClaims.MOSQUITTO_DEAD, stage.awaitAll("mosquitto", "DEAD", killed) - killed);
     int missing = 0;
     for (String verdict : List.of("ALIVE", "SUSPECT", "DEAD")) {
@@ -78,21 +64,6 @@ final class MqttScript {
       missing += Poll.until(SOON, () -> watcher.output().contains(wanted)) ? 0 : 1;
     }
     stage.put(MqttClaims.STATUS_MISSING, missing);
-  }
-
-  /** Waits for a last will, enters how long it took, and says when it came. */
-  private long awaitWill(RealProgram watcher, String id, long killed, Claim claim)
-      throws InterruptedException {
-    long now = killed;
-    while (!watcher.output().contains("lwt/" + id + " gone")) {
-      now = System.currentTimeMillis();
-      if (now - killed > Stage.LIMIT.toMillis()) {
-        throw new DemoException("the last will of " + id + " did not come");
-      }
-      Thread.sleep(5);
-    }
-    stage.put(claim, now - killed);
-    return now;
   }
 
   private RealProgram paho(String id, int node, int keepAliveSeconds) throws Exception {
@@ -113,10 +84,8 @@ final class MqttScript {
   }
 
   private void killedPaho() throws Exception {
-    RealProgram watcher = sub("paho-watcher", 0, "-v", "-t", "lwt/+");
     RealProgram client = paho("paho-killed", 2, 30);
     long killed = client.signal("KILL");
-    awaitWill(watcher, "paho-killed", killed, MqttClaims.PAHO_WILL);
     stage.put(MqttClaims.PAHO_KILLED, stage.awaitAll("paho-killed", "DEAD", killed) - killed);
   }
 

@@ -313,10 +313,6 @@ public final class PhialNode implements RunningNode {
 
   private void onView(@Nullable View previous, View next) {
     takeover.onView(previous, next);
-    if (router.isConfirmed()) {
-      // A view of one side of a split says nothing of the others' clients: they live, perhaps.
-      protocols.onView(next);
-    }
     if (next.nodes().stream().anyMatch(node -> node.id().equals(id))) {
       inView.tryComplete();
     }

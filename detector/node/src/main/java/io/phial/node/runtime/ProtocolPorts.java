@@ -1,9 +1,7 @@
 package io.phial.node.runtime;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.placement.View;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.NodeInfo;
 import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Protocols;
@@ -14,19 +12,15 @@ import io.phial.node.ingress.StatusFeed;
 import io.phial.node.ingress.grpc.GrpcIngress;
 import io.phial.node.ingress.mqtt.MqttIngress;
 import io.phial.node.ingress.mqtt.MqttIngressOptions;
-import io.phial.node.ingress.mqtt.WillExchange;
 import io.phial.node.ingress.probe.Prober;
 import io.phial.node.ingress.websocket.WebSocketIngress;
 import io.phial.node.ingress.websocket.WebSocketIngressOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -40,15 +34,11 @@ import org.slf4j.LoggerFactory;
 final class ProtocolPorts {
   private static final Logger LOG = LoggerFactory.getLogger(ProtocolPorts.class);
   private static final String PORTS = "ports";
-  private static final String WILLS = "wills";
-  private static final String KEEP_WILLS = "keep-wills";
   private static final Duration ASK = Duration.ofMillis(500);
-  private static final Duration KEEP = Duration.ofSeconds(5);
   private static final long BEAT_GAP_NANOS = 2_000_000;
   private static final int OTHERS_MAX = 8;
 
   private final Protocols config;
-  private final String self;
   private final String advertise;
   private final NodeBus bus;
   private final Supplier<List<String>> peers;
@@ -84,7 +74,6 @@ final class ProtocolPorts {
       Supplier<List<String>> peers,
       MeterRegistry meters) {
     this.config = node.protocols();
-    this.self = node.node().id();
     this.advertise = node.node().advertise();
     this.ingresses = ingresses;
     this.bus = bus;
@@ -120,7 +109,6 @@ final class ProtocolPorts {
                 m.tlsPort(),
                 desks.desk(),
                 desks.feed(),
-                wills(bus),
                 meters);
     Protocols.Grpc g = config.grpc();
     this.grpc =
@@ -148,40 +136,7 @@ final class ProtocolPorts {
         payloadBytesMax,
         m.subscriptionsMax(),
         m.subscribersMax(),
-        m.retainedMax(),
         BEAT_GAP_NANOS);
-  }
-
-  // Every node hears what it says itself as well: its tag tells that apart.
-  private static WillExchange wills(NodeBus bus) {
-    long tag = new SecureRandom().nextLong();
-    return new WillExchange() {
-      @Override
-      public void publish(Buffer message) {
-        bus.publish(WILLS, Buffer.buffer().appendLong(tag).appendBuffer(message));
-      }
-
-      @Override
-      public void listen(Consumer<Buffer> listener) {
-        bus.listen(
-            WILLS,
-            body -> {
-              if (body.length() >= Long.BYTES && body.getLong(0) != tag) {
-                listener.accept(body.getBuffer(Long.BYTES, body.length()));
-              }
-            });
-      }
-
-      @Override
-      public Future<Buffer> entrust(String node, Buffer copies) {
-        return bus.request(node, KEEP_WILLS, copies, KEEP);
-      }
-
-      @Override
-      public void keep(Function<Buffer, Future<Buffer>> keeper) {
-        bus.serve(KEEP_WILLS, keeper::apply);
-      }
-    };
   }
 
   /** How many event loops the protocols in use take, so that they crowd nobody else's. */
@@ -238,13 +193,6 @@ final class ProtocolPorts {
         tcp.tcpTls(),
         webSocket == null ? 0 : webSocket.tlsPort(),
         mqtt == null ? 0 : mqtt.tlsPort());
-  }
-
-  /** Another view is in force. */
-  void onView(View view) {
-    if (mqtt != null) {
-      mqtt.onView(self, view.nodes().stream().map(NodeInfo::id).toList());
-    }
   }
 
   /** Asks the other nodes for their ports, and tells clients of connections to go there. */

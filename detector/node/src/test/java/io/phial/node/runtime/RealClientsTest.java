@@ -96,7 +96,7 @@ class RealClientsTest {
   }
 
   @Test
-  void shouldTellTheWillOfAKilledMosquittoClient() throws Exception {
+  void shouldTellTheStatusOfAKilledMosquittoClientButNotItsWill() throws Exception {
     Program.need("mosquitto_sub", "mosquitto-clients");
     try (Program watcher =
             Program.start(
@@ -125,11 +125,10 @@ class RealClientsTest {
                     "gone"))) {
       untilLast(node, "mosquitto", "ALIVE");
       until("watcher: " + watcher.output(), () -> watcher.output().contains("mosquitto/status"));
-      assertThat(watcher.output()).doesNotContain("lwt/mosquitto gone");
       client.signal("KILL");
       untilLast(node, "mosquitto", "DEAD");
-      until("watcher: " + watcher.output(), () -> watcher.output().contains("lwt/mosquitto gone"));
       until("status", () -> watcher.output().contains("\"verdict\":\"DEAD\""));
+      assertThat(watcher.output()).doesNotContain("lwt/mosquitto gone");
       assertThat(told(node, "mosquitto")).contains("ALIVE SUSPECT", "SUSPECT DEAD");
     }
   }

@@ -1,7 +1,6 @@
 package io.phial.node.ingress.mqtt;
 
 import io.netty.handler.codec.mqtt.MqttConnectMessage;
-import io.netty.handler.codec.mqtt.MqttConnectPayload;
 import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
 import io.netty.handler.codec.mqtt.MqttConnectVariableHeader;
 import io.netty.handler.codec.mqtt.MqttMessage;
@@ -30,19 +29,10 @@ import org.jspecify.annotations.Nullable;
  * @param id the client, or a name made up for an observer
  * @param isObserver true when it gave no id of its own
  * @param terms for as long as it is connected
- * @param lastWill null when it gave none
- * @param willDelayMillis of MQTT 5
  * @param profile its number
  * @param zone failure domain that it names; may be empty
  */
-record Greeting(
-    String id,
-    boolean isObserver,
-    Terms terms,
-    @Nullable Message lastWill,
-    long willDelayMillis,
-    int profile,
-    String zone) {
+record Greeting(String id, boolean isObserver, Terms terms, int profile, String zone) {
   private static final int VERSION_5 = 5;
   private static final long SECOND = 1_000_000_000L;
   private static final String PROPERTY_PREFIX = "phial-";
@@ -99,7 +89,7 @@ record Greeting(
     }
     String topic = connect.payload().willTopic();
     if (header.isWillFlag() && (topic == null || !Topics.isTopic(topic) || Topics.isOwn(topic))) {
-      // A will among the statuses could say anything about anybody.
+      // Wills are never published, but their topic must be valid and not a reserved one.
       return v5
           ? MqttConnectReturnCode.CONNECTION_REFUSED_TOPIC_NAME_INVALID
           : MqttConnectReturnCode.CONNECTION_REFUSED_NOT_AUTHORIZED;
@@ -135,7 +125,6 @@ record Greeting(
       told.add(new IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER_AVAILABLE, 0));
       told.add(new IntegerProperty(MqttProperties.SHARED_SUBSCRIPTION_AVAILABLE, 0));
     }
-    MqttConnectPayload payload = connect.payload();
     Greeting greeting =
         new Greeting(
             id,
@@ -148,8 +137,6 @@ record Greeting(
                     Math.min(
                         RECEIVE_MAX, number(asked, MqttProperties.RECEIVE_MAXIMUM, RECEIVE_MAX)),
                 number(asked, MqttProperties.MAXIMUM_PACKET_SIZE, Integer.MAX_VALUE)),
-            header.isWillFlag() ? will(header, payload) : null,
-            1000 * number(payload.willProperties(), MqttProperties.WILL_DELAY_INTERVAL, 0),
             profiled.profile(),
             profiled.zone());
     return new Outcome(MqttConnectReturnCode.CONNECTION_ACCEPTED, told, greeting);
@@ -175,15 +162,6 @@ record Greeting(
       }
     }
     return id.isEmpty() ? spec : desk.profiled(spec, usage, v5);
-  }
-
-  private static Message will(MqttConnectVariableHeader header, MqttConnectPayload payload) {
-    byte[] bytes = payload.willMessageInBytes();
-    return new Message(
-        payload.willTopic(),
-        bytes == null ? new byte[0] : bytes,
-        Math.min(1, header.willQos()),
-        header.isWillRetain());
   }
 
   private static long number(MqttProperties properties, int id, long whenAbsent) {
@@ -230,10 +208,5 @@ record Greeting(
     return new ClientSpec(id, 0, 0, Transport.TCP, 0, false)
         .withProfile(profile, intervalMillis * 1_000_000L)
         .withZone(zone);
-  }
-
-  /** Its last will, or null. */
-  Wills.@Nullable Will will(Object owner) {
-    return lastWill == null ? null : new Wills.Will(id, owner, lastWill, willDelayMillis);
   }
 }

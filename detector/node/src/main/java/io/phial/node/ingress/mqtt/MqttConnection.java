@@ -158,7 +158,6 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
         return;
       }
       client = speaker;
-      shared.wills().connected(accepted.id(), accepted.will(this));
       shared.counters().registrations.increment();
     }
     clientId = accepted.id();
@@ -295,11 +294,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
         packet.variableHeader() instanceof MqttReasonCodeAndPropertiesVariableHeader header
             ? header.reasonCode() & 0xFF
             : 0;
-    if (reason == Byte.toUnsignedInt(Disconnect.DISCONNECT_WITH_WILL_MESSAGE.byteValue())) {
-      shared.wills().execute(clientId, this);
-    }
     if (reason < 0x80) {
-      shared.wills().revoke(clientId, this);
       Connected leaving = client;
       client = null;
       if (leaving != null) {
@@ -323,12 +318,6 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
       subscriptions = own;
     }
     return own;
-  }
-
-  void onWill(Message will) {
-    if (subscriptions != null) {
-      subscriptions.onWill(will);
-    }
   }
 
   boolean isV5() {
@@ -437,7 +426,6 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
             // The welcome was faster.
             shared.counters().refused.increment();
             client = null;
-            revokeWill();
             end(Disconnect.SERVER_BUSY, Greeting.retry(told));
           }
         });
@@ -448,15 +436,8 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
     later(
         () -> {
           client = null;
-          revokeWill();
           end(Disconnect.SESSION_TAKEN_OVER);
         });
-  }
-
-  private void revokeWill() {
-    if (terms != null) {
-      shared.wills().revoke(clientId, this);
-    }
   }
 
   /** The node leaves: its client shall go elsewhere, without a verdict. */
@@ -493,8 +474,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
     }
     Connected gone = client;
     client = null;
-    if (gone != null && terms != null) {
-      shared.wills().orphan(clientId, this);
+    if (gone != null) {
       gone.closed();
     }
   }

@@ -1,6 +1,5 @@
 package io.phial.node.ingress.mqtt;
 
-import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.phial.node.config.Protocols;
@@ -17,9 +16,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves MQTT 3.1.1 and 5 (OASIS, 2014 and 2019); {@code docs/protocol.md} tells which part of it.
  * One event loop serves all connections. This is no broker: clients cannot send messages to each
- * other. They beat, and may read what the cluster says about clients, and last wills.
+ * other. They beat, and may read what the cluster says about clients.
  *
  * <p>Netty's codec bounds and checks each packet, and leaves the keep alive and the reasons of a
  * disconnect to us.
@@ -40,18 +37,14 @@ public final class MqttIngress {
   private final MqttIngressOptions options;
   private final int tlsPortWanted;
   private final ClientPorts ports;
-  private final StatusFeed feed;
-  private final WillExchange exchange;
   private final Shared shared;
   private final IngressCounters counters;
-  private final Counter willsForgotten;
 
   // Below: the event loop's own, but for the volatile ones.
   private final Rounds<MqttConnection> rounds = new Rounds<>(System.nanoTime());
   private final ArrayDeque<Runnable> waitingScans = new ArrayDeque<>();
   private int scans;
   private @Nullable Context context;
-  private @Nullable Wills wills;
   private final TimerOnDemand turns;
 
   /** Creates an ingress without TLS; starts nothing. */
@@ -60,9 +53,8 @@ public final class MqttIngress {
       MqttIngressOptions options,
       ClientDesk desk,
       StatusFeed feed,
-      WillExchange exchange,
       MeterRegistry meters) {
-    this(vertx, options, Sockets.plain(), Protocols.OFF, desk, feed, exchange, meters);
+    this(vertx, options, Sockets.plain(), Protocols.OFF, desk, feed, meters);
   }
 
   /**
@@ -77,22 +69,14 @@ public final class MqttIngress {
       int tlsPort,
       ClientDesk desk,
       StatusFeed feed,
-      WillExchange exchange,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.options = options;
     this.tlsPortWanted = tlsPort;
-    this.feed = feed;
-    this.exchange = exchange;
     this.counters = new IngressCounters(meters, "mqtt");
     this.ports = new ClientPorts(vertx, sockets, options.host(), counters, this::onConnection);
     this.turns = new TimerOnDemand(vertx, Rounds.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
-    this.shared =
-        new Shared(
-            vertx, options, sockets, desk, feed, counters, new Retained(options.retainedMax()));
-    this.willsForgotten = meters.counter("phial_table_full", "table", "last_wills");
-    exchange.listen(this::onRemoteWill);
-    exchange.keep(this::onCopies);
+    this.shared = new Shared(vertx, options, sockets, desk, feed, counters, this::ask);
   }
 
   /** Opens the port; on an event loop of its own. Call once. */
@@ -100,7 +84,7 @@ public final class MqttIngress {
     Context own = OwnLoop.of(vertx);
     context = own;
     Promise<Void> started = Promise.promise();
-    own.runOnContext(unused -> listen().onComplete(started));
+    own.runOnContext(unused -> ports.open(options.port(), tlsPortWanted).onComplete(started));
     return started.future();
   }
 
@@ -112,20 +96,6 @@ public final class MqttIngress {
   /** The bound port inside TLS, 0 when there is none. */
   public int tlsPort() {
     return ports.tlsPort();
-  }
-
-  /**
-   * Another view is in force: the next node in it keeps copies of this one's last wills, and those
-   * of nodes that are gone are told here.
-   *
-   * @param self the name of this node
-   * @param nodes the names of all, in the same order at each
-   */
-  public void onView(String self, List<String> nodes) {
-    Context own = context;
-    if (own != null) {
-      own.runOnContext(unused -> shared.wills().onView(self, nodes));
-    }
   }
 
   /**
@@ -142,7 +112,7 @@ public final class MqttIngress {
 
   /**
    * Closes the port and all connections, and tells their clients where else to go. Nobody gets a
-   * verdict for that, and no last will is told: the clients are dropped.
+   * verdict for that: the clients are dropped.
    *
    * @param others where else to go
    */
@@ -156,20 +126,8 @@ public final class MqttIngress {
     return stopped.future();
   }
 
-  private Future<Void> listen() {
-    Wills.Room room = new Wills.Room(options.connectionsMax(), willsForgotten);
-    Wills watching = new Wills(vertx, feed, room, exchange, this::tell);
-    wills = watching;
-    shared.serve(watching, this::ask);
-    watching.start();
-    return ports.open(options.port(), tlsPortWanted);
-  }
-
   private Future<Void> close(Elsewhere others) {
     turns.end();
-    if (wills != null) {
-      wills.stop();
-    }
     shared.leaving(others);
     shared.connections().all().forEach(MqttConnection::leave);
     return vertx
@@ -191,54 +149,6 @@ public final class MqttIngress {
     rounds.turn(nowNanos);
     rounds.add(connection);
     turns.begin();
-  }
-
-  private void tell(Message will) {
-    deliver(will);
-    exchange.publish(will.encode());
-  }
-
-  private void onRemoteWill(Buffer body) {
-    Context own = context;
-    if (own == null) {
-      return;
-    }
-    own.runOnContext(
-        unused -> {
-          try {
-            deliver(Message.decode(body));
-          } catch (IllegalArgumentException e) {
-            counters.malformed.increment();
-          }
-        });
-  }
-
-  private Future<Buffer> onCopies(Buffer body) {
-    Context own = context;
-    if (own == null) {
-      return Future.failedFuture("not started yet");
-    }
-    Promise<Buffer> answer = Promise.promise();
-    own.runOnContext(
-        unused -> {
-          try {
-            boolean isTaken = shared.wills().keep(WillBatch.decode(body));
-            answer.complete(Buffer.buffer().appendByte(isTaken ? WillCopies.TAKEN : 0));
-          } catch (IllegalArgumentException e) {
-            counters.malformed.increment();
-            answer.fail(e);
-          }
-        });
-    return answer.future();
-  }
-
-  private void deliver(Message will) {
-    if (will.retain() && !shared.retained().put(will)) {
-      counters.refused.increment();
-    }
-    for (MqttConnection subscriber : List.copyOf(shared.subscribers())) {
-      subscriber.onWill(will);
-    }
   }
 
   // Pages of all clients are costly for the whole cluster: few at a time, the others wait. Bounded

@@ -11,7 +11,6 @@ package io.phial.node.ingress.mqtt;
  * @param payloadBytesMax longest payload that is kept
  * @param subscriptionsMax filters of one connection
  * @param subscribersMax connections with subscriptions
- * @param retainedMax retained last wills
  * @param beatGapNanosMin packets closer than this are answered, but are not passed on as beats
  */
 public record MqttIngressOptions(
@@ -23,5 +22,4 @@ public record MqttIngressOptions(
     int payloadBytesMax,
     int subscriptionsMax,
     int subscribersMax,
-    int retainedMax,
     long beatGapNanosMin) {}

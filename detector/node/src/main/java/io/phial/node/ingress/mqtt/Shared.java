@@ -9,7 +9,6 @@ import io.phial.node.sockets.Sockets;
 import io.vertx.core.Vertx;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -24,15 +23,13 @@ final class Shared {
   private final ClientDesk desk;
   private final StatusFeed feed;
   private final IngressCounters counters;
-  private final Retained retained;
+  private final Subscriber.Turns turns;
   private final Terms[] known = new Terms[KNOWN_TERMS];
   private final PacketCodec strangers;
   private final PacketCodec before5;
   private final PacketCodec from5;
   private final Crowd<MqttConnection> connections = new Crowd<>();
   private final Set<MqttConnection> subscribers = new HashSet<>();
-  private @Nullable Wills wills;
-  private Subscriber.@Nullable Turns turns;
   private @Nullable Elsewhere leavingFor;
   private int sentAway;
 
@@ -43,22 +40,17 @@ final class Shared {
       ClientDesk desk,
       StatusFeed feed,
       IngressCounters counters,
-      Retained retained) {
+      Subscriber.Turns turns) {
     this.vertx = vertx;
     this.options = options;
     this.sockets = sockets;
     this.desk = desk;
     this.feed = feed;
     this.counters = counters;
-    this.retained = retained;
+    this.turns = turns;
     this.strangers = new PacketCodec(options.messageBytesMax(), false);
     this.before5 = new PacketCodec(options.messageBytesMax(), false);
     this.from5 = new PacketCodec(options.messageBytesMax(), true);
-  }
-
-  void serve(Wills watching, Subscriber.Turns scanTurns) {
-    wills = watching;
-    turns = scanTurns;
   }
 
   void leaving(Elsewhere others) {
@@ -71,12 +63,8 @@ final class Shared {
     return others == null ? null : others.of(isSecure, sentAway++);
   }
 
-  Wills wills() {
-    return Objects.requireNonNull(wills, "wills");
-  }
-
   Subscriber.Turns turns() {
-    return Objects.requireNonNull(turns, "turns");
+    return turns;
   }
 
   Vertx vertx() {
@@ -123,10 +111,6 @@ final class Shared {
       return strangers;
     }
     return terms.isV5() ? from5 : before5;
-  }
-
-  Retained retained() {
-    return retained;
   }
 
   Crowd<MqttConnection> connections() {

@@ -27,7 +27,6 @@ final class Subscriber {
   private static final int BATCH = 64;
   private static final int PAGE = 5_000;
   private static final int FRESH_MAX = 4_096;
-  private static final int WILLS_MAX = 64;
   private static final long RETRY_MILLIS = 1000;
 
   private final Sink sink;
@@ -63,9 +62,6 @@ final class Subscriber {
     /** Sends one. */
     void send(Message message);
 
-    /** A message was lost because too many wait. */
-    void lost();
-
     /** Runs something once, after a while. */
     void later(long millis, Runnable task);
   }
@@ -93,11 +89,9 @@ final class Subscriber {
     return subscriptions.containsKey(filter);
   }
 
-  void add(Subscription subscription, boolean replay, Retained retained) {
+  void add(Subscription subscription, boolean replay) {
     subscriptions.put(subscription.filter(), subscription);
     if (replay) {
-      retained.forEachMatching(
-          subscription.filter(), message -> offer(toward(message, subscription.qos(), true)));
       replay(subscription);
     }
     pump();
@@ -119,27 +113,6 @@ final class Subscriber {
     outbox.clear();
     toReplay.clear();
     subscriptions.clear();
-  }
-
-  /** A last will somewhere in the cluster. */
-  void onWill(Message will) {
-    Subscription best = best(will.topic());
-    if (best != null) {
-      offer(toward(will, best.qos(), will.retain() && best.retainAsPublished()));
-      pump();
-    }
-  }
-
-  private void offer(Message message) {
-    if (outbox.size() >= PAGE + WILLS_MAX) {
-      sink.lost();
-    } else {
-      outbox.add(message);
-    }
-  }
-
-  private static Message toward(Message message, int qosMax, boolean retain) {
-    return new Message(message.topic(), message.payload(), Math.min(message.qos(), qosMax), retain);
   }
 
   private @Nullable Subscription best(String topic) {

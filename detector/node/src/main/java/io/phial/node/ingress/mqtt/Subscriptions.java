@@ -98,8 +98,7 @@ final class Subscriptions implements Subscriber.Sink {
     own.add(
         new Subscriber.Subscription(
             wanted.topicFilter(), qos, wanted.option().isRetainAsPublished()),
-        replay,
-        shared.retained());
+        replay);
   }
 
   void unsubscribe(MqttUnsubscribeMessage packet) {
@@ -118,12 +117,6 @@ final class Subscriptions implements Subscriber.Sink {
   void acked(int packetId) {
     if (unacked.remove(packetId)) {
       pump();
-    }
-  }
-
-  void onWill(Message will) {
-    if (subscriber != null) {
-      subscriber.onWill(will);
     }
   }
 
@@ -150,7 +143,7 @@ final class Subscriptions implements Subscriber.Sink {
   public void send(Message message) {
     if (Packets.publishBytes(message, terms.isV5()) > terms.packetBytesMax()) {
       // MQTT 5, section 3.1.2.11.4: dropped as if it had been sent.
-      lost();
+      shared.counters().unsent.increment();
       return;
     }
     int packetId = message.qos() == 0 ? 0 : nextPacketId();
@@ -162,11 +155,6 @@ final class Subscriptions implements Subscriber.Sink {
       lastPacketId = lastPacketId % PACKET_IDS + 1;
     } while (!unacked.add(lastPacketId));
     return lastPacketId;
-  }
-
-  @Override
-  public void lost() {
-    shared.counters().unsent.increment();
   }
 
   @Override

@@ -16,7 +16,6 @@ import io.phial.node.ingress.Elsewhere;
 import io.phial.node.ingress.FakeFeed;
 import io.phial.node.ingress.RecordingDesk;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -25,9 +24,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -42,28 +39,13 @@ class MqttIngressTest {
   private final RecordingDesk desk = new RecordingDesk();
   private final FakeFeed feed = new FakeFeed();
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-  private final List<Buffer> published = new CopyOnWriteArrayList<>();
   private final List<Client> clients = new ArrayList<>();
   private MqttIngress ingress;
-  private Consumer<Buffer> otherNodes = body -> {};
 
   @BeforeEach
   void start() throws Exception {
-    MqttIngressOptions options =
-        new MqttIngressOptions("127.0.0.1", 0, 8, 300, 1024, 16, 2, 3, 2, 0);
-    WillExchange exchange =
-        new LoneExchange() {
-          @Override
-          public void publish(Buffer message) {
-            published.add(message);
-          }
-
-          @Override
-          public void listen(Consumer<Buffer> listener) {
-            otherNodes = listener;
-          }
-        };
-    ingress = new MqttIngress(vertx, options, desk, feed, exchange, meters);
+    MqttIngressOptions options = new MqttIngressOptions("127.0.0.1", 0, 8, 300, 1024, 16, 2, 3, 0);
+    ingress = new MqttIngress(vertx, options, desk, feed, meters);
     Await.completed(ingress.start());
   }
 
@@ -180,28 +162,6 @@ class MqttIngressTest {
         .startsWith("e0")
         .contains("89", hex("node full, retry after 5000 ms"));
     assertThat(client.atEnd()).isTrue();
-  }
-
-  @Test
-  void shouldKeepTheLastWillWhenTheNextConnectionIsRefused() throws Exception {
-    Client watcher = connect311("", 60, "");
-    watcher.read(4);
-    watcher.send(subscribe("lwt/#", 1));
-    watcher.packet();
-    Client standing = connect311("standing", 60, hex16("lwt/a") + hex16("gone"));
-    standing.read(4);
-    Client lost = connect311("lost", 60, hex16("lwt/b") + hex16("gone"));
-    lost.read(4);
-    lost.socket.close();
-    Await.until(() -> desk.calls, List.of("connect standing", "connect lost", "closed lost"));
-    desk.full = true;
-    for (String id : List.of("standing", "lost")) {
-      assertThat(connect311(id, 60, hex16("lwt/c") + hex16("new")).read(4)).isEqualTo("20020003");
-    }
-    feed.set("standing", "DEAD");
-    assertThat(watcher.publication()).contains("lwt/a", "gone");
-    feed.set("lost", "DEAD");
-    assertThat(watcher.publication()).contains("lwt/b", "gone");
   }
 
   @Test
@@ -349,23 +309,6 @@ class MqttIngressTest {
   }
 
   @Test
-  void shouldAskAgainForTheVerdictThatALastWillWaitsFor() throws Exception {
-    Client dying = connect311("dev", 60, hex16("lwt/dev") + hex16("gone"));
-    dying.read(4);
-    dying.socket.close();
-    Await.until(() -> desk.calls, List.of("connect dev", "closed dev"));
-    feed.partial(true);
-    synchronized (feed) {
-      feed.set("dev", "DEAD");
-      feed.forget();
-    }
-    int asked = feed.asked();
-    Await.isTrue(() -> feed.asked() > asked);
-    feed.partial(false);
-    Await.until(published::size, 1);
-  }
-
-  @Test
   void shouldSendWhatFitsIntoTheLargestPacketOfAClient() throws Exception {
     String id = "a".repeat(40);
     feed.set(id, "ALIVE");
@@ -397,40 +340,19 @@ class MqttIngressTest {
   }
 
   @Test
-  void shouldTellALastWillWhenTheVerdictIsDeadAndNotBefore() throws Exception {
+  void shouldAcceptALastWillAndNeverPublishIt() throws Exception {
     Client watcher = connect311("", 60, "");
     watcher.read(4);
-    watcher.send(subscribe("lwt/#", 1));
+    watcher.send(subscribe("lwt/#", 0));
     watcher.packet();
-    Client dying = connect311("dev", 60, hex16("lwt/dev") + hex16("gone"));
-    dying.read(4);
-    dying.socket.close();
-    Await.until(() -> desk.calls, List.of("connect dev", "closed dev"));
-    feed.set("dev", "SUSPECT");
-    assertThat(published).isEmpty();
-    feed.set("dev", "DEAD");
-    assertThat(watcher.publication()).contains("lwt/dev", "gone");
-    Await.until(published::size, 1);
-    feed.set("dev", "DEAD");
-    otherNodes.accept(new Message("lwt/other", new byte[] {'x'}, 0, false).encode());
-    assertThat(watcher.publication()).contains("lwt/other", "x");
-    assertThat(published).hasSize(1);
-  }
-
-  @Test
-  void shouldForgetTheWillOfAClientThatCameBack() throws Exception {
-    Client first = connect311("dev", 60, hex16("lwt/dev") + hex16("gone"));
-    first.read(4);
-    first.socket.close();
-    Await.until(() -> desk.calls, List.of("connect dev", "closed dev"));
-    feed.set("dev", "SUSPECT");
-    feed.set("dev", "ALIVE");
-    feed.set("dev", "DEAD");
-    Client watcher = connect311("", 60, "");
-    watcher.read(4);
+    String will = hex16("lwt/dev") + hex16("gone");
+    assertThat(connect311("old", 60, will).read(4)).isEqualTo("20020000");
+    feed.set("old", "DEAD");
+    // DISCONNECT with reason 0x04 asks for the will at once.
+    connect5("new", 60, "00" + will).send("e00104");
+    Await.until(() -> desk.calls, List.of("connect old", "connect new", "goodbye new"));
     watcher.send("c000");
-    watcher.read(2);
-    assertThat(published).isEmpty();
+    assertThat(watcher.packet()).as("no PUBLISH before the PINGRESP").isEqualTo("d000");
   }
 
   @Test
@@ -457,7 +379,7 @@ class MqttIngressTest {
     last.read(4);
     last.send(subscribe("a", 0));
     assertThat(last.packet()).isEqualTo("9003000980");
-    assertThat(feed.listeners()).isEqualTo(4);
+    assertThat(feed.listeners()).isEqualTo(3);
   }
 
   @Test

@@ -49,9 +49,6 @@ class SubscriberTest {
     }
 
     @Override
-    public void lost() {}
-
-    @Override
     public void later(long millis, Runnable task) {}
   }
 
@@ -77,7 +74,7 @@ class SubscriberTest {
 
   private void subscribe(String filter) throws Exception {
     var subscription = new Subscriber.Subscription(filter, 0, false);
-    onLoop(() -> subscriber.add(subscription, true, new Retained(1)));
+    onLoop(() -> subscriber.add(subscription, true));
   }
 
   @Test

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.testkit.Fuzz;
-import io.vertx.core.buffer.Buffer;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -50,15 +49,6 @@ class TopicsTest {
   })
   void shouldMatchAsMqttSays(String filter, String topic, boolean matches) {
     assertThat(Topics.matches(filter, topic)).isEqualTo(matches);
-  }
-
-  @Property(tries = 5_000)
-  void shouldTakeTheWillsThatOtherNodesPassOnOrRefuseThem(@ForAll long seed) {
-    Message will = new Message("lost/a", new byte[] {1, 2}, 1, true);
-    Fuzz.check(
-        new Fuzz(seed).bytes(List.of(will.encode().getBytes())),
-        bytes -> Topics.matches("+/a/#", Message.decode(Buffer.buffer(bytes)).topic()),
-        IllegalArgumentException.class);
   }
 
   @Property
