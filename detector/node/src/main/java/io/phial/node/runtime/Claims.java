@@ -43,11 +43,11 @@ final class Claims {
   private final NodeBus bus;
   private final SentAway sentAway;
 
-  Claims(Clients clients, SlotRouter router, Desk.Links links, SentAway sentAway) {
+  Claims(Clients clients, SlotRouter router, ClusterLink cluster, SentAway sentAway) {
     this.clients = clients;
     this.router = router;
-    this.store = links.store();
-    this.bus = links.bus();
+    this.store = cluster.store();
+    this.bus = cluster.bus();
     this.sentAway = sentAway;
   }
 

@@ -52,14 +52,6 @@ final class ClientShard extends VerticleBase {
   /** A tick that is so late comes after a pause of the process, during which beats have come. */
   private static final long PAUSE_NANOS = 5_000_000L;
 
-  /**
-   * What a shard holds beside its clients.
-   *
-   * @param wordsMax clients whose latest word is kept
-   * @param queueMax tasks that wait; rounded up to a power of two
-   */
-  record Bounds(int wordsMax, int queueMax) {}
-
   /** Something to do on the shard's own thread. */
   @FunctionalInterface
   interface Task {
@@ -129,11 +121,16 @@ final class ClientShard extends VerticleBase {
   private @Nullable View caughtUp;
 
   ClientShard(
-      ShardOptions options, Capacity capacity, Bounds bounds, Sinks sinks, MeterRegistry meters) {
+      ShardOptions options,
+      Capacity capacity,
+      int payloadsMax,
+      int queueMax,
+      Sinks sinks,
+      MeterRegistry meters) {
     this.options = options;
-    this.words = new LatestWords(bounds.wordsMax(), meters);
+    this.words = new LatestWords(payloadsMax, meters);
     this.earlyBeats = new EarlyBeats(meters);
-    this.inbox = new MpscArrayQueue<>(bounds.queueMax());
+    this.inbox = new MpscArrayQueue<>(queueMax);
     this.sinks = sinks;
     this.shard =
         new Shard(options, capacity, (row, change) -> changes.add(change), System.nanoTime());

@@ -25,20 +25,21 @@ final class Clients {
    * Creates them; starts nothing.
    *
    * @param options of each shard; their limit of clients holds for all together
-   * @param bounds words for all shards together, the queue for each
+   * @param payloadsMax clients whose latest payload is kept, in all shards together
+   * @param queueMax tasks that may wait for each shard
    */
   Clients(
       int count,
       ShardOptions options,
-      ClientShard.Bounds bounds,
+      int payloadsMax,
+      int queueMax,
       ClientShard.Sinks sinks,
       MeterRegistry meters) {
     this.profiles = options.allProfiles();
     Capacity places = new Places(options.clientsMax());
     for (int i = 0; i < count; i++) {
-      ClientShard.Bounds own =
-          new ClientShard.Bounds(Math.max(1, bounds.wordsMax() / count), bounds.queueMax());
-      shards.add(new ClientShard(options, places, own, sinks, meters));
+      int share = Math.max(1, payloadsMax / count);
+      shards.add(new ClientShard(options, places, share, queueMax, sinks, meters));
     }
   }
 

@@ -10,13 +10,14 @@ import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.Usage;
-import io.phial.node.cluster.ClusterStore;
 import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.ingress.ClientDesk;
+import io.phial.node.ingress.ClientDesk.Connected;
+import io.phial.node.ingress.ClientDesk.Listener;
+import io.phial.node.ingress.ClientDesk.Registration;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -40,8 +41,6 @@ final class Desk implements ClientDesk {
   private final Claims claims;
   private final RemoteRegistrations remote;
   private final ProfileChoice profiles;
-  // Of each shard.
-  private final List<HeldConnection.Help> help;
   private final ToldIntervals told = new ToldIntervals();
   private final Gate gate;
   private final boolean redirects;
@@ -50,34 +49,22 @@ final class Desk implements ClientDesk {
       NodeConfig.Clients limits,
       Clients clients,
       SlotRouter router,
-      Links links,
+      ClusterLink cluster,
       Forwarder forwarder,
       Strangers unknown,
       RandomGenerator random) {
     this.clients = clients;
     this.router = router;
-    this.claims = new Claims(clients, router, links, new SentAway(limits.sentAwayMax()));
+    this.claims = new Claims(clients, router, cluster, new SentAway(limits.sentAwayMax()));
     this.profiles = new ProfileChoice(limits, clients.profiles());
-    this.help =
-        clients.all().stream()
-            .map(shard -> new HeldConnection.Help(shard, claims, profiles))
-            .toList();
     this.gate = new Gate(limits);
     this.redirects = limits.redirect();
-    this.bus = links.bus();
+    this.bus = cluster.bus();
     this.remote = new RemoteRegistrations(bus);
     this.forwarder = forwarder;
     this.unknown = unknown;
     this.sessions = new Sessions(random);
   }
-
-  /**
-   * The two ways to the other nodes that go through the cluster store.
-   *
-   * @param store view and records
-   * @param bus rare messages
-   */
-  record Links(ClusterStore store, NodeBus bus) {}
 
   /** Tells the meters what was refused or not known. */
   void meter(MeterRegistry meters) {
@@ -103,8 +90,8 @@ final class Desk implements ClientDesk {
 
   @Override
   public Connected connect(ClientSpec spec, Listener listener) {
-    int shard = clients.indexOfSlot(Slots.slotOf(spec.id()));
-    HeldConnection connection = new HeldConnection(spec, listener, help.get(shard));
+    ClientShard shard = clients.ofId(spec.id());
+    HeldConnection connection = new HeldConnection(spec, listener, shard, claims, profiles);
     boolean admitted = spec.anonymous() || listener.isKnown();
     Registration.Refused later = admitted ? null : gate.refuseConnection(spec.id());
     if (later != null) {
@@ -337,6 +324,7 @@ final class Desk implements ClientDesk {
 
   /** Forgets what clients did not come for; call now and then. */
   void sweep(long nowNanos) {
+    unknown.sweep(nowNanos);
     told.sweep(nowNanos);
     claims.sentAway().sweep(nowNanos);
   }

@@ -14,15 +14,15 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.PoolOptions;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.zip.CRC32;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster's log of events at this node: what is decided here goes into the journal, to the
@@ -41,7 +41,12 @@ final class EventDesk {
   private static final long READ_MILLIS = 10_000;
   private static final long WEBHOOKS_MILLIS = 50;
 
-  private final Parts parts;
+  private final NodeConfig config;
+  private final ClusterStore store;
+  private final MembershipSource gossip;
+  private final SlotRouter router;
+  private final MeterRegistry meters;
+  private final EventJournal journal;
   private final Vertx vertx;
   private final Context loop;
   private final EventBroadcast broadcast;
@@ -53,7 +58,6 @@ final class EventDesk {
   private long flushedNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(GATHER_MILLIS);
   private boolean isReadDue;
   private int storeMembers;
-  private @Nullable StaleVerdictRepair repair;
 
   /** Takes what another node decided about a client. */
   @FunctionalInterface
@@ -62,52 +66,56 @@ final class EventDesk {
     void onVerdict(String node, VerdictEvent event);
   }
 
-  /**
-   * What it works with.
-   *
-   * @param selfId this node
-   * @param links the log, and the way to tell the others that there is something new
-   * @param journal filled here
-   * @param gossip how the nodes are
-   * @param router the view in force
-   * @param meters counters
-   */
-  record Parts(
-      String selfId,
-      Desk.Links links,
-      EventJournal journal,
-      Supplier<GossipLoop.Snapshot> gossip,
+  /** Creates it; starts nothing. */
+  EventDesk(
+      Vertx vertx,
+      NodeConfig config,
+      ClusterLink cluster,
+      MembershipSource gossip,
       SlotRouter router,
-      MeterRegistry meters) {}
-
-  EventDesk(Vertx vertx, Parts parts, NodeConfig.Events settings) {
+      MeterRegistry meters) {
     this.vertx = vertx;
+    this.config = config;
+    this.gossip = gossip;
+    this.router = router;
+    this.meters = meters;
     this.loop = vertx.getOrCreateContext();
-    this.parts = parts;
-    ClusterStore store = parts.links().store();
+    this.store = cluster.store();
+    String id = router.selfId();
     long life = System.currentTimeMillis();
-    this.broadcast = new EventBroadcast(parts.selfId(), parts.links().bus(), parts.meters());
-    this.outbox =
-        new EventOutbox(
-            parts.selfId(),
-            life,
-            settings.queueMax(),
-            new EventOutbox.Target(
-                this::onDecided,
-                store,
-                // What is read first is what there was before.
-                () -> store.isUsable() && parts.journal().isLoaded(),
-                this::onAppended),
-            () -> !parts.gossip().get().impaired(),
-            parts.meters());
-    LogFollower.Self self =
-        new LogFollower.Self(parts.selfId(), life, outbox::life, outbox::resend);
-    this.follower = new LogFollower(store, store::isUsable, parts.journal(), self, parts.meters());
-    this.nodes = new NodeVerdicts(parts.selfId(), follower::nodeVerdict, e -> offer(e, false));
+    journal = new EventJournal(config.events().capacity());
+    broadcast = new EventBroadcast(id, cluster.bus(), meters);
+    outbox = new EventOutbox(id, life, config.events().queueMax(), store, new OutboxHost(), meters);
+    follower = new LogFollower(store, store::isUsable, journal, outbox, meters);
+    nodes = new NodeVerdicts(id, follower::nodeVerdict, e -> offer(e, false));
+  }
+
+  /** This node's copy of the log. */
+  EventJournal journal() {
+    return journal;
+  }
+
+  /**
+   * Starts to read and write the log and to call webhooks.
+   *
+   * @param status asked about verdicts that a partition may have left behind
+   */
+  void start(StatusFeed status) {
+    int clientsMax = config.clients().max();
+    var repair =
+        new StaleVerdictRepair(
+            journal, clientsMax, id -> onLoop(status.one(id)), this::tellOwnReaders, meters);
+    loop.runOnContext(
+        v -> {
+          readSoon();
+          vertx.setPeriodic(TICK_MILLIS, id -> tick(repair));
+          vertx.setPeriodic(READ_MILLIS, id -> follower.poll());
+          startWebhooks(config.webhooks());
+        });
   }
 
   /** Begins to hear what the others decide; call before the store starts. */
-  void listen(NodeConfig.Webhooks settings, RandomGenerator random, Elsewhere listener) {
+  void listen(Elsewhere listener) {
     broadcast.listen(
         (node, events) -> {
           events.stream()
@@ -115,20 +123,6 @@ final class EventDesk {
               .forEach(event -> listener.onVerdict(node, event));
           loop.runOnContext(v -> onNews(events));
         });
-    loop.runOnContext(v -> arm(settings, random));
-  }
-
-  /** Begins to correct verdicts that a partition left behind, for so many clients at most. */
-  void repairFrom(StatusFeed status, int clientsMax) {
-    loop.runOnContext(
-        v ->
-            repair =
-                new StaleVerdictRepair(
-                    parts.journal(),
-                    clientsMax,
-                    id -> onLoop(status.one(id)),
-                    this::tellOwnReaders,
-                    parts.meters()));
   }
 
   private <T> Future<T> onLoop(Future<T> answer) {
@@ -140,13 +134,11 @@ final class EventDesk {
     readSoon();
   }
 
-  private void arm(NodeConfig.Webhooks settings, RandomGenerator random) {
-    readSoon();
-    vertx.setPeriodic(TICK_MILLIS, id -> tick());
-    vertx.setPeriodic(READ_MILLIS, id -> follower.poll());
+  private void startWebhooks(NodeConfig.Webhooks settings) {
     if (settings.urls().isEmpty()) {
       return;
     }
+    RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     HttpClientOptions options =
         new HttpClientOptions().setMaxRedirects(0).setDecompressionSupported(false);
     var client = vertx.createHttpClient(options, new PoolOptions().setHttp1MaxSize(2));
@@ -155,13 +147,7 @@ final class EventDesk {
             .map(
                 url ->
                     new Webhook(
-                        url,
-                        settings,
-                        client,
-                        parts.journal(),
-                        new StoreMarks(parts.links().store(), url),
-                        random,
-                        parts.meters()))
+                        url, settings, client, journal, new StoreMarks(store, url), random, meters))
             .toList();
     vertx.setPeriodic(
         WEBHOOKS_MILLIS,
@@ -174,14 +160,7 @@ final class EventDesk {
    * @param partial others may know better, whoever is in reach
    */
   void offer(VerdictEvent event, boolean partial) {
-    outbox.offer(event, parts.router().epoch(), isPartial(partial));
-  }
-
-  /** In the order of the numbers. */
-  private void onDecided(VerdictEvent event) {
-    parts.journal().tell(event);
-    broadcast.offer(event);
-    flushSoon();
+    outbox.offer(event, router.epoch(), isPartial(partial));
   }
 
   private void flushSoon() {
@@ -209,7 +188,7 @@ final class EventDesk {
 
   /** A verdict about a node changed as this node sees it. Any thread. */
   void onNodeVerdict(VerdictEvent event) {
-    if (nodes.isMine(event.id(), parts.gossip().get().members())) {
+    if (nodes.isMine(event.id(), gossip.sharing().members())) {
       offer(event, false);
     } else {
       tellOwnReaders(event);
@@ -218,25 +197,16 @@ final class EventDesk {
 
   private void tellOwnReaders(VerdictEvent event) {
     long number = -sights.incrementAndGet();
-    long epoch = parts.router().epoch();
-    parts
-        .journal()
-        .tell(
-            event.withOrigin(
-                new EventOrigin(parts.selfId(), outbox.life(), number, epoch, isPartial(false))));
+    long epoch = router.epoch();
+    journal.tell(
+        event.withOrigin(
+            new EventOrigin(router.selfId(), outbox.life(), number, epoch, isPartial(false))));
   }
 
   /** This node was held dead. */
   void onOwnDeath() {
     outbox.fence();
     broadcast.clear();
-  }
-
-  private void onAppended() {
-    readSoon();
-    if (outbox.size() > 0) {
-      flushSoon();
-    }
   }
 
   /** The log has something new, or may have. */
@@ -248,35 +218,34 @@ final class EventDesk {
           id -> {
             isReadDue = false;
             follower.poll();
-            if (!parts.journal().isLoaded()) {
+            if (!journal.isLoaded()) {
               readSoon();
             }
           });
     }
   }
 
-  private void tick() {
+  private void tick(StaleVerdictRepair repair) {
     flush();
-    boolean isUsable = parts.links().store().isUsable();
-    int members = isUsable ? parts.links().store().members() : 0;
+    boolean isUsable = store.isUsable();
+    int members = isUsable ? store.members() : 0;
     if (members != storeMembers) {
       // It may be another log by now.
       readSoon();
     }
     storeMembers = members;
     follower.tick();
-    GossipLoop.Snapshot now = parts.gossip().get();
-    boolean settled = parts.journal().isLoaded() && outbox.size() == 0 && !now.impaired();
+    GossipLoop.Snapshot now = gossip.sharing();
+    boolean settled = journal.isLoaded() && outbox.size() == 0 && !now.impaired();
     if (settled && isUsable) {
       nodes.reconcile(now.members(), System.nanoTime(), System.currentTimeMillis());
     }
-    if (repair != null) {
-      repair.tick(isUsable && !now.impaired() && !isPartial(false));
-    }
+
+    repair.tick(isUsable && !now.impaired() && !isPartial(false));
   }
 
   private boolean isCoordinator() {
-    return parts.links().store().isUsable() && speaks(parts.router(), parts.gossip().get());
+    return store.isUsable() && speaks(router, gossip.sharing());
   }
 
   /**
@@ -291,7 +260,35 @@ final class EventDesk {
   }
 
   private boolean isPartial(boolean outOfSight) {
-    return Outlook.footing(parts.router(), parts.gossip().get()).isPartial(outOfSight);
+    return router.footing(gossip.sharing()).isPartial(outOfSight);
+  }
+
+  private final class OutboxHost implements EventOutbox.Host {
+    @Override
+    public void onDecided(VerdictEvent event) {
+      journal.tell(event);
+      broadcast.offer(event);
+      flushSoon();
+    }
+
+    @Override
+    public void onAppended() {
+      readSoon();
+      if (outbox.size() > 0) {
+        flushSoon();
+      }
+    }
+
+    @Override
+    public boolean isLogUsable() {
+      // The first read must find only what was there before this node started.
+      return store.isUsable() && journal.isLoaded();
+    }
+
+    @Override
+    public boolean isFit() {
+      return !gossip.sharing().impaired();
+    }
   }
 
   /** How far a receiver was told, in the shared store. */

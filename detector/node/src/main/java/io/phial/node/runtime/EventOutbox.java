@@ -13,8 +13,6 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,9 +43,10 @@ final class EventOutbox {
   private static final long PAUSE_NANOS_MAX = 2_000_000_000L;
 
   private final String selfId;
+  private final long firstLife;
   private final int waitingMax;
-  private final Target target;
-  private final BooleanSupplier fit;
+  private final SharedLog log;
+  private final Host host;
   private final ArrayDeque<VerdictEvent> waiting = new ArrayDeque<>();
   private final ArrayDeque<VerdictEvent> sent = new ArrayDeque<>();
   private final Counter dropped;
@@ -65,29 +64,29 @@ final class EventOutbox {
   private boolean stalled;
   private @Nullable Set<Long> held;
 
-  /**
-   * Where the events go.
-   *
-   * @param now takes each as it is decided, in order; must not block
-   * @param log takes them as soon as it can
-   * @param usable tells whether it makes sense to try
-   * @param appended called when some are in the log
-   */
-  record Target(
-      Consumer<VerdictEvent> now, SharedLog log, BooleanSupplier usable, Runnable appended) {}
+  /** The node around the outbox. No method may block. */
+  interface Host {
+    /** Takes each event as it is decided, in order. */
+    void onDecided(VerdictEvent event);
+
+    /** Some events have reached the log. */
+    void onAppended();
+
+    /** Whether it makes sense to append now. */
+    boolean isLogUsable();
+
+    /** Whether this node may judge others now. */
+    boolean isFit();
+  }
 
   EventOutbox(
-      String selfId,
-      long life,
-      int waitingMax,
-      Target target,
-      BooleanSupplier fit,
-      MeterRegistry meters) {
+      String selfId, long life, int waitingMax, SharedLog log, Host host, MeterRegistry meters) {
     this.selfId = selfId;
     this.life = life;
     this.waitingMax = waitingMax;
-    this.target = target;
-    this.fit = fit;
+    this.log = log;
+    this.firstLife = life;
+    this.host = host;
     this.appended = Counter.builder("phial.events.appended").register(meters);
     this.dropped = Counter.builder("phial.events.dropped").register(meters);
     this.fenced = Counter.builder("phial.events.fenced").register(meters);
@@ -104,6 +103,11 @@ final class EventOutbox {
     return life;
   }
 
+  /** True for an event that this process has numbered. */
+  boolean isOwn(EventOrigin origin) {
+    return origin.judge().equals(selfId) && origin.life() >= firstLife;
+  }
+
   /** Takes an event, decided now under this epoch. */
   synchronized void offer(VerdictEvent event, long epoch, boolean partial) {
     number++;
@@ -113,7 +117,7 @@ final class EventOutbox {
       dropped.increment();
     }
     waiting.add(numbered);
-    target.now().accept(numbered);
+    host.onDecided(numbered);
   }
 
   /** This node was held dead: what it meant to say is for others to say. */
@@ -176,14 +180,12 @@ final class EventOutbox {
   }
 
   private void append(List<byte[]> entries) {
-    target
-        .log()
-        .appendEvents(entries)
+    log.appendEvents(entries)
         .onComplete(
             done -> {
               ended(done.cause());
               if (done.succeeded()) {
-                target.appended().run();
+                host.onAppended();
               }
             });
   }
@@ -195,13 +197,13 @@ final class EventOutbox {
     }
     started = true;
     flushedNanos = nowNanos;
-    stalled = stalled && (nowNanos - heldUntilNanos < 0 || !fit.getAsBoolean());
+    stalled = stalled && (nowNanos - heldUntilNanos < 0 || !host.isFit());
     return stalled;
   }
 
   private synchronized List<byte[]> take(long nowNanos) {
     boolean pauses = pauseNanos > 0 && nowNanos - notBeforeNanos < 0;
-    if (pauses || !underWay.isEmpty() || waiting.isEmpty() || !target.usable().getAsBoolean()) {
+    if (pauses || !underWay.isEmpty() || waiting.isEmpty() || !host.isLogUsable()) {
       return List.of();
     }
     List<VerdictEvent> batch = new ArrayList<>();
@@ -244,7 +246,7 @@ final class EventOutbox {
 
   /** In case that the log begins anew. */
   private void keep(List<VerdictEvent> batch) {
-    if (target.log().isLasting()) {
+    if (log.isLasting()) {
       return;
     }
     sent.addAll(batch);

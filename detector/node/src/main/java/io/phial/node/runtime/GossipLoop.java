@@ -13,16 +13,21 @@ import io.phial.core.wire.Frame;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.NodeKeys;
+import io.phial.node.config.CoreOptions;
 import io.phial.node.config.NodeConfig;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
+import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,6 +65,15 @@ final class GossipLoop extends VerticleBase {
     /** Of a node that hears others. */
     Snapshot(List<Member> members, boolean impaired, boolean majority, long incarnation) {
       this(members, impaired, majority, incarnation, false, false);
+    }
+
+    /** The ids of the nodes in one of these states. */
+    Set<String> ids(MemberState... states) {
+      List<MemberState> wanted = List.of(states);
+      return members.stream()
+          .filter(member -> wanted.contains(member.state()))
+          .map(member -> member.node().id())
+          .collect(Collectors.toSet());
     }
 
     /** The same as if there were no other node: what nodes see that share nothing but gossip. */
@@ -102,31 +116,12 @@ final class GossipLoop extends VerticleBase {
     void onOtherFrame(Endpoint from, Frame frame);
   }
 
-  /**
-   * Everything it is made of.
-   *
-   * @param options timings
-   * @param self this node
-   * @param bind numeric address to listen on
-   * @param clusterLabel fence against foreign clusters
-   * @param gossip seal, budget and bounds
-   * @param keys of the seal; null only without any
-   * @param random for choices within the membership
-   * @param problems told what is set up wrongly
-   * @param meters counters
-   */
-  record Setup(
-      MemberOptions options,
-      NodeInfo self,
-      String bind,
-      String clusterLabel,
-      NodeConfig.Gossip gossip,
-      @Nullable NodeKeys keys,
-      RandomGenerator random,
-      ClusterProblems problems,
-      MeterRegistry meters) {}
-
-  private final Setup setup;
+  private final NodeConfig config;
+  private final NodeInfo self;
+  private final @Nullable NodeKeys keys;
+  private final ClusterProblems problems;
+  private final MeterRegistry registry;
+  private final MemberOptions options;
   private final Listener listener;
   private final ArrayDeque<MemberEvent> events = new ArrayDeque<>();
   private final Membership membership;
@@ -137,30 +132,41 @@ final class GossipLoop extends VerticleBase {
   private volatile long turnedAway;
   private boolean joined;
 
-  GossipLoop(Setup setup, long incarnation, Listener listener) {
-    this.setup = setup;
+  GossipLoop(
+      NodeConfig config,
+      NodeInfo self,
+      long incarnation,
+      @Nullable NodeKeys keys,
+      ClusterProblems problems,
+      MeterRegistry registry,
+      Listener listener) {
+    this.config = config;
+    this.self = self;
+    this.keys = keys;
+    this.problems = problems;
+    this.registry = registry;
+    this.options = CoreOptions.member(config.members());
+    RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     this.listener = listener;
-    this.membership =
-        new Membership(setup.options(), setup.self(), incarnation, setup.random(), new Outbox());
+    this.membership = new Membership(options, self, incarnation, random, new Outbox());
     this.start =
         new GossipStart(
-            setup.self(),
-            new Discovery(setup.self(), incarnation, (to, frame) -> require().send(to, frame)),
-            setup.problems());
+            self,
+            new Discovery(self, incarnation, (to, frame) -> require().send(to, frame)),
+            problems);
     this.snapshot = new Snapshot(List.of(), true, false, incarnation);
   }
 
   @Override
   public Future<?> start() {
-    String id = setup.self().id();
-    GossipSeal seal =
-        new GossipSeal(setup.clusterLabel(), setup.gossip(), setup.keys(), setup.meters());
+    String id = self.id();
+    GossipSeal seal = new GossipSeal(config.cluster().name(), config.gossip(), keys, registry);
     GossipMeters meters = meters();
     transport =
         new GossipTransport(
-            vertx, context, id, setup.gossip(), seal, meters, new TransportListener());
+            vertx, context, id, config.gossip(), seal, meters, new TransportListener());
     return transport
-        .start(new Endpoint(setup.bind(), setup.self().gossip().port()))
+        .start(new Endpoint(config.node().bind(), self.gossip().port()))
         .onSuccess(
             v -> {
               seal.watch(vertx);
@@ -169,7 +175,7 @@ final class GossipLoop extends VerticleBase {
   }
 
   private GossipMeters meters() {
-    GossipMeters meters = new GossipMeters(setup.meters());
+    GossipMeters meters = new GossipMeters(registry);
     meters.members(() -> snapshot.members());
     meters.gauge(
         "impaired", "1 while this node must not judge others", () -> snapshot.impaired() ? 1 : 0);
@@ -221,7 +227,7 @@ final class GossipLoop extends VerticleBase {
 
   /** The other nodes that this one was told to join; any thread. */
   Collection<Endpoint> otherSeeds() {
-    Endpoint own = setup.self().gossip();
+    Endpoint own = self.gossip();
     return start.seeds().stream().filter(seed -> !seed.equals(own)).toList();
   }
 
@@ -267,7 +273,7 @@ final class GossipLoop extends VerticleBase {
   // Re-armed by hand for the same reason as a shard's tick: a stall must show as one late tick.
   private void armTick() {
     vertx.setTimer(
-        Math.max(1, TimeUnit.NANOSECONDS.toMillis(setup.options().tickNanos())),
+        Math.max(1, TimeUnit.NANOSECONDS.toMillis(options.tickNanos())),
         id -> {
           if (joined) {
             guarded(() -> membership.onTick(System.nanoTime()));
@@ -377,7 +383,7 @@ final class GossipLoop extends VerticleBase {
 
     @Override
     public void idTaken(NodeInfo holder, NodeInfo claimant) {
-      setup.problems().onIdTaken(holder, claimant, System.nanoTime());
+      problems.onIdTaken(holder, claimant, System.nanoTime());
     }
   }
 }

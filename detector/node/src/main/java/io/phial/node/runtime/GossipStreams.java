@@ -43,28 +43,14 @@ final class GossipStreams {
   private static final int KEEP_ALIVES_PER_IDLE = 3;
   private static final int LENGTH_BYTES = 4;
 
-  /**
-   * What it needs.
-   *
-   * @param nodeId this node, which lifelines name
-   * @param connectionsMax inbound connections
-   * @param idleMillis a connection without traffic is closed after this long
-   * @param codec for frames on connections
-   * @param meters counters
-   * @param onFrame takes an authentic frame
-   * @param onLost takes the id of an observed node whose lifeline ended, and whether in order
-   */
-  record Setup(
-      String nodeId,
-      int connectionsMax,
-      long idleMillis,
-      FrameCodec codec,
-      GossipMeters meters,
-      BiConsumer<Endpoint, Frame> onFrame,
-      BiConsumer<String, Boolean> onLost) {}
-
   private final Vertx vertx;
-  private final Setup setup;
+  private final String selfId;
+  private final int connectionsMax;
+  private final long idleMillis;
+  private final FrameCodec codec;
+  private final GossipMeters meters;
+  private final BiConsumer<Endpoint, Frame> onFrame;
+  private final BiConsumer<String, Boolean> onLost;
   private final NetClient client;
   private final Map<String, Lifeline> lifelines = new HashMap<>();
   private final LinkedHashSet<Reader> strangers = new LinkedHashSet<>();
@@ -73,24 +59,43 @@ final class GossipStreams {
   private int inbound;
   private int outbound;
 
-  /** Opens nothing. */
-  GossipStreams(Vertx vertx, Setup setup) {
+  /**
+   * Opens nothing.
+   *
+   * @param onLost takes the id of an observed node whose connection ended, and whether it did in
+   *     order
+   */
+  GossipStreams(
+      Vertx vertx,
+      String selfId,
+      int connectionsMax,
+      long idleMillis,
+      FrameCodec codec,
+      GossipMeters meters,
+      BiConsumer<Endpoint, Frame> onFrame,
+      BiConsumer<String, Boolean> onLost) {
     this.vertx = vertx;
-    this.setup = setup;
+    this.selfId = selfId;
+    this.connectionsMax = connectionsMax;
+    this.idleMillis = idleMillis;
+    this.codec = codec;
+    this.meters = meters;
+    this.onFrame = onFrame;
+    this.onLost = onLost;
     this.client =
         vertx.createNetClient(
             new NetClientOptions()
                 .setConnectTimeout(CONNECT_TIMEOUT_MILLIS)
                 .setTcpNoDelay(true)
                 .setReconnectAttempts(0));
-    setup.meters().connections(() -> inbound);
+    meters.connections(() -> inbound);
   }
 
   Future<NetServer> start(Endpoint bind) {
     NetServerOptions options =
         new NetServerOptions()
             .setTcpNoDelay(true)
-            .setIdleTimeout((int) Math.min(Integer.MAX_VALUE, setup.idleMillis()))
+            .setIdleTimeout((int) Math.min(Integer.MAX_VALUE, idleMillis))
             .setIdleTimeoutUnit(TimeUnit.MILLISECONDS);
     NetServer opening = vertx.createNetServer(options).connectHandler(this::onConnect);
     server = opening;
@@ -109,7 +114,7 @@ final class GossipStreams {
     boolean small = frame instanceof UnknownSessions;
     ByteBuffer buffer =
         ByteBuffer.allocate(small ? FrameCodec.DATAGRAM_BYTES_MAX : FrameCodec.STREAM_BYTES_MAX);
-    int length = setup.codec().encode(frame, buffer);
+    int length = codec.encode(frame, buffer);
     return Buffer.buffer(length + LENGTH_BYTES)
         .appendInt(length)
         .appendBytes(buffer.array(), 0, length);
@@ -124,7 +129,7 @@ final class GossipStreams {
     client
         .connect(to.port(), to.host())
         .compose(connection -> connection.end(bytes))
-        .onSuccess(done -> setup.meters().streamOut(bytes.length()))
+        .onSuccess(done -> meters.streamOut(bytes.length()))
         .onComplete(done -> outbound--)
         .otherwiseEmpty();
     return true;
@@ -177,16 +182,16 @@ final class GossipStreams {
             vertx,
             client,
             to,
-            () -> encode(new UnknownSessions(setup.nodeId(), new int[0])),
-            Math.max(1, setup.idleMillis() / KEEP_ALIVES_PER_IDLE),
-            closed -> setup.onLost().accept(id, closed));
+            () -> encode(new UnknownSessions(selfId, new int[0])),
+            Math.max(1, idleMillis / KEEP_ALIVES_PER_IDLE),
+            closed -> onLost.accept(id, closed));
     line.connect();
     return line;
   }
 
   private void onConnect(NetSocket connection) {
-    if (inbound >= setup.connectionsMax() && !closeEldestStranger()) {
-      setup.meters().refused();
+    if (inbound >= connectionsMax && !closeEldestStranger()) {
+      meters.refused();
       connection.close().otherwiseEmpty();
       return;
     }
@@ -207,7 +212,7 @@ final class GossipStreams {
     if (strangers.isEmpty()) {
       return false;
     }
-    setup.meters().refused();
+    meters.refused();
     strangers.iterator().next().close();
     return true;
   }
@@ -257,7 +262,7 @@ final class GossipStreams {
       if (closed) {
         return;
       }
-      setup.meters().streamIn(chunk.length());
+      meters.streamIn(chunk.length());
       pending.appendBuffer(chunk);
       if (strangers.contains(this)) {
         unproven += chunk.length();
@@ -269,7 +274,7 @@ final class GossipStreams {
       while (!closed && pending.length() >= LENGTH_BYTES) {
         int length = pending.getInt(0);
         if (length < 1 || length > FrameCodec.STREAM_BYTES_MAX) {
-          setup.meters().dropped(length < 1 ? Kind.MALFORMED : Kind.TOO_BIG);
+          meters.dropped(length < 1 ? Kind.MALFORMED : Kind.TOO_BIG);
           close();
         } else if (pending.length() < LENGTH_BYTES + length) {
           return;
@@ -283,11 +288,11 @@ final class GossipStreams {
 
     private void take(byte[] bytes) {
       try {
-        Frame frame = setup.codec().decode(ByteBuffer.wrap(bytes));
+        Frame frame = codec.decode(ByteBuffer.wrap(bytes));
         noStranger();
-        setup.onFrame().accept(from, frame);
+        onFrame.accept(from, frame);
       } catch (MalformedFrameException e) {
-        setup.meters().dropped(e.kind());
+        meters.dropped(e.kind());
         // A newer node is not at fault; with the others nothing good can follow.
         if (e.kind() != Kind.UNKNOWN) {
           close();

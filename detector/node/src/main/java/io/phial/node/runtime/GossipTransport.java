@@ -89,14 +89,13 @@ final class GossipTransport {
     this.streams =
         new GossipStreams(
             vertx,
-            new GossipStreams.Setup(
-                nodeId,
-                config.connectionsMax(),
-                config.idleTimeout().toMillis(),
-                seal.streams(),
-                meters,
-                this::deliver,
-                listener::onConnectionLost));
+            nodeId,
+            config.connectionsMax(),
+            config.idleTimeout().toMillis(),
+            seal.streams(),
+            meters,
+            this::deliver,
+            listener::onConnectionLost);
   }
 
   /** Opens the datagram socket and the server on the same port number. */

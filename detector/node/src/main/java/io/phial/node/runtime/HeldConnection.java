@@ -19,32 +19,32 @@ final class HeldConnection implements ClientDesk.Connected, ClientShard.Task {
   private static final Refused NODE_FULL = new Refused("node full", 5000);
   private static final ClientDesk.Listener NOBODY = (client, refusal) -> {};
 
-  private final Help help;
+  private final ClientShard owner;
+  private final Claims claims;
+  private final ProfileChoice profiles;
   private final ClientSpec spec;
   // NOBODY after its end: a mark of its own would take 8 bytes for each connection.
   private ClientDesk.Listener listener;
 
-  /**
-   * What all connections of a shard need.
-   *
-   * @param shard judges their clients
-   * @param claims say which node judges a client
-   * @param profiles bound payloads
-   */
-  record Help(ClientShard shard, Claims claims, ProfileChoice profiles) {}
-
-  HeldConnection(ClientSpec spec, ClientDesk.Listener listener, Help help) {
+  HeldConnection(
+      ClientSpec spec,
+      ClientDesk.Listener listener,
+      ClientShard owner,
+      Claims claims,
+      ProfileChoice profiles) {
     this.spec = spec;
     this.listener = listener;
-    this.help = help;
+    this.owner = owner;
+    this.claims = claims;
+    this.profiles = profiles;
   }
 
   private boolean offer(ClientShard.Task task) {
-    return help.shard().offer(task);
+    return owner.offer(task);
   }
 
   private void insist(ClientShard.Task task) {
-    help.shard().insist(task);
+    owner.insist(task);
   }
 
   /**
@@ -69,7 +69,7 @@ final class HeldConnection implements ClientDesk.Connected, ClientShard.Task {
           if (row != Shard.NONE) {
             clients.shard().onQuiet(row, -1, nowNanos + waitMillis * 1_000_000L, nowNanos);
           } else {
-            help.claims().sentAway().put(spec.id(), waitMillis, nowNanos);
+            claims.sentAway().put(spec.id(), waitMillis, nowNanos);
           }
         });
   }
@@ -91,7 +91,7 @@ final class HeldConnection implements ClientDesk.Connected, ClientShard.Task {
 
   @Override
   public void beat(byte[] payload) {
-    if (!help.profiles().isPayloadWithin(payload.length, spec)) {
+    if (!profiles.isPayloadWithin(payload.length, spec)) {
       beat();
       return;
     }
@@ -115,7 +115,7 @@ final class HeldConnection implements ClientDesk.Connected, ClientShard.Task {
           int row = clients.shard().rowOf(spec.id());
           if (row != Shard.NONE && clients.connections().get(spec.id()) == this) {
             clients.shard().onQuiet(row, -1, nowNanos + millis * 1_000_000L, nowNanos);
-            help.claims().saveClaimed(clients, spec, nowNanos);
+            claims.saveClaimed(clients, spec, nowNanos);
           }
         });
   }
@@ -127,7 +127,7 @@ final class HeldConnection implements ClientDesk.Connected, ClientShard.Task {
           int row = clients.shard().rowOf(spec.id());
           if (row != Shard.NONE && clients.connections().get(spec.id()) == this) {
             clients.shard().onInterval(row, -1, intervalMillis * 1_000_000L, nowNanos);
-            help.claims().saveClaimed(clients, spec, nowNanos);
+            claims.saveClaimed(clients, spec, nowNanos);
           }
         });
   }
@@ -203,7 +203,7 @@ final class HeldConnection implements ClientDesk.Connected, ClientShard.Task {
     Future<Optional<ClientRecord>> record =
         isHome || spec.anonymous()
             ? Future.succeededFuture(Optional.empty())
-            : help.claims().record(spec.id());
+            : claims.record(spec.id());
     ClientSpec paced = clients.shard().pacing().underLoad(spec);
     if (clients.shard().register(paced, nowNanos) == Shard.NONE) {
       clients.connections().remove(spec.id(), this);
@@ -214,7 +214,7 @@ final class HeldConnection implements ClientDesk.Connected, ClientShard.Task {
         listener.interval(spec, (int) (paced.intervalNanos() / MILLI));
       }
       if (!spec.anonymous()) {
-        help.claims().claim(clients, spec.id(), record);
+        claims.claim(clients, spec.id(), record);
       }
     }
     if (before != null && before.listener != listener) {
@@ -250,7 +250,7 @@ final class HeldConnection implements ClientDesk.Connected, ClientShard.Task {
     int millis = pacing.toTellMillis(row);
     if (pacing.changes() != before) {
       // Whoever takes the client over has to expect it as late as this node does from now on.
-      help.claims().saveClaimed(clients, spec, nowNanos);
+      claims.saveClaimed(clients, spec, nowNanos);
     }
     if (millis > 0) {
       listener.interval(spec, millis);

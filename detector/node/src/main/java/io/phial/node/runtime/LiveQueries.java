@@ -55,41 +55,29 @@ final class LiveQueries implements NodeQueries {
   private final ClientPages pages;
   private final ClusterStore store;
   private final NodeBus bus;
-  private final Supplier<GossipLoop.Snapshot> gossip;
-  private final Supplier<GossipLoop.Snapshot> shared;
+  private final MembershipSource members;
   private final Supplier<NodeMemory> memory;
-  private final Supplier<List<String>> problems;
-
-  /**
-   * What is known of the nodes.
-   *
-   * @param gossip all nodes
-   * @param shared those with whom this one shares clients
-   * @param memory what was known before a warm restart
-   * @param problems what is set up wrongly between this node and others
-   */
-  record Nodes(
-      Supplier<GossipLoop.Snapshot> gossip,
-      Supplier<GossipLoop.Snapshot> shared,
-      Supplier<NodeMemory> memory,
-      Supplier<List<String>> problems) {}
 
   /**
    * Creates it.
    *
    * @param vertx whose workers take what is large
    */
-  LiveQueries(Vertx vertx, SlotRouter router, Clients clients, Desk.Links links, Nodes nodes) {
+  LiveQueries(
+      Vertx vertx,
+      SlotRouter router,
+      Clients clients,
+      ClusterLink cluster,
+      MembershipSource members,
+      Supplier<NodeMemory> memory) {
     this.vertx = vertx;
     this.router = router;
     this.clients = clients;
     this.pages = new ClientPages(clients, router.selfId());
-    this.store = links.store();
-    this.bus = links.bus();
-    this.gossip = nodes.gossip();
-    this.shared = nodes.shared();
-    this.memory = nodes.memory();
-    this.problems = nodes.problems();
+    this.store = cluster.store();
+    this.bus = cluster.bus();
+    this.members = members;
+    this.memory = memory;
   }
 
   /** Answers the other nodes; call once before the store starts. */
@@ -119,12 +107,13 @@ final class LiveQueries implements NodeQueries {
     View view = router.view();
     int[] slots = slotCounts(view);
     List<NodeRow> rows = new ArrayList<>();
-    for (Member member : gossip.get().members()) {
+    for (Member member : members.all().members()) {
       rows.add(NodeRow.of(member, slotsOf(view, slots, member.node().id())));
     }
     addRemembered(rows);
     return Future.succeededFuture(
-        new NodesAnswer(router.selfId(), router.epoch(), store.isUsable(), problems.get(), rows));
+        new NodesAnswer(
+            router.selfId(), router.epoch(), store.isUsable(), members.problems(), rows));
   }
 
   /** Nodes that existed before a restart of all and were not heard of since. */
@@ -146,7 +135,7 @@ final class LiveQueries implements NodeQueries {
   public ViewAnswer view() {
     View view = router.view();
     boolean partial =
-        !gossip.get().majority() || !allAsked() || (view != null && !router.isConfirmed());
+        !members.all().majority() || !allAsked() || (view != null && !router.isConfirmed());
     if (view == null) {
       return new ViewAnswer(0, partial, List.of(), List.of());
     }
@@ -334,12 +323,12 @@ final class LiveQueries implements NodeQueries {
 
   private boolean isPartial(ClientShard shard, int row) {
     boolean guess = VerdictPublisher.isGuess(shard, row, shard.shard().verdict(row));
-    return Outlook.footing(router, gossip.get()).isPartial(guess);
+    return router.footing(members.all()).isPartial(guess);
   }
 
   /** The other nodes that can be expected to answer: asking the silent would make all wait. */
   List<String> peers() {
-    return shared.get().members().stream()
+    return members.sharing().members().stream()
         .filter(m -> m.state() == MemberState.ALIVE || m.state() == MemberState.SUSPECT)
         .map(m -> m.node().id())
         .filter(id -> !id.equals(router.selfId()))
@@ -365,7 +354,7 @@ final class LiveQueries implements NodeQueries {
   @Override
   public Future<Health> ready() {
     Map<String, String> checks = new LinkedHashMap<>();
-    GossipLoop.Snapshot now = gossip.get();
+    GossipLoop.Snapshot now = members.all();
     View view = router.view();
     boolean member =
         view != null && view.nodes().stream().anyMatch(n -> n.id().equals(router.selfId()));
@@ -376,6 +365,6 @@ final class LiveQueries implements NodeQueries {
     checks.put("view", member ? Health.OK : "this node is not in the view");
     checks.put("gossip", now.impaired() && others ? "this node cannot judge now" : Health.OK);
     checks.put("join", now.shutOut() ? "the nodes to join refuse this one" : Health.OK);
-    return Future.succeededFuture(new Health(checks, problems.get()));
+    return Future.succeededFuture(new Health(checks, members.problems()));
   }
 }

@@ -16,7 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +44,7 @@ final class LogFollower {
   private final SharedLog log;
   private final BooleanSupplier usable;
   private final EventJournal journal;
-  private final Self self;
+  private final EventOutbox outbox;
   private final Counter doubled;
   private final Counter malformed;
   private final Counter restarts;
@@ -73,30 +72,16 @@ final class LogFollower {
   /** Lives not heard of since then. */
   private final Set<String> behind = new HashSet<>();
 
-  /**
-   * This node's part.
-   *
-   * @param id its name
-   * @param firstLife its events have this life or a higher one
-   * @param life the present one
-   * @param anew told which numbers of this life a log holds that began anew
-   */
-  record Self(String id, long firstLife, LongSupplier life, Consumer<Set<Long>> anew) {
-    boolean decided(EventOrigin origin) {
-      return origin.judge().equals(id) && origin.life() >= firstLife;
-    }
-  }
-
   LogFollower(
       SharedLog log,
       BooleanSupplier usable,
       EventJournal journal,
-      Self self,
+      EventOutbox outbox,
       MeterRegistry meters) {
     this.log = log;
     this.usable = usable;
     this.journal = journal;
-    this.self = self;
+    this.outbox = outbox;
     this.doubled = Counter.builder("phial.events.doubled").register(meters);
     this.malformed = Counter.builder("phial.events.malformed").register(meters);
     this.restarts = Counter.builder("phial.events.log.restarts").register(meters);
@@ -214,7 +199,7 @@ final class LogFollower {
     journal.caughtUp(System.nanoTime());
     if (restarted) {
       restarted = false;
-      self.anew().accept(Set.copyOf(ownHeld));
+      outbox.resend(Set.copyOf(ownHeld));
       ownHeld.clear();
     }
   }
@@ -246,8 +231,8 @@ final class LogFollower {
     if (event.kind() == VerdictEvent.Kind.NODE) {
       remember(event);
     }
-    if (self.decided(origin)) {
-      if (restarted && origin.life() == self.life().getAsLong()) {
+    if (outbox.isOwn(origin)) {
+      if (restarted && origin.life() == outbox.life()) {
         ownHeld.add(origin.number());
       }
       journal.place(position, event);

@@ -1,6 +1,7 @@
 package io.phial.node.runtime;
 
 import io.phial.core.member.Member;
+import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.NodeInfoCodec;
@@ -20,6 +21,8 @@ import java.util.List;
  * @param nodes all that were known, this one included
  */
 record NodeMemory(long incarnation, String era, List<Row> nodes) {
+  private static final int SEEDS_MAX = 64;
+
   static final NodeMemory NONE = new NodeMemory(0, "", List.of());
 
   /**
@@ -72,5 +75,14 @@ record NodeMemory(long incarnation, String era, List<Row> nodes) {
     } catch (RuntimeException | MalformedFrameException e) {
       throw new IOException("not a memory of nodes", e);
     }
+  }
+
+  /** The gossip addresses of the other nodes. */
+  List<Endpoint> seeds(String selfId) {
+    return nodes.stream()
+        .filter(row -> !row.node().id().equals(selfId))
+        .limit(SEEDS_MAX)
+        .map(row -> row.node().gossip())
+        .toList();
   }
 }

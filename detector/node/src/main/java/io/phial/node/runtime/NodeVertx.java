@@ -22,7 +22,7 @@ final class NodeVertx {
             // A warning of a blocked loop without its stack helps nobody.
             .setWarningExceptionTime(1)
             .setEventLoopPoolSize(
-                node.eventLoops() + LOOPS_BESIDE_SHARDS + ProtocolPorts.loops(config.protocols()))
+                node.eventLoops() + LOOPS_BESIDE_SHARDS + Ingresses.loops(config.protocols()))
             .setPreferNativeTransport(node.nativeTransport());
     Vertx opened = Vertx.vertx(options);
     if (node.nativeTransport() && !opened.isNativeTransportEnabled()) {

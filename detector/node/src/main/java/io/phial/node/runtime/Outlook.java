@@ -3,15 +3,13 @@ package io.phial.node.runtime;
 import io.phial.core.member.Horizon;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
-import io.phial.core.placement.View;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tells the shards when clients may have gone out of sight together with a node, and how sure this
- * node may be of what it says. The rule is {@link Horizon}'s. Lives on the gossip loop but for
- * {@link #footing}.
+ * Tells the shards when clients may have gone out of sight together with a node. The rule is {@link
+ * Horizon}'s. Runs on the gossip loop.
  */
 final class Outlook {
   /** What a node that was cut off needs to join the store, take its slots up and pass beats on. */
@@ -50,29 +48,5 @@ final class Outlook {
     if (step.cut()) {
       shard.shard().onCut(nowNanos);
     }
-  }
-
-  /** What a verdict given now stands on; any thread. */
-  static Horizon.Footing footing(SlotRouter router, GossipLoop.Snapshot now) {
-    return new Horizon.Footing(
-        now.majority() && !now.shutOut(),
-        router.view() == null || router.isConfirmed(),
-        isComplete(router, now));
-  }
-
-  private static boolean isComplete(SlotRouter router, GossipLoop.Snapshot now) {
-    View view = router.view();
-    if (view == null) {
-      return true;
-    }
-    return view.nodes().stream()
-        .allMatch(
-            node ->
-                now.members().stream()
-                    .anyMatch(
-                        member ->
-                            member.node().id().equals(node.id())
-                                && (member.state() == MemberState.ALIVE
-                                    || member.state() == MemberState.SUSPECT)));
   }
 }

@@ -2,28 +2,30 @@ package io.phial.node.runtime;
 
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Arrays;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Where the clients of each protocol reach a node, as nodes tell each other; 0 for a port that is
- * not open. Later versions may append ports.
- *
- * @param plain host and ports without TLS
- * @param tcp plain protocol
- * @param tcpTls plain protocol inside TLS
- * @param webSocketTls WebSocket inside TLS
- * @param mqttTls MQTT inside TLS
+ * Where clients connect to a node: its host and the port of each protocol, 0 for a closed one.
+ * Nodes send this to each other; later versions may append ports.
  */
-record Reach(ProtocolPorts.Ports plain, int tcp, int tcpTls, int webSocketTls, int mqttTls) {
+record Reach(
+    String host,
+    int webSocket,
+    int mqtt,
+    int grpc,
+    int tcp,
+    int tcpTls,
+    int webSocketTls,
+    int mqttTls) {
   private static final int WORDS_MIN = 4;
+  private static final int PORTS = 7;
 
   Buffer encode() {
-    List<Integer> ports =
-        List.of(plain.webSocket(), plain.mqtt(), plain.grpc(), tcp, tcpTls, webSocketTls, mqttTls);
-    return Buffer.buffer(
-        plain.host() + " " + ports.stream().map(String::valueOf).collect(Collectors.joining(" ")));
+    Stream<Object> words =
+        Stream.of(host, webSocket, mqtt, grpc, tcp, tcpTls, webSocketTls, mqttTls);
+    return Buffer.buffer(words.map(String::valueOf).collect(Collectors.joining(" ")));
   }
 
   static Reach decode(Buffer text) {
@@ -31,16 +33,8 @@ record Reach(ProtocolPorts.Ports plain, int tcp, int tcpTls, int webSocketTls, i
     if (words.length < WORDS_MIN) {
       throw new IllegalArgumentException("ports must be 4 words or more, was " + words.length);
     }
-    List<Integer> ports = new ArrayList<>();
-    for (int i = 1; i < 8; i++) {
-      // A node of an earlier version says less.
-      ports.add(i < words.length ? Integer.parseInt(words[i]) : 0);
-    }
-    return new Reach(
-        new ProtocolPorts.Ports(words[0], ports.get(0), ports.get(1), ports.get(2)),
-        ports.get(3),
-        ports.get(4),
-        ports.get(5),
-        ports.get(6));
+    int[] port = new int[PORTS];
+    Arrays.setAll(port, i -> i + 1 < words.length ? Integer.parseInt(words[i + 1]) : 0);
+    return new Reach(words[0], port[0], port[1], port[2], port[3], port[4], port[5], port[6]);
   }
 }

@@ -1,7 +1,10 @@
 package io.phial.node.runtime;
 
+import io.phial.core.member.Horizon;
+import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
 import io.phial.core.wire.NodeInfo;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,5 +101,15 @@ final class SlotRouter {
 
   String selfId() {
     return selfId;
+  }
+
+  /** How sure this node can be of a verdict that it gives now. */
+  Horizon.Footing footing(GossipLoop.Snapshot now) {
+    View current = view();
+    Set<String> reached = now.ids(MemberState.ALIVE, MemberState.SUSPECT);
+    return new Horizon.Footing(
+        now.majority() && !now.shutOut(),
+        current == null || isConfirmed(),
+        current == null || current.nodes().stream().allMatch(node -> reached.contains(node.id())));
   }
 }

@@ -2,9 +2,9 @@ package io.phial.node.runtime;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +33,7 @@ final class Solitude {
   private static final long HEARD_NANOS = 60 * STEP_NANOS;
 
   private final String selfId;
-  private final Clients clients;
+  private final LongFunction<Future<Boolean>> isAnyClientHeard;
   private final IntSupplier members;
   private final Supplier<GossipLoop.Snapshot> gossip;
   private long steppedNanos;
@@ -50,9 +50,12 @@ final class Solitude {
    * @param gossip what the membership itself says
    */
   Solitude(
-      String selfId, Clients clients, IntSupplier members, Supplier<GossipLoop.Snapshot> gossip) {
+      String selfId,
+      LongFunction<Future<Boolean>> isAnyClientHeard,
+      IntSupplier members,
+      Supplier<GossipLoop.Snapshot> gossip) {
     this.selfId = selfId;
-    this.clients = clients;
+    this.isAnyClientHeard = isAnyClientHeard;
     this.members = members;
     this.gossip = gossip;
   }
@@ -67,17 +70,7 @@ final class Solitude {
       onStep(false, false, System.nanoTime());
       return;
     }
-    List<Future<Boolean>> answers =
-        clients.all().stream()
-            .map(shard -> shard.ask((c, now) -> c.shard().isAnyHeardWithin(STEP_NANOS, now)))
-            .toList();
-    Future.join(answers)
-        .onComplete(
-            done ->
-                onStep(
-                    true,
-                    answers.stream().anyMatch(answer -> answer.succeeded() && answer.result()),
-                    System.nanoTime()));
+    isAnyClientHeard.apply(STEP_NANOS).onSuccess(any -> onStep(true, any, System.nanoTime()));
   }
 
   /**

@@ -55,23 +55,18 @@ final class Takeover {
   /** Views after which the store's halves may merge; guarded by this. */
   private int merges;
 
-  /**
-   * What it works on.
-   *
-   * @param clients this node's shards
-   * @param router the view in force
-   * @param store where the records are
-   * @param publisher speaks for clients that are let go
-   */
-  record Scope(
-      Clients clients, SlotRouter router, ClusterStore store, VerdictPublisher publisher) {}
-
-  Takeover(Later later, Scope scope, Duration spread) {
+  Takeover(
+      Later later,
+      Clients clients,
+      SlotRouter router,
+      ClusterStore store,
+      VerdictPublisher publisher,
+      Duration spread) {
     this.later = later;
-    this.clients = scope.clients();
-    this.router = scope.router();
-    this.store = scope.store();
-    this.publisher = scope.publisher();
+    this.clients = clients;
+    this.router = router;
+    this.store = store;
+    this.publisher = publisher;
     this.spreadNanos = spread.toNanos();
   }
 

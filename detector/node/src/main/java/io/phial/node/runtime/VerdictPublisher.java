@@ -61,10 +61,10 @@ final class VerdictPublisher implements ClientShard.Sinks {
   private final Counter fenced;
   private final Map<Verdict, Counter> told = new EnumMap<>(Verdict.class);
 
-  VerdictPublisher(SlotRouter router, Desk.Links links, Voice events, MeterRegistry meters) {
+  VerdictPublisher(SlotRouter router, ClusterLink cluster, Voice events, MeterRegistry meters) {
     this.router = router;
-    this.store = links.store();
-    this.bus = links.bus();
+    this.store = cluster.store();
+    this.bus = cluster.bus();
     this.events = events;
     this.fenced = Counter.builder("phial.verdicts.fenced").register(meters);
     for (Verdict to : Verdict.values()) {

@@ -7,6 +7,7 @@ import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.node.cluster.ClusterStore;
+import io.phial.node.config.NodeConfig;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -52,7 +53,11 @@ final class WarmRestart {
   private static final long ERA_MILLIS = 1_000;
   private static final String ERA_MARK = "era";
 
-  private final Parts parts;
+  private final Vertx vertx;
+  private final String selfId;
+  private final Clients clients;
+  private final ClusterStore store;
+  private final Supplier<GossipLoop.Snapshot> gossip;
   private final boolean enabled;
   private final SnapshotFile nodesFile;
   private final SnapshotFile clientsFile;
@@ -88,31 +93,25 @@ final class WarmRestart {
     }
   }
 
-  /**
-   * What it works with.
-   *
-   * @param selfId this node
-   * @param vertx for workers and timers
-   * @param clients this node's shards
-   * @param store what may have forgotten
-   * @param gossip the nodes as they are
-   * @param meters counters
-   */
-  record Parts(
-      String selfId,
+  WarmRestart(
       Vertx vertx,
+      NodeConfig config,
       Clients clients,
       ClusterStore store,
       Supplier<GossipLoop.Snapshot> gossip,
-      MeterRegistry meters) {}
-
-  WarmRestart(Parts parts, String dataDir, int clientsMax) {
-    this.parts = parts;
+      MeterRegistry meters) {
+    this.vertx = vertx;
+    this.clients = clients;
+    this.store = store;
+    this.gossip = gossip;
+    this.selfId = config.node().id();
+    String dataDir = config.node().dataDir();
     this.enabled = !dataDir.isEmpty();
     Path directory = Path.of(enabled ? dataDir : ".");
     this.nodesFile = new SnapshotFile(directory.resolve("nodes.snapshot"), Placement.NODES_MAX + 1);
-    this.clientsFile = new SnapshotFile(directory.resolve("clients.snapshot"), clientsMax);
-    this.failed = Counter.builder("phial.snapshots.failed").register(parts.meters());
+    this.clientsFile =
+        new SnapshotFile(directory.resolve("clients.snapshot"), config.clients().max());
+    this.failed = Counter.builder("phial.snapshots.failed").register(meters);
   }
 
   /** Reads who there was. Fails when the directory cannot be used. */
@@ -120,14 +119,12 @@ final class WarmRestart {
     if (!enabled) {
       return Future.succeededFuture(NodeMemory.NONE);
     }
-    return parts
-        .vertx()
-        .executeBlocking(
-            () -> {
-              Files.createDirectories(nodesFile.path().toAbsolutePath().getParent());
-              memory = readNodes();
-              return memory;
-            });
+    return vertx.executeBlocking(
+        () -> {
+          Files.createDirectories(nodesFile.path().toAbsolutePath().getParent());
+          memory = readNodes();
+          return memory;
+        });
   }
 
   private NodeMemory readNodes() {
@@ -167,7 +164,6 @@ final class WarmRestart {
   }
 
   private Future<String> currentEra() {
-    ClusterStore store = parts.store();
     return store
         .readMark(ERA_MARK)
         .compose(
@@ -183,15 +179,13 @@ final class WarmRestart {
   private Future<Boolean> give() {
     BitSet all = new BitSet(Slots.COUNT);
     all.set(0, Slots.COUNT);
-    return parts
-        .vertx()
+    return vertx
         .executeBlocking(this::readClients)
         .compose(
             records ->
                 records.isEmpty()
                     ? Future.succeededFuture(false)
-                    : parts
-                        .store()
+                    : store
                         .readRecords(all, List.of())
                         .compose(held -> put(lacking(records, held), 0)));
   }
@@ -205,24 +199,20 @@ final class WarmRestart {
   /** In steps that the store's queue of writes can take. */
   private Future<Boolean> put(List<ClientRecord> records, int from) {
     int until = Math.min(records.size(), from + CHUNK);
-    parts.store().putRecords(records.subList(from, until));
+    store.putRecords(records.subList(from, until));
     if (until == records.size()) {
       LOG.info("warm restart clients={}", records.size());
       return records.isEmpty() ? Future.succeededFuture(false) : written(0);
     }
-    return parts
-        .vertx()
-        .timer(CHUNK_MILLIS, TimeUnit.MILLISECONDS)
-        .compose(waited -> put(records, until));
+    return vertx.timer(CHUNK_MILLIS, TimeUnit.MILLISECONDS).compose(waited -> put(records, until));
   }
 
   /** The others look into the store and do not see what still waits here. */
   private Future<Boolean> written(long waitedMillis) {
-    if (parts.store().recordsWaiting() == 0 || waitedMillis >= WRITTEN_MILLIS_MAX) {
+    if (store.recordsWaiting() == 0 || waitedMillis >= WRITTEN_MILLIS_MAX) {
       return Future.succeededFuture(true);
     }
-    return parts
-        .vertx()
+    return vertx
         .timer(BUSY_MILLIS, TimeUnit.MILLISECONDS)
         .compose(waited -> written(waitedMillis + BUSY_MILLIS));
   }
@@ -250,7 +240,7 @@ final class WarmRestart {
   /** Begins to write; the period is that of the checkpoints. */
   void start(long periodMillis) {
     if (enabled) {
-      parts.vertx().setPeriodic(Math.max(10, periodMillis / SLICES), id -> step());
+      vertx.setPeriodic(Math.max(10, periodMillis / SLICES), id -> step());
     }
   }
 
@@ -273,7 +263,7 @@ final class WarmRestart {
 
   private Future<List<byte[]>> gather(int number) {
     List<Future<List<byte[]>>> parts =
-        this.parts.clients().all().stream()
+        clients.all().stream()
             .map(shard -> shard.ask((asked, now) -> encoded(asked, number, now)))
             .toList();
     return Future.all(parts)
@@ -294,7 +284,7 @@ final class WarmRestart {
         .forEachRow(
             row -> {
               if (number < 0 || row % SLICES == number) {
-                ClientRecord record = shard.shard().record(row, parts.selfId(), nowNanos, millis);
+                ClientRecord record = shard.shard().record(row, selfId, nowNanos, millis);
                 if (!record.spec().anonymous()) {
                   records.add(ClientRecordCodec.encode(record));
                 }
@@ -312,35 +302,29 @@ final class WarmRestart {
   }
 
   private Future<Void> save(List<byte[]> records) {
-    GossipLoop.Snapshot now = parts.gossip().get();
+    GossipLoop.Snapshot now = gossip.get();
     if (!writing.compareAndSet(false, true)) {
-      return parts
-          .vertx()
-          .timer(BUSY_MILLIS, TimeUnit.MILLISECONDS)
-          .compose(waited -> save(records));
+      return vertx.timer(BUSY_MILLIS, TimeUnit.MILLISECONDS).compose(waited -> save(records));
     }
     List<NodeMemory.Row> nodes = now.members().stream().map(NodeMemory.Row::of).toList();
     return eraNow()
         .compose(
             current ->
-                parts
-                    .vertx()
-                    .<Void>executeBlocking(
-                        () -> {
-                          long millis = System.currentTimeMillis();
-                          NodeMemory own = new NodeMemory(now.incarnation(), current, nodes);
-                          nodesFile.write(millis, own.encode());
-                          clientsFile.write(millis, records);
-                          return null;
-                        }))
+                vertx.<Void>executeBlocking(
+                    () -> {
+                      long millis = System.currentTimeMillis();
+                      NodeMemory own = new NodeMemory(now.incarnation(), current, nodes);
+                      nodesFile.write(millis, own.encode());
+                      clientsFile.write(millis, records);
+                      return null;
+                    }))
         .onComplete(done -> writing.set(false));
   }
 
   // Nodes that start at once may each have named the era, and of two sides that found together one
   // has lost its own: the name that stayed counts.
   private Future<String> eraNow() {
-    return parts
-        .store()
+    return store
         .readMark(ERA_MARK)
         .timeout(ERA_MILLIS, TimeUnit.MILLISECONDS)
         .map(

@@ -96,7 +96,8 @@ class ClientShardTest {
         new ClientShard(
             ShardOptions.defaults(),
             Capacity.OWN,
-            new ClientShard.Bounds(1, 1_024),
+            1,
+            1_024,
             (clients, change, now) -> {},
             new SimpleMeterRegistry());
     try {

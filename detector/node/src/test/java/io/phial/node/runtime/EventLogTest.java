@@ -29,21 +29,32 @@ class EventLogTest {
   private boolean connected;
 
   /** What one node has of the log. */
-  private final class Side {
+  private final class Side implements EventOutbox.Host {
     final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     final EventJournal journal = new EventJournal(1_000);
     final EventOutbox outbox;
     final LogFollower follower;
 
     Side(String id, int waitingMax) {
-      EventOutbox.Target target =
-          new EventOutbox.Target(this::onDecided, store, store::isUsable, () -> {});
-      outbox = new EventOutbox(id, 7, waitingMax, target, () -> fit, meters);
-      LogFollower.Self self = new LogFollower.Self(id, 7, outbox::life, outbox::resend);
-      follower = new LogFollower(store, store::isUsable, journal, self, meters);
+      outbox = new EventOutbox(id, 7, waitingMax, store, this, meters);
+      follower = new LogFollower(store, store::isUsable, journal, outbox, meters);
     }
 
-    private void onDecided(VerdictEvent event) {
+    @Override
+    public void onAppended() {}
+
+    @Override
+    public boolean isLogUsable() {
+      return store.isUsable();
+    }
+
+    @Override
+    public boolean isFit() {
+      return fit;
+    }
+
+    @Override
+    public void onDecided(VerdictEvent event) {
       journal.tell(event);
       if (connected) {
         (this == n1 ? n2 : n1).follower.hear(event);

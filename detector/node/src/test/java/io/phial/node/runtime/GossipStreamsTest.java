@@ -50,14 +50,13 @@ class GossipStreamsTest {
     streams =
         new GossipStreams(
             vertx,
-            new GossipStreams.Setup(
-                "n1",
-                CONNECTIONS_MAX,
-                60_000,
-                new FrameCodec("test"),
-                new GossipMeters(meters),
-                (from, frame) -> frames.add(frame),
-                (lost, closed) -> {}));
+            "n1",
+            CONNECTIONS_MAX,
+            60_000,
+            new FrameCodec("test"),
+            new GossipMeters(meters),
+            (from, frame) -> frames.add(frame),
+            (lost, closed) -> {});
     return streams.start(new Endpoint("127.0.0.1", NodeFixture.freePort()));
   }
 

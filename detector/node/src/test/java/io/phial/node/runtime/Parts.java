@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 
 /**
  * What a node does for clients, without threads, sockets and a clock: tasks run when the test turns
@@ -88,7 +89,7 @@ final class Parts {
     publisher =
         new VerdictPublisher(
             router,
-            new Desk.Links(store, bus),
+            new ClusterLink(store, bus, null),
             (event, partial, handover) -> {
               events.add(event);
               if (!handover) {
@@ -99,10 +100,10 @@ final class Parts {
               }
             },
             meters);
-    clients = new Clients(SHARDS, options, new ClientShard.Bounds(100, 1 << 16), publisher, meters);
+    clients = new Clients(SHARDS, options, 100, 1 << 16, publisher, meters);
     forwarder =
         new Forwarder(id, (to, frame) -> frames.add(new Sent(to, frame)), flushes::add, meters);
-    Desk.Links links = new Desk.Links(store, bus);
+    ClusterLink links = new ClusterLink(store, bus, null);
     NodeConfig.Clients limits = config().clients();
     desk = new Desk(limits, clients, router, links, forwarder, strangers, new SplittableRandom(7));
     desk.serve();
@@ -117,7 +118,10 @@ final class Parts {
     takeover =
         new Takeover(
             (millis, task) -> timers.add(new Timer(millis, task)),
-            new Takeover.Scope(clients, router, store, publisher),
+            clients,
+            router,
+            store,
+            publisher,
             Duration.ZERO);
     forwarder.reachable(Set.of("n1", "n2", "n3"));
     publisher.present(Set.of(id));
@@ -177,7 +181,7 @@ final class Parts {
 
   /** Another desk of the same node, with this setting. */
   Desk with(String option, String value) {
-    Desk.Links links = new Desk.Links(store, bus);
+    ClusterLink links = new ClusterLink(store, bus, null);
     NodeConfig.Clients limits = config(Map.of("node.id", "n1", option, value)).clients();
     return new Desk(limits, clients, router, links, forwarder, strangers, new SplittableRandom(7));
   }
@@ -186,7 +190,7 @@ final class Parts {
     return config(Map.of("node.id", "n1"));
   }
 
-  private static NodeConfig config(Map<String, String> options) {
+  static NodeConfig config(Map<String, String> options) {
     try {
       return ConfigLoader.load(null, Map.of(), options).config();
     } catch (ConfigException e) {
@@ -313,5 +317,24 @@ final class Parts {
 
   double count(String counter) {
     return meters.get(counter).counter().count();
+  }
+
+  static MembershipSource members(Supplier<GossipLoop.Snapshot> gossip, String... problems) {
+    return new MembershipSource() {
+      @Override
+      public GossipLoop.Snapshot all() {
+        return gossip.get();
+      }
+
+      @Override
+      public GossipLoop.Snapshot sharing() {
+        return gossip.get();
+      }
+
+      @Override
+      public List<String> problems() {
+        return List.of(problems);
+      }
+    };
   }
 }

@@ -18,9 +18,9 @@ class ReadinessTest {
           vertx,
           parts.router,
           parts.clients,
-          new Desk.Links(store, parts.bus),
-          new LiveQueries.Nodes(
-              () -> gossip, () -> gossip, () -> NodeMemory.NONE, () -> List.of("a problem")));
+          new ClusterLink(store, parts.bus, null),
+          Parts.members(() -> gossip, "a problem"),
+          () -> NodeMemory.NONE);
 
   @AfterEach
   void close() throws Exception {

@@ -5,10 +5,12 @@ import static io.phial.node.runtime.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.View;
+import io.phial.node.config.NodeConfig;
 import io.vertx.core.Vertx;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,10 +47,11 @@ class SnapshotRoundsTest {
   }
 
   private WarmRestart restarted() throws Exception {
-    WarmRestart.Parts links =
-        new WarmRestart.Parts(
-            "n1", vertx, parts.clients, store, () -> GossipLoop.Snapshot.NONE, parts.meters);
-    WarmRestart next = new WarmRestart(links, directory.toString(), 100);
+    NodeConfig config =
+        Parts.config(Map.of("node.id", "n1", "node.data-dir", directory.toString()));
+    WarmRestart next =
+        new WarmRestart(
+            vertx, config, parts.clients, store, () -> GossipLoop.Snapshot.NONE, parts.meters);
     await(next.load());
     return next;
   }

@@ -4,19 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
+import io.vertx.core.Future;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SolitudeTest {
   private static final long SECOND = 1_000_000_000L;
 
-  private final Parts parts = new Parts("n1", new RecordingStore());
   private final GossipLoop.Snapshot deaf =
       new GossipLoop.Snapshot(
           List.of(member("n1"), member("n2"), member("n3")), true, true, 1, true, false);
   private int members = 1;
   private long now = Long.MAX_VALUE - 4 * SECOND;
-  private final Solitude solitude = new Solitude("n1", parts.clients, () -> members, () -> deaf);
+  private final Solitude solitude =
+      new Solitude("n1", nanos -> Future.succeededFuture(true), () -> members, () -> deaf);
 
   private static Member member(String id) {
     return new Member(Parts.node(id), 1, MemberState.ALIVE, 0, 0, 0, false, "");

@@ -93,7 +93,7 @@ class StoredBytesFuzzTest {
 
   @Property(tries = 10_000)
   void shouldReadShortAnswersOfNodesOrRefuseThem(@ForAll long seed) {
-    Reach reach = new Reach(new ProtocolPorts.Ports("10.0.0.1", 1, 2, 3), 4, 5, 6, 7);
+    Reach reach = new Reach("10.0.0.1", 1, 2, 3, 4, 5, 6, 7);
     List<byte[]> valid =
         List.of(
             reach.encode().getBytes(),

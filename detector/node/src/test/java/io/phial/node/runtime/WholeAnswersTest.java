@@ -44,8 +44,9 @@ class WholeAnswersTest {
         vertx,
         parts.router,
         parts.clients,
-        new Desk.Links(store, parts.bus),
-        new LiveQueries.Nodes(this::gossip, this::gossip, () -> NodeMemory.NONE, List::of));
+        new ClusterLink(store, parts.bus, null),
+        Parts.members(this::gossip),
+        () -> NodeMemory.NONE);
   }
 
   private GossipLoop.Snapshot gossip() {
