@@ -3,7 +3,6 @@ package io.phial.core.member;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -50,9 +49,7 @@ public final class Discovery {
 
   /** Whom to ask from now on; this node's own address among them is ignored. */
   public void seeds(Collection<Endpoint> now) {
-    List<Endpoint> others = new ArrayList<>(now);
-    others.removeIf(seed -> seed.equals(self.gossip()));
-    seeds = List.copyOf(others);
+    seeds = now.stream().filter(seed -> !seed.equals(self.gossip())).toList();
   }
 
   /** True when there is somebody to ask. */

@@ -29,9 +29,7 @@ final class Joining {
 
   /** Other seeds from now on; the own address among them is ignored. */
   void seeds(Collection<Endpoint> now) {
-    List<Endpoint> others = new ArrayList<>(now);
-    others.removeIf(seed -> seed.equals(voice.self().gossip()));
-    seeds = List.copyOf(others);
+    seeds = now.stream().filter(seed -> !seed.equals(voice.self().gossip())).toList();
   }
 
   boolean hasSeeds() {

@@ -1,5 +1,7 @@
 package io.phial.core.member;
 
+import static io.phial.core.Bounds.check;
+
 /**
  * Settings of the membership. Everything else is derived from these; the derived values are methods
  * here, so that one place shows them all.
@@ -76,30 +78,6 @@ public record MemberOptions(
     return new MemberOptions(50_000_000, 500_000_000, 4, 2.5, 5, 3_000_000_000L);
   }
 
-  /** The same with another interval, and a tick and a stability to match it. */
-  public MemberOptions withIntervalNanos(long value) {
-    double ratio = (double) value / intervalNanos;
-    return new MemberOptions(
-        (long) (tickNanos * ratio),
-        value,
-        observers,
-        suspectPhi,
-        unreachablePhi,
-        (long) (stabilityNanos * ratio));
-  }
-
-  /** The same with another number of observers. */
-  public MemberOptions withObservers(int value) {
-    return new MemberOptions(
-        tickNanos, intervalNanos, value, suspectPhi, unreachablePhi, stabilityNanos);
-  }
-
-  /** The same with another stability time. */
-  public MemberOptions withStabilityNanos(long value) {
-    return new MemberOptions(
-        tickNanos, intervalNanos, observers, suspectPhi, unreachablePhi, value);
-  }
-
   /**
    * How late a beat may be without being missing: 2 ticks, as it waits for one of its sender's and
    * travels. Observers judge silence as it was this long ago.
@@ -171,11 +149,5 @@ public record MemberOptions(
   /** How long a node that LEFT is remembered, so that late rumours do not bring it back. */
   static long leftNanosMax() {
     return 3600 * SECOND;
-  }
-
-  private static void check(boolean holds, String option, String bound, Number value) {
-    if (!holds) {
-      throw new IllegalArgumentException(option + " must be " + bound + ", was " + value);
-    }
   }
 }

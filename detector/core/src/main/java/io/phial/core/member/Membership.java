@@ -1,5 +1,7 @@
 package io.phial.core.member;
 
+import static io.phial.core.Bounds.check;
+
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
@@ -49,9 +51,7 @@ public final class Membership {
       long incarnation,
       RandomGenerator random,
       MemberOutbox outbox) {
-    if (incarnation < 0) {
-      throw new IllegalArgumentException("incarnation must be 0 or more, was " + incarnation);
-    }
+    check(incarnation >= 0, "incarnation", "0 or more", incarnation);
     this.options = options;
     this.random = random;
     this.outbox = outbox;

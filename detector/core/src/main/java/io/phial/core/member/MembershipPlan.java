@@ -1,5 +1,7 @@
 package io.phial.core.member;
 
+import static io.phial.core.Bounds.check;
+
 /**
  * What a cluster with given settings can be expected to do, from closed formulas over the very same
  * settings that the state machine uses. Pure; the simulator confirms the formulas.
@@ -152,11 +154,5 @@ public record MembershipPlan(
     double beat = oneSided * FrameBytes.BEAT_WITHOUT_ECHO + (1 - oneSided) * FrameBytes.BEAT;
     return beats * (beat + FrameBytes.AROUND_DATAGRAM)
         + (echoes + digests) * (FrameBytes.ECHO + FrameBytes.AROUND_DATAGRAM);
-  }
-
-  private static void check(boolean holds, String option, String bound, Number value) {
-    if (!holds) {
-      throw new IllegalArgumentException(option + " must be " + bound + ", was " + value);
-    }
   }
 }

@@ -1,8 +1,6 @@
 package io.phial.core.member;
 
-import io.phial.core.wire.NodeInfo;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 
 /**
@@ -21,21 +19,6 @@ final class Observers {
     mixed = (mixed ^ (mixed >>> 30)) * 0xBF58476D1CE4E5B9L;
     mixed = (mixed ^ (mixed >>> 27)) * 0x94D049BB133111EBL;
     return mixed ^ (mixed >>> 31);
-  }
-
-  /** Ids of the observers of a subject, best first; all others when there are no more than max. */
-  static List<String> of(String subject, Collection<NodeInfo> roster, int max) {
-    List<Peer> peers = new ArrayList<>();
-    Peer whom = null;
-    for (NodeInfo node : roster) {
-      Peer peer = new Peer(node, 0, 0, 0);
-      peers.add(peer);
-      whom = node.id().equals(subject) ? peer : whom;
-    }
-    if (whom == null) {
-      throw new IllegalArgumentException("subject must be in the roster, was " + subject);
-    }
-    return of(whom, peers, max).stream().map(Peer::id).toList();
   }
 
   /** The observers of a subject among the candidates that are not gone, best first. */

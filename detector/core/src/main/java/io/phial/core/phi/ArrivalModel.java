@@ -35,17 +35,6 @@ public interface ArrivalModel {
   void changeInterval(long[] state, int at, long intervalNanos, long nowNanos);
 
   /**
-   * Takes an announced quiet: the next beat is due an interval after the given time, as if one had
-   * come then. Interval, relative jitter and loss are kept; a beat that comes sooner ends it.
-   *
-   * @param untilNanos until when the client will be quiet; a time in the past means now
-   */
-  default void quietUntil(long[] state, int at, long untilNanos, long nowNanos) {
-    changeInterval(state, at, intervalNanos(state, at), nowNanos);
-    shift(state, at, Math.max(0, untilNanos - nowNanos));
-  }
-
-  /**
    * Takes an arrival.
    *
    * @param beats how far the client's counter went since the last arrival; 0 when unknown: the gap

@@ -28,7 +28,6 @@ final class LatenessSurvival {
   private static final double[] NORMAL = normal();
 
   final double[] seen = new double[BINS];
-  private final double[] censored = new double[BINS];
   private final double[] survival = new double[BINS + 1];
   private final double[] atRisk = new double[BINS + 1];
   private final Freshness freshness;
@@ -102,12 +101,6 @@ final class LatenessSurvival {
     calm = freshness.isCalm();
   }
 
-  /** A beat that was not there yet at this lateness, and not looked at further. */
-  void reached(double z, double weight) {
-    censored[LatenessScale.bin(z)] += weight;
-    freshness.counted(1);
-  }
-
   Freshness freshness() {
     return freshness;
   }
@@ -118,14 +111,13 @@ final class LatenessSurvival {
     calm = freshness.isCalm();
     for (int b = 0; b < BINS; b++) {
       seen[b] *= factor;
-      censored[b] *= factor;
     }
   }
 
   /** Rebuilds the table from the counts and a prior in arrivals per bin. */
   void refresh(double[] prior) {
     for (int b = BINS - 1; b >= 0; b--) {
-      atRisk[b] = atRisk[b + 1] + seen[b] + censored[b] + prior[b];
+      atRisk[b] = atRisk[b + 1] + seen[b] + prior[b];
     }
     int tail = tailStart();
     double exponent = tailExponent(tail, prior);
@@ -134,7 +126,7 @@ final class LatenessSurvival {
       double weight = b < tail ? 0 : TAIL_WEIGHT;
       double step = exponent * LOG_WIDTH[b];
       double events = seen[b] + prior[b] + weight * step / (1 + step / 2);
-      double risk = atRisk[b] - censored[b] / 2 + weight + 1e-3;
+      double risk = atRisk[b] + weight + 1e-3;
       double hazard = Math.max(HAZARD_MIN, Math.min(HAZARD_MAX, events / risk));
       survival[b + 1] = survival[b] * (1 - hazard);
     }
@@ -180,7 +172,7 @@ final class LatenessSurvival {
     double risk = TAIL_WEIGHT;
     for (int b = tail; b < BINS; b++) {
       events += seen[b] + prior[b];
-      risk += (atRisk[b] - seen[b] / 2 - censored[b] / 2) * LOG_WIDTH[b];
+      risk += (atRisk[b] - seen[b] / 2) * LOG_WIDTH[b];
     }
     return events / risk;
   }

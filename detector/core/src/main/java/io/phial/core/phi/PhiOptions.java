@@ -1,5 +1,7 @@
 package io.phial.core.phi;
 
+import static io.phial.core.Bounds.check;
+
 /**
  * Settings of the calibrated arrival model; one object serves a whole cohort.
  *
@@ -57,16 +59,5 @@ public record PhiOptions(
   public PhiOptions withLearnPhi(double value) {
     return new PhiOptions(
         anchored, deviationNanosMin, value, memoryBeats, lossPrior, continuationPrior);
-  }
-
-  /** The same with another floor of the deviation. */
-  public PhiOptions withDeviationNanosMin(long value) {
-    return new PhiOptions(anchored, value, learnPhi, memoryBeats, lossPrior, continuationPrior);
-  }
-
-  private static void check(boolean holds, String option, String bound, Number value) {
-    if (!holds) {
-      throw new IllegalArgumentException(option + " must be " + bound + ", was " + value);
-    }
   }
 }

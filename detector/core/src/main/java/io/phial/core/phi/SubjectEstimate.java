@@ -118,11 +118,6 @@ public final class SubjectEstimate {
     return lastNanos;
   }
 
-  /** The interval in force. */
-  public long intervalNanos() {
-    return model.intervalNanos(state, 0);
-  }
-
   /** Due times passed since the last beat. */
   public double beatsMissed(long nowNanos) {
     return model.beatsMissed(upToDate(), 0, nowNanos - stalledNanos);

@@ -28,8 +28,6 @@ public final class AesGcmSeal implements FrameSeal {
 
   private static final int TAG_BYTES = GcmKey.TAG_BYTES;
   private static final int SALT_BYTES = GcmKey.SALT_BYTES;
-  private static final int COUNTER_BYTES_MAX = 5;
-  private static final int CLEAR_BYTES_MAX = 1 + SALT_BYTES + COUNTER_BYTES_MAX;
   private static final int SCRATCH_BYTES = 2048;
 
   private final byte[] label;
@@ -70,11 +68,6 @@ public final class AesGcmSeal implements FrameSeal {
   @Override
   public int kind() {
     return KIND;
-  }
-
-  @Override
-  public int overheadBytes() {
-    return CLEAR_BYTES_MAX + TAG_BYTES;
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.phial.core.wire;
 
+import static io.phial.core.Bounds.check;
+
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -36,10 +38,7 @@ public final class ClientSecret {
    * @throws IllegalArgumentException when there are not exactly {@value #BYTES}
    */
   public static ClientSecret of(byte[] secret) {
-    if (secret.length != BYTES) {
-      throw new IllegalArgumentException(
-          "client secret must be " + BYTES + " bytes, was " + secret.length);
-    }
+    check(secret.length == BYTES, "client secret", BYTES + " bytes", secret.length);
     return new ClientSecret(
         SipHash.littleEndian(secret, 0, 8), SipHash.littleEndian(secret, 8, 8), List.of());
   }

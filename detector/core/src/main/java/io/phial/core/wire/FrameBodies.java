@@ -1,5 +1,7 @@
 package io.phial.core.wire;
 
+import static io.phial.core.wire.WireText.readByte;
+
 import io.phial.core.wire.Frame.Beat;
 import io.phial.core.wire.Frame.Call;
 import io.phial.core.wire.Frame.Digest;
@@ -56,7 +58,6 @@ final class FrameBodies {
 
   static void write(Frame frame, ByteBuffer out) {
     if (frame instanceof Beat beat) {
-      out.put((byte) BEAT);
       writeBeat(beat, out);
     } else if (frame instanceof Echo echo) {
       writeHead(ECHO, echo.from(), out);
@@ -110,27 +111,26 @@ final class FrameBodies {
   }
 
   static Frame read(ByteBuffer in) throws MalformedFrameException {
-    WireText.need(in, 1);
-    int type = in.get() & 0xFF;
+    int type = readByte(in);
     if (type >= SHORT_BEAT) {
       return readShort(type, in);
     }
     return switch (type) {
       case BEAT -> readBeat(in);
       case ECHO -> readEcho(in);
-      case GOSSIP -> new Gossip(readSpeaker(in), readFlags(in) & HEALTH_MAX, readRumours(in));
+      case GOSSIP -> new Gossip(readSpeaker(in), readByte(in) & HEALTH_MAX, readRumours(in));
       case JOIN -> readJoin(in);
       case INQUIRY -> readInquiry(in);
       case INQUIRY_REPLY -> readInquiryReply(in);
       case JOIN_REPLY -> new JoinReply(readSpeaker(in), readStates(in));
-      case SYNC -> new Sync(readSpeaker(in), readFlags(in) != 0, readStates(in));
+      case SYNC -> new Sync(readSpeaker(in), readByte(in) != 0, readStates(in));
       case LEAVE -> new Leave(readSpeaker(in));
       case FORWARDED_BEATS -> readForwarded(in);
       case UNKNOWN_SESSIONS -> readUnknown(in);
       case FORWARDED_WORD -> readWord(in);
       case NEW_INTERVALS -> readIntervals(in);
       case FORWARDED_SILENCE -> readSilence(in);
-      case CALL -> new Call(readSpeaker(in), readFlags(in) != 0);
+      case CALL -> new Call(readSpeaker(in), readByte(in) != 0);
       case DIGEST -> readDigest(in);
       default -> throw new MalformedFrameException(Kind.UNKNOWN, "unknown frame type");
     };
@@ -149,11 +149,11 @@ final class FrameBodies {
   private static InquiryReply readInquiryReply(ByteBuffer in) throws MalformedFrameException {
     Speaker from = readSpeaker(in);
     NodeInfo node = readNodeOf(from, in);
-    return new InquiryReply(from, node, readFlags(in) == 0 ? null : NodeInfoCodec.read(in));
+    return new InquiryReply(from, node, readByte(in) == 0 ? null : NodeInfoCodec.read(in));
   }
 
   private static void writeBeat(Beat beat, ByteBuffer out) {
-    writeSpeaker(beat.from(), out);
+    writeHead(BEAT, beat.from(), out);
     boolean echo = beat.echoSequence() >= 0;
     out.put((byte) (health(beat.health()) | (echo ? HAS_ECHO : 0)));
     WireText.writeNumber(beat.sequence(), out);
@@ -166,7 +166,7 @@ final class FrameBodies {
 
   private static Beat readBeat(ByteBuffer in) throws MalformedFrameException {
     Speaker from = readSpeaker(in);
-    int flags = readFlags(in);
+    int flags = readByte(in);
     long sequence = WireText.readNumber(in, Long.MAX_VALUE);
     long interval = WireText.readNumber(in, INTERVAL_MILLIS_MAX) * NANOS_PER_MILLI;
     long echo = -1;
@@ -218,7 +218,7 @@ final class FrameBodies {
 
   private static Echo readEcho(ByteBuffer in) throws MalformedFrameException {
     Speaker from = readSpeaker(in);
-    int flags = readFlags(in);
+    int flags = readByte(in);
     long sequence = WireText.readNumber(in, Long.MAX_VALUE);
     long hold = WireText.readNumber(in, HOLD_MICROS_MAX) * NANOS_PER_MICRO;
     return new Echo(from, sequence, hold, flags & HEALTH_MAX, readRumours(in));
@@ -245,10 +245,6 @@ final class FrameBodies {
 
   private static void writeHead(int type, Speaker from, ByteBuffer out) {
     out.put((byte) type);
-    writeSpeaker(from, out);
-  }
-
-  private static void writeSpeaker(Speaker from, ByteBuffer out) {
     WireText.writeId(from.id(), out);
     writeLife(from.birth(), from.incarnation(), out);
   }
@@ -276,7 +272,7 @@ final class FrameBodies {
   }
 
   private static List<Rumour> readRumours(ByteBuffer in) throws MalformedFrameException {
-    int count = readFlags(in);
+    int count = readByte(in);
     if (count > Frame.RUMOURS_MAX) {
       throw new MalformedFrameException("too many rumours");
     }
@@ -422,11 +418,6 @@ final class FrameBodies {
       codes[i] = in.getChar();
     }
     return new NewIntervals(sender, sessions, sequences, codes);
-  }
-
-  private static int readFlags(ByteBuffer in) throws MalformedFrameException {
-    WireText.need(in, 1);
-    return in.get() & 0xFF;
   }
 
   private static int health(int health) {

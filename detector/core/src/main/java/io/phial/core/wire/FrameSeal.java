@@ -10,9 +10,6 @@ public interface FrameSeal {
   /** Which seal it is, 0 to 15; frames carry it in clear. */
   int kind();
 
-  /** How many bytes sealing adds at most. */
-  int overheadBytes();
-
   /**
    * Writes what a reader needs to open the body, at the buffer's position; the body follows.
    *

@@ -1,5 +1,7 @@
 package io.phial.core.wire;
 
+import static io.phial.core.Bounds.check;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -107,19 +109,13 @@ public final class KeyRing {
   }
 
   private static Key key(int id, byte[] bytes) {
-    if (id < 1 || id > ID_MAX) {
-      throw new IllegalArgumentException("id of a key must be 1 to 255, was " + id);
-    }
-    if (bytes.length != 16 && bytes.length != 32) {
-      throw new IllegalArgumentException("key must be 16 or 32 bytes, was " + bytes.length);
-    }
+    check(id >= 1 && id <= ID_MAX, "id of a key", "1 to 255", id);
+    check(bytes.length == 16 || bytes.length == 32, "key", "16 or 32 bytes", bytes.length);
     return new Key(id, bytes);
   }
 
   private static List<Key> checked(List<Key> keys) {
-    if (keys.isEmpty() || keys.size() > KEYS_MAX) {
-      throw new IllegalArgumentException("keys must be 1 to 16, was " + keys.size());
-    }
+    check(!keys.isEmpty() && keys.size() <= KEYS_MAX, "keys", "1 to 16", keys.size());
     if (keys.stream().map(Key::id).distinct().count() < keys.size()) {
       throw new IllegalArgumentException("ids of keys must differ");
     }
@@ -148,9 +144,7 @@ public final class KeyRing {
 
   /** The same keys with another id of the cluster, {@value #CLUSTER_BYTES} random bytes. */
   public KeyRing withCluster(byte[] id) {
-    if (id.length != CLUSTER_BYTES) {
-      throw new IllegalArgumentException("cluster must be 16 bytes, was " + id.length);
-    }
+    check(id.length == CLUSTER_BYTES, "cluster", "16 bytes", id.length);
     return new KeyRing(keys, HexFormat.of().formatHex(id));
   }
 

@@ -27,11 +27,6 @@ final class LabelSeal implements FrameSeal {
   public void begin(ByteBuffer frame) {}
 
   @Override
-  public int overheadBytes() {
-    return TAG_BYTES;
-  }
-
-  @Override
   public void seal(ByteBuffer frame, int frameStart, int bodyStart) {
     frame.putInt(tag(frame, frameStart, frame.position()));
   }

@@ -90,7 +90,7 @@ final class RegistrationCodec {
       int limit = usage.natLimitSeconds();
       byte[] zone = usage.zone().getBytes(StandardCharsets.US_ASCII);
       int marks = SAID | (limit == Usage.UNSAID ? 0 : LIMIT) | (zone.length == 0 ? 0 : ZONE);
-      data[at] = (byte) (marks | code(usage.mode()));
+      data[at] = (byte) (marks | MODES.indexOf(usage.mode()));
       Numbers.put(data, at + 1, Math.max(0, limit), 2);
       data[at + 3] = (byte) profile.length;
       System.arraycopy(profile, 0, data, at + USAGE_BYTES, profile.length);
@@ -100,10 +100,6 @@ final class RegistrationCodec {
         System.arraycopy(zone, 0, data, zoneAt + 1, zone.length);
       }
     }
-  }
-
-  private static int code(Usage.Mode mode) {
-    return MODES.indexOf(mode);
   }
 
   /** The usage at the end of a hello, or null when it is malformed. */

@@ -1,5 +1,7 @@
 package io.phial.core.wire;
 
+import static io.phial.core.wire.WireText.readByte;
+
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.core.wire.Rumour.Accusation;
 import io.phial.core.wire.Rumour.Alive;
@@ -147,10 +149,5 @@ final class RumourBodies {
 
   private static double readPhi(ByteBuffer in) throws MalformedFrameException {
     return WireText.readNumber(in, CENTIPHI_MAX) / 100.0;
-  }
-
-  private static int readByte(ByteBuffer in) throws MalformedFrameException {
-    WireText.need(in, 1);
-    return in.get() & 0xFF;
   }
 }

@@ -85,16 +85,7 @@ public record Usage(String profile, Mode mode, int natLimitSeconds, String zone)
   public static boolean isZone(String text) {
     return !text.isEmpty()
         && text.length() <= ZONE_CHARS_MAX
-        && text.chars().allMatch(Usage::isZoneCharacter);
-  }
-
-  private static boolean isZoneCharacter(int c) {
-    return (c >= 'a' && c <= 'z')
-        || (c >= 'A' && c <= 'Z')
-        || (c >= '0' && c <= '9')
-        || c == '.'
-        || c == '_'
-        || c == '-';
+        && text.chars().allMatch(WireText::isIdCharacter);
   }
 
   /** True for a text that can name a profile. */

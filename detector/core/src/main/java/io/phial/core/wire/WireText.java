@@ -20,7 +20,7 @@ final class WireText {
     return true;
   }
 
-  private static boolean isIdCharacter(char c) {
+  static boolean isIdCharacter(int c) {
     return (c >= 'a' && c <= 'z')
         || (c >= 'A' && c <= 'Z')
         || (c >= '0' && c <= '9')
@@ -53,8 +53,7 @@ final class WireText {
   }
 
   static String readText(ByteBuffer in, int charsMax) throws MalformedFrameException {
-    need(in, 1);
-    int length = in.get() & 0xFF;
+    int length = readByte(in);
     if (length > charsMax) {
       throw new MalformedFrameException("text too long");
     }
@@ -103,5 +102,11 @@ final class WireText {
     if (in.remaining() < bytes) {
       throw new MalformedFrameException("truncated");
     }
+  }
+
+  /** Reads one unsigned byte. */
+  static int readByte(ByteBuffer in) throws MalformedFrameException {
+    need(in, 1);
+    return in.get() & 0xFF;
   }
 }

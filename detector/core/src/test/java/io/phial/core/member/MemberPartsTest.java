@@ -22,11 +22,17 @@ final class MemberPartsTest {
     return nodes;
   }
 
+  private static List<String> observersOf(String id, List<NodeInfo> nodes, int max) {
+    List<Peer> peers = nodes.stream().map(node -> new Peer(node, 0, 0, 0)).toList();
+    Peer subject = peers.stream().filter(peer -> peer.id().equals(id)).findFirst().orElseThrow();
+    return Observers.of(subject, peers, max).stream().map(Peer::id).toList();
+  }
+
   @Test
   void shouldSpreadObserversOverZones() {
     List<NodeInfo> nodes = nodes(30, 3);
     for (NodeInfo subject : nodes) {
-      List<String> observers = Observers.of(subject.id(), nodes, 6);
+      List<String> observers = observersOf(subject.id(), nodes, 6);
       assertThat(observers).hasSize(6).doesNotContain(subject.id()).doesNotHaveDuplicates();
       Map<Integer, Integer> perZone = new HashMap<>();
       observers.forEach(
@@ -40,7 +46,7 @@ final class MemberPartsTest {
     List<NodeInfo> nodes = nodes(100, 1);
     Map<String, Integer> load = new HashMap<>();
     for (NodeInfo subject : nodes) {
-      Observers.of(subject.id(), nodes, 6).forEach(id -> load.merge(id, 1, Integer::sum));
+      observersOf(subject.id(), nodes, 6).forEach(id -> load.merge(id, 1, Integer::sum));
     }
     assertThat(load).hasSize(100);
     assertThat(load.values()).allMatch(count -> count <= 16);
@@ -51,15 +57,15 @@ final class MemberPartsTest {
     List<NodeInfo> nodes = nodes(30, 1);
     List<NodeInfo> fewer = nodes.subList(0, 29);
     for (NodeInfo subject : fewer) {
-      List<String> before = new ArrayList<>(Observers.of(subject.id(), nodes, 6));
-      before.removeAll(Observers.of(subject.id(), fewer, 6));
+      List<String> before = new ArrayList<>(observersOf(subject.id(), nodes, 6));
+      before.removeAll(observersOf(subject.id(), fewer, 6));
       assertThat(before).isSubsetOf("n29");
     }
   }
 
   @Test
   void shouldTakeAllOthersInASmallCluster() {
-    assertThat(Observers.of("n1", nodes(4, 1), 6)).containsExactlyInAnyOrder("n0", "n2", "n3");
+    assertThat(observersOf("n1", nodes(4, 1), 6)).containsExactlyInAnyOrder("n0", "n2", "n3");
   }
 
   @Test
@@ -84,11 +90,10 @@ final class MemberPartsTest {
   @Test
   void shouldRefuseOptionsOutOfBounds() {
     MemberOptions options = MemberOptions.defaults();
-    assertThatThrownBy(() -> options.withObservers(1))
+    assertThatThrownBy(() -> new MemberOptions(50_000_000, 500_000_000, 1, 2.5, 5, 3_000_000_000L))
         .hasMessage("observers must be 2 to 16, was 1");
-    assertThatThrownBy(() -> options.withStabilityNanos(1))
+    assertThatThrownBy(() -> new MemberOptions(50_000_000, 500_000_000, 4, 2.5, 5, 1))
         .hasMessage("stabilityNanos must be one interval to an hour, was 1");
-    assertThat(options.withIntervalNanos(1_000_000_000).tickNanos()).isEqualTo(100_000_000);
     assertThat(options.deadSilenceNanosMin()).isEqualTo(5_000_000_000L);
   }
 }

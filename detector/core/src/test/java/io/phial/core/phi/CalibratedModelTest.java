@@ -226,7 +226,7 @@ class CalibratedModelTest {
     double loss = model.lossRate(state, 0);
     double deviation = EstimatorState.deviation(state, 0);
     long until = now + 3_600 * SECOND;
-    model.quietUntil(state, 0, until, now);
+    quietUntil(state, until, now);
     assertThat(model.phi(state, 0, until)).isZero();
     assertThat(model.deadlineNanos(state, 0, 3)).isBetween(until + SECOND, until + 6 * SECOND);
     assertThat(model.lossRate(state, 0)).isEqualTo(loss);
@@ -238,7 +238,7 @@ class CalibratedModelTest {
   @Test
   void shouldJudgeAgainFromABeatThatEndsTheQuietEarly() {
     long now = history(6, SECOND, 0.02, 0, 0);
-    model.quietUntil(state, 0, now + 3_600 * SECOND, now);
+    quietUntil(state, now + 3_600 * SECOND, now);
     now += 100 * SECOND;
     model.onArrival(state, 0, now, 1, true);
     assertThat(model.deadlineNanos(state, 0, 3) - now).isBetween(SECOND, 6 * SECOND);
@@ -247,7 +247,7 @@ class CalibratedModelTest {
   @Test
   void shouldTakeAQuietThatIsOverAsNow() {
     long now = history(6, SECOND, 0.02, 0, 0);
-    model.quietUntil(state, 0, now - SECOND, now);
+    quietUntil(state, now - SECOND, now);
     assertThat(model.lastArrivalNanos(state, 0)).isEqualTo(now);
   }
 
@@ -309,5 +309,10 @@ class CalibratedModelTest {
     }
     assertThat(suspected).isZero();
     assertThat(model.deadlineNanos(state, 0, 3) - now).isLessThan(3 * SECOND);
+  }
+
+  private void quietUntil(long[] words, long untilNanos, long nowNanos) {
+    model.changeInterval(words, 0, model.intervalNanos(words, 0), nowNanos);
+    model.shift(words, 0, Math.max(0, untilNanos - nowNanos));
   }
 }

@@ -153,11 +153,6 @@ final class FrameCodecTest {
     public void begin(ByteBuffer frame) {}
 
     @Override
-    public int overheadBytes() {
-      return 4;
-    }
-
-    @Override
     public void seal(ByteBuffer frame, int frameStart, int bodyStart) {
       frame.putInt(0);
     }
