@@ -212,13 +212,7 @@ final class Beats {
 
   /** It was not due yet, by its own word or by the spread of a takeover: it beats from now on. */
   private void awake(int row) {
-    long[] page = records.page(row);
-    int at = records.at(row);
-    ArrivalModel model = judge.model(row);
-    model.changeInterval(page, at, model.intervalNanos(page, at), clock.localNanos());
-    if (judge.verdict(row) == Verdict.ALIVE) {
-      judge.arm(row);
-    }
+    judge.expect(row, judge.intervalNanos(row));
   }
 
   private void arrive(int row, int beats, boolean learn) {
@@ -257,10 +251,7 @@ final class Beats {
     records.flags(row, Flags.withCadence(records.flags(row), lesson.count()));
     clients.telling(row, lesson.gap());
     if (lesson.intervalNanos() > 0) {
-      model.changeInterval(page, at, lesson.intervalNanos(), localNanos);
-      if (judge.verdict(row) == Verdict.ALIVE) {
-        judge.arm(row);
-      }
+      judge.expect(row, lesson.intervalNanos());
     }
   }
 

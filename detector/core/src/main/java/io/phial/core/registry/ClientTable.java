@@ -23,15 +23,6 @@ final class ClientTable {
   @SuppressWarnings("UnusedVariable")
   private int looked;
 
-  /**
-   * Creates an empty table.
-   *
-   * @param seed varies the hashes of ids, so that nobody can choose ids that collide
-   */
-  ClientTable(int clientsMax, int seed) {
-    this(clientsMax, Capacity.OWN, seed);
-  }
-
   /** As before, for a table that shares its places with others. */
   ClientTable(int clientsMax, Capacity capacity, int seed) {
     this.capacity = capacity;

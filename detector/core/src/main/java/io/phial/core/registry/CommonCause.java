@@ -9,9 +9,9 @@ import java.util.Arrays;
  * 10^phi is mistaken, so with n clients, w of whose intervals fit between suspicion and death,
  * chance alone explains
  *
- * <pre>  mu = factor * n * w * 10^-phi</pre>
+ * <pre>  mu = FACTOR * n * w * 10^-phi</pre>
  *
- * silent clients at a time, and rarely more than {@code silentMin + mu + deviations * sqrt(mu)}
+ * silent clients at a time, and rarely more than {@code SILENT_MIN + mu + DEVIATIONS * sqrt(mu)}
  * (the number is a Poisson variable). Beyond that a common cause is likelier: the network, or this
  * node. Then DEAD is given at a limited rate in this group until half of that number are left, as
  * the node controller of Kubernetes does for a zone. SUSPECT is never held back. When it was their
@@ -30,7 +30,16 @@ final class CommonCause {
   private static final long HOLD_NANOS_MAX = 2_000_000_000L;
   private static final int LOOKS_PER_DEATH = 4;
 
-  private final CommonCauseOptions options;
+  // Up to this many silent clients never slow a group: about twice what one host carries.
+  private static final int SILENT_MIN = 10;
+  // A network may be this many times worse than its calibration says.
+  private static final double FACTOR = 3;
+  // The margin above the expected number of silent clients, in standard deviations.
+  private static final double DEVIATIONS = 4;
+  // A slowed group still declares this share of its clients DEAD, and it never stops entirely.
+  private static final double DEAD_SHARE_PER_SECOND = 0.01;
+  private static final double DEAD_PER_SECOND_MIN = 1;
+
   // Of each group: the share of living clients that chance makes silent.
   private final double[] mistakenShare = new double[GROUPS];
   private final int[] living = new int[GROUPS];
@@ -42,14 +51,13 @@ final class CommonCause {
   private long episodes;
   private long heldBack;
 
-  CommonCause(CommonCauseOptions options, double suspectPhi) {
-    this.options = options;
+  CommonCause(double suspectPhi) {
     Arrays.fill(mistakenShare, Math.pow(10, -suspectPhi));
   }
 
   /** Each cohort by the threshold of its profile; zones, which mix them, by that of the first. */
-  CommonCause(CommonCauseOptions options, Profiles profiles) {
-    this(options, profiles.of(0).suspectPhi());
+  CommonCause(Profiles profiles) {
+    this(profiles.of(0).suspectPhi());
     for (int cohort = 0; cohort < Cohorts.COUNT; cohort++) {
       mistakenShare[cohort] = Math.pow(10, -profiles.of(cohort >>> 1).suspectPhi());
     }
@@ -79,8 +87,8 @@ final class CommonCause {
 
   /** Silent clients of a group that chance and calibration explain, if all beat alike. */
   double bound(int group, double intervals) {
-    double mu = options.factor() * living[group] * intervals * mistakenShare[group];
-    return options.silentMin() + mu + options.deviations() * Math.sqrt(mu);
+    double mu = FACTOR * living[group] * intervals * mistakenShare[group];
+    return SILENT_MIN + mu + DEVIATIONS * Math.sqrt(mu);
   }
 
   /** Whether a group is slowed as of now. */
@@ -98,7 +106,7 @@ final class CommonCause {
 
   /** The zone of a client when it has enough clients to tell, or else its cohort. */
   private int group(int cohort, int zone) {
-    return zone != 0 && living[ofZone(zone)] > options.silentMin() ? ofZone(zone) : cohort;
+    return zone != 0 && living[ofZone(zone)] > SILENT_MIN ? ofZone(zone) : cohort;
   }
 
   /**
@@ -139,7 +147,7 @@ final class CommonCause {
   }
 
   private double deadPerSecond(int group) {
-    return Math.max(options.deadPerSecondMin(), options.deadShareMaxPerSecond() * living[group]);
+    return Math.max(DEAD_PER_SECOND_MIN, DEAD_SHARE_PER_SECOND * living[group]);
   }
 
   private long held(int group) {

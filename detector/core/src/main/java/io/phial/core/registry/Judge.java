@@ -41,7 +41,7 @@ final class Judge {
     this.clock = clock;
     this.profiles = options.allProfiles();
     this.cohorts = new Cohorts(profiles);
-    this.commonCause = new CommonCause(options.commonCause(), profiles);
+    this.commonCause = new CommonCause(profiles);
   }
 
   Profiles profiles() {
@@ -68,6 +68,23 @@ final class Judge {
     return cohorts.model(records.flags(row));
   }
 
+  long lastArrivalNanos(int row) {
+    return model(row).lastArrivalNanos(records.page(row), records.at(row));
+  }
+
+  long intervalNanos(int row) {
+    return model(row).intervalNanos(records.page(row), records.at(row));
+  }
+
+  /** Expects beats at this interval from now on, and moves the deadline of an ALIVE client. */
+  void expect(int row, long intervalNanos) {
+    model(row)
+        .changeInterval(records.page(row), records.at(row), intervalNanos, clock.localNanos());
+    if (verdict(row) == Verdict.ALIVE) {
+      arm(row);
+    }
+  }
+
   Verdict verdict(int row) {
     return Flags.verdict(records.flags(row));
   }
@@ -78,10 +95,6 @@ final class Judge {
 
   void impaired(boolean value) {
     impaired = value;
-  }
-
-  boolean isImpaired() {
-    return impaired;
   }
 
   /** A row came into use with the verdict of its flags, or what it declares has changed. */
@@ -185,7 +198,7 @@ final class Judge {
 
   /** How long a verdict has to wait because the way to the client may only just be open again. */
   private long unsettledNanos(int row, long localNanos) {
-    long last = model(row).lastArrivalNanos(records.page(row), records.at(row));
+    long last = lastArrivalNanos(row);
     boolean unseen = clients.is(row, Flags.UNHEARD) || sight.isUnseen(last);
     return unseen ? sight.countsFrom(localNanos) - localNanos : 0;
   }
@@ -196,7 +209,7 @@ final class Judge {
       return 0;
     }
     int flags = records.flags(row);
-    double interval = model(row).intervalNanos(records.page(row), records.at(row));
+    double interval = intervalNanos(row);
     Profile profile = profiles.of(Flags.profile(flags));
     double intervals = Math.max(profile.missedBeatsMin(), profile.silenceNanosMin() / interval);
     boolean closed = clients.is(row, Flags.CLOSED);
@@ -215,8 +228,7 @@ final class Judge {
 
   /** True when the silence of a client may be the silence of the way that its beats took. */
   boolean isOutOfSight(int row) {
-    return clients.is(row, Flags.UNHEARD)
-        || sight.isOutOfSight(model(row).lastArrivalNanos(records.page(row), records.at(row)));
+    return clients.is(row, Flags.UNHEARD) || sight.isOutOfSight(lastArrivalNanos(row));
   }
 
   private String sightReason(int row) {
@@ -242,7 +254,7 @@ final class Judge {
       return;
     }
     boolean anonymous = clients.is(row, Flags.ANONYMOUS);
-    long last = model(row).lastArrivalNanos(records.page(row), records.at(row));
+    long last = lastArrivalNanos(row);
     if (!anonymous && verdict == Verdict.ALIVE && last - localNanos > 0) {
       // It announced a silence: that its connection ends in it is part of what it said.
       return;
@@ -318,11 +330,7 @@ final class Judge {
   private void schedule(int row, Verdict verdict, long dueNanos) {
     long deadline = dueNanos;
     if (verdict == Verdict.ALIVE) {
-      long[] page = records.page(row);
-      int at = records.at(row);
-      ArrivalModel model = model(row);
-      long from = later(model.lastArrivalNanos(page, at), clock.localNanos());
-      long look = from + model.intervalNanos(page, at);
+      long look = later(lastArrivalNanos(row), clock.localNanos()) + intervalNanos(row);
       deadline = look - dueNanos < 0 ? look : dueNanos;
     }
     records.deadline(row, deadline);

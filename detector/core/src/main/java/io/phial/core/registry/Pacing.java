@@ -26,7 +26,6 @@ public final class Pacing {
   private static final long MILLI = 1_000_000L;
   private static final long UNIT_NANOS = 100_000L;
 
-  private final ShardClock clock;
   private final ClientTable clients;
   private final RecordTable records;
   private final Judge judge;
@@ -37,8 +36,7 @@ public final class Pacing {
   private long changes;
   private long meanNanos;
 
-  Pacing(ShardClock clock, ClientTable clients, Judge judge) {
-    this.clock = clock;
+  Pacing(ClientTable clients, Judge judge) {
     this.clients = clients;
     this.records = clients.records();
     this.judge = judge;
@@ -165,7 +163,7 @@ public final class Pacing {
     changes++;
     clients.telling(row, (int) (told / UNIT_NANOS));
     records.flags(row, Flags.withCadence(records.flags(row), TOLD));
-    expect(row, Math.max(told, inForce));
+    judge.expect(row, Math.max(told, inForce));
     return true;
   }
 
@@ -180,22 +178,14 @@ public final class Pacing {
    */
   void onBeat(int row, int beats, long gapNanos) {
     long told = toldNanos(row);
-    long inForce = judge.model(row).intervalNanos(records.page(row), records.at(row));
+    long inForce = judge.intervalNanos(row);
     double pace = gapNanos / (double) Math.max(1, beats);
     boolean follows =
         told < inForce ? pace * pace <= (double) told * inForce : pace >= FOLLOWED_SHARE * told;
     int count = follows ? Flags.cadence(records.flags(row)) + 1 : TOLD;
     boolean done = count > FOLLOWED;
     records.flags(row, Flags.withCadence(records.flags(row), done ? 0 : count));
-    expect(row, done ? told : inForce);
-  }
-
-  private void expect(int row, long intervalNanos) {
-    long[] page = records.page(row);
-    judge.model(row).changeInterval(page, records.at(row), intervalNanos, clock.localNanos());
-    if (judge.verdict(row) == Verdict.ALIVE) {
-      judge.arm(row);
-    }
+    judge.expect(row, done ? told : inForce);
   }
 
   /** One sentence that tells why a client has its interval. */

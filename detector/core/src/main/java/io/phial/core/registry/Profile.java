@@ -1,13 +1,16 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Bounds.check;
+
 import io.phial.core.phi.ArrivalModel;
+import io.phial.core.wire.Usage;
 import java.util.List;
 
 /**
  * What clients of one kind need: how often they may beat, how soon their death shall be known, and
  * how sure the judge has to be. Immutable.
  *
- * @param name 1 to {@value #NAME_CHARS_MAX} lower-case letters, digits and dashes
+ * @param name 1 to {@value Usage#PROFILE_CHARS_MAX} lower-case letters, digits and dashes
  * @param intervalNanosMin shortest interval that its clients are told
  * @param intervalNanosMax longest interval that its clients are told in the foreground
  * @param detectionNanos target: time from the last beat to DEAD; 0 when the interval that a client
@@ -37,8 +40,6 @@ public record Profile(
     int payloadBytesMax,
     int loadPriority,
     List<String> idPrefixes) {
-  /** Longest name. */
-  public static final int NAME_CHARS_MAX = 16;
 
   /** The name of the profile of clients that have no other one. */
   public static final String DEFAULT_NAME = "default";
@@ -80,9 +81,7 @@ public record Profile(
 
   /** True for a text that can name a profile. */
   public static boolean isName(String text) {
-    return !text.isEmpty()
-        && text.length() <= NAME_CHARS_MAX
-        && text.chars().allMatch(c -> (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-');
+    return Usage.isProfile(text);
   }
 
   /** True when the node chooses the interval of its clients. */
@@ -109,11 +108,5 @@ public record Profile(
 
   private static long between(long min, long value, long max) {
     return Math.max(min, Math.min(value, max));
-  }
-
-  private static void check(boolean holds, String option, String bound, Object value) {
-    if (!holds) {
-      throw new IllegalArgumentException(option + " must be " + bound + ", was " + value);
-    }
   }
 }

@@ -273,13 +273,6 @@ final class RecordTable {
     return page(row)[at(row) + COUNTERS] & BEATS_MAX;
   }
 
-  /** Counts a beat; stays at {@link #BEATS_MAX}. */
-  void countBeat(int row) {
-    if (beats(row) < BEATS_MAX) {
-      page(row)[at(row) + COUNTERS]++;
-    }
-  }
-
   int session(int row) {
     return (int) (page(row)[at(row) + IDENTITY] >>> 32);
   }

@@ -103,7 +103,7 @@ final class Registrations {
   }
 
   private void declareAgain(int row, ClientSpec spec) {
-    long intervalNanos = judge.model(row).intervalNanos(records.page(row), records.at(row));
+    long intervalNanos = judge.intervalNanos(row);
     boolean fresh =
         (spec.incarnation() != 0 && spec.incarnation() != clients.incarnation(row))
             || clients.is(row, Flags.TCP) != (spec.transport() == Transport.TCP);

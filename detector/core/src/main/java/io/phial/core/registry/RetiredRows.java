@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import java.util.Arrays;
+
 /**
  * DEAD and LEFT rows in the order in which they became so, so that the oldest make room when the
  * table is full: a list linked both ways, beside the records. There is memory for the links only of
@@ -21,21 +23,16 @@ final class RetiredRows {
   void add(int row) {
     ensurePage(row >>> RecordTable.PAGE_BITS);
     sizes[row >>> RecordTable.PAGE_BITS]++;
-    link(row, newest, NONE);
-    if (newest == NONE) {
-      oldest = row;
-    } else {
-      link(newest, previous(newest), row);
-    }
-    newest = row;
+    join(newest, row);
+    join(row, NONE);
   }
 
   private void ensurePage(int page) {
     if (page >= links.length) {
       int before = links.length;
-      links = java.util.Arrays.copyOf(links, Math.max(page + 1, before * 2));
-      java.util.Arrays.fill(links, before, links.length, NO_PAGE);
-      sizes = java.util.Arrays.copyOf(sizes, links.length);
+      links = Arrays.copyOf(links, Math.max(page + 1, before * 2));
+      Arrays.fill(links, before, links.length, NO_PAGE);
+      sizes = Arrays.copyOf(sizes, links.length);
     }
     if (links[page] == NO_PAGE) {
       links[page] = new long[RecordTable.PAGE_ROWS];
@@ -49,18 +46,7 @@ final class RetiredRows {
 
   /** Takes a row that is listed out of the list. */
   void remove(int row) {
-    int before = previous(row);
-    int after = next(row);
-    if (before == NONE) {
-      oldest = after;
-    } else {
-      link(before, previous(before), after);
-    }
-    if (after == NONE) {
-      newest = before;
-    } else {
-      link(after, before, next(after));
-    }
+    join(previous(row), next(row));
     int page = row >>> RecordTable.PAGE_BITS;
     links[page][row & MASK] = 0;
     if (--sizes[page] == 0) {
@@ -75,16 +61,21 @@ final class RetiredRows {
     ensurePage(to >>> RecordTable.PAGE_BITS);
     sizes[to >>> RecordTable.PAGE_BITS]++;
     remove(from);
-    link(to, before, after);
+    join(before, to);
+    join(to, after);
+  }
+
+  /** Makes two rows neighbours; NONE stands for either end of the list. */
+  private void join(int before, int after) {
     if (before == NONE) {
-      oldest = to;
+      oldest = after;
     } else {
-      link(before, previous(before), to);
+      link(before, previous(before), after);
     }
     if (after == NONE) {
-      newest = to;
+      newest = before;
     } else {
-      link(after, to, next(after));
+      link(after, before, next(after));
     }
   }
 

@@ -56,7 +56,7 @@ public final class Shard {
     this.records = clients.records();
     this.wheel = new TimingWheel(records, options.tickNanos(), nowNanos);
     this.judge = new Judge(options, sink, clients, wheel, clock);
-    this.pacing = new Pacing(clock, clients, judge);
+    this.pacing = new Pacing(clients, judge);
     this.beats = new Beats(clock, clients, judge, pacing);
     this.registrations = new Registrations(options, clock, clients, judge, pacing, beats);
     this.onMoved = judge::moved;
@@ -116,13 +116,13 @@ public final class Shard {
 
   /** True when the client of a row has beaten in its session: the counter cannot begin anew. */
   public boolean isSessionUsed(int row) {
-    check(row);
+    records.check(row);
     return clients.is(row, Flags.SEQUENCED);
   }
 
   /** Gives a client another session, in which its counter begins anew; not a beat. */
   public void session(int row, int session) {
-    check(row);
+    records.check(row);
     clients.changeSession(row, session);
   }
 
@@ -190,7 +190,7 @@ public final class Shard {
    * @throws IllegalArgumentException when the interval is out of bounds; nothing changed
    */
   public boolean onInterval(int row, int sequence, long intervalNanos, long nowNanos) {
-    check(row);
+    records.check(row);
     if (intervalNanos == 0) {
       throw new IllegalArgumentException("intervalNanos must be above 0, was 0");
     }
@@ -208,7 +208,7 @@ public final class Shard {
    * @return false when the announcement was a repeat and changed nothing
    */
   public boolean onQuiet(int row, int sequence, long untilNanos, long nowNanos) {
-    check(row);
+    records.check(row);
     clock.input(nowNanos);
     return beats.onAnnounced(row, sequence, 0, untilNanos - nowNanos);
   }
@@ -219,7 +219,7 @@ public final class Shard {
    * While impaired this is remembered and judged later.
    */
   public void onClosed(int row, long nowNanos) {
-    check(row);
+    records.check(row);
     clock.input(nowNanos);
     judge.closed(row, clock.localNanos(), nowNanos);
   }
@@ -231,7 +231,7 @@ public final class Shard {
    *     goodbye played back, and changes nothing
    */
   public void onGoodbye(int row, int sequence, long nowNanos) {
-    check(row);
+    records.check(row);
     if (!beats.isRepeat(row, sequence)) {
       onGoodbye(row, nowNanos);
     }
@@ -239,7 +239,7 @@ public final class Shard {
 
   /** The client said goodbye over its connection. */
   public void onGoodbye(int row, long nowNanos) {
-    check(row);
+    records.check(row);
     clock.input(nowNanos);
     if (judge.verdict(row) != Verdict.LEFT) {
       judge.change(
@@ -256,7 +256,7 @@ public final class Shard {
    * @param how it was seen, for people; may be empty
    */
   public void onGone(int row, String how, long nowNanos) {
-    check(row);
+    records.check(row);
     clock.input(nowNanos);
     Verdict verdict = judge.verdict(row);
     if (verdict != Verdict.LEFT && verdict != Verdict.DEAD) {
@@ -267,7 +267,7 @@ public final class Shard {
 
   /** Forgets a client without a verdict: it moved, or its slot did. */
   public void drop(int row) {
-    check(row);
+    records.check(row);
     judge.freed(row);
     clients.remove(row);
   }
@@ -294,7 +294,7 @@ public final class Shard {
 
   /** Suspicion of one client now: finite, 0 or more; allocates nothing. */
   public double phi(int row, long nowNanos) {
-    check(row);
+    records.check(row);
     clock.input(nowNanos);
     long[] page = records.page(row);
     int at = records.at(row);
@@ -311,7 +311,7 @@ public final class Shard {
    * @param threshold phi, above 0
    */
   public long deadlineNanos(int row, double threshold, long nowNanos) {
-    check(row);
+    records.check(row);
     clock.input(nowNanos);
     long local = judge.model(row).deadlineNanos(records.page(row), records.at(row), threshold);
     return local - clock.localNanos() + nowNanos;
@@ -319,7 +319,7 @@ public final class Shard {
 
   /** One client as of now. */
   public ClientSnapshot snapshot(int row, long nowNanos) {
-    check(row);
+    records.check(row);
     clock.input(nowNanos);
     Reason.Numbers numbers = judge.numbers(row, clock.localNanos());
     Verdict verdict = judge.verdict(row);
@@ -350,7 +350,7 @@ public final class Shard {
 
   /** What to keep of a client for takeover. An undeclared interval is 0 in its spec. */
   public ClientRecord record(int row, String home, long nowNanos, long nowEpochMillis) {
-    check(row);
+    records.check(row);
     clock.input(nowNanos);
     long[] page = records.page(row);
     int at = records.at(row);
@@ -402,7 +402,7 @@ public final class Shard {
     clock.input(nowNanos);
     for (int row = 0; row < records.rowsBound(); row++) {
       if (records.isInUse(row) && !clients.is(row, Flags.UNHEARD)) {
-        long last = judge.model(row).lastArrivalNanos(records.page(row), records.at(row));
+        long last = judge.lastArrivalNanos(row);
         long silence = clock.localNanos() - last;
         if (silence >= 0 && silence < nanos) {
           return true;
@@ -424,25 +424,25 @@ public final class Shard {
 
   /** What a client declared, without the cost of a snapshot. */
   public ClientSpec spec(int row) {
-    check(row);
-    return clients.spec(row, judge.model(row).intervalNanos(records.page(row), records.at(row)));
+    records.check(row);
+    return clients.spec(row, judge.intervalNanos(row));
   }
 
   /** True when a client beats at another interval than it declared, and is judged by that. */
   public boolean isFoundOut(int row) {
-    check(row);
+    records.check(row);
     return judge.model(row).isFoundOut(records.page(row), records.at(row));
   }
 
   /** The id of a client, without the cost of a snapshot. */
   public String id(int row) {
-    check(row);
+    records.check(row);
     return clients.id(row);
   }
 
   /** The verdict of a client, without the cost of a snapshot. */
   public Verdict verdict(int row) {
-    check(row);
+    records.check(row);
     return judge.verdict(row);
   }
 
@@ -452,7 +452,7 @@ public final class Shard {
    * client are partial.
    */
   public boolean isOutOfSight(int row) {
-    check(row);
+    records.check(row);
     return judge.isOutOfSight(row);
   }
 
@@ -507,9 +507,5 @@ public final class Shard {
   /** Bytes held for records and ids, free ones included. */
   public long bytesHeld() {
     return clients.bytesHeld();
-  }
-
-  private void check(int row) {
-    records.check(row);
   }
 }

@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import static io.phial.core.Bounds.check;
+
 import io.phial.core.phi.ArrivalModel;
 import java.util.List;
 
@@ -18,7 +20,6 @@ import java.util.List;
  * @param learnIntervalNanosMax assumed interval of a client that declares none, until its beats
  *     tell
  * @param deadRetentionNanos how long a DEAD or LEFT client stays listed
- * @param commonCause what holds DEAD back when many fall silent together
  * @param profiles those beside the first, by number from 1 on, at most 15
  */
 public record ShardOptions(
@@ -32,7 +33,6 @@ public record ShardOptions(
     long reconnectGraceNanos,
     long learnIntervalNanosMax,
     long deadRetentionNanos,
-    CommonCauseOptions commonCause,
     List<Profile> profiles) {
   private static final long SECOND = 1_000_000_000L;
   private static final int CLIENTS_MAX = 50_000_000;
@@ -57,7 +57,7 @@ public record ShardOptions(
     check(deadRetentionNanos >= 0, "deadRetentionNanos", "0 or more", deadRetentionNanos);
   }
 
-  /** With the default guard against common causes. */
+  /** With the default profile only. */
   public ShardOptions(
       int clientsMax,
       long tickNanos,
@@ -80,25 +80,7 @@ public record ShardOptions(
         reconnectGraceNanos,
         learnIntervalNanosMax,
         deadRetentionNanos,
-        CommonCauseOptions.defaults(),
         List.of());
-  }
-
-  /** The same with another guard against common causes. */
-  public ShardOptions withCommonCause(CommonCauseOptions value) {
-    return new ShardOptions(
-        clientsMax,
-        tickNanos,
-        stallNanos,
-        suspectPhi,
-        deadPhi,
-        graceIntervals,
-        graceNanosMin,
-        reconnectGraceNanos,
-        learnIntervalNanosMax,
-        deadRetentionNanos,
-        value,
-        profiles);
   }
 
   /** The same with these profiles. */
@@ -114,7 +96,6 @@ public record ShardOptions(
         reconnectGraceNanos,
         learnIntervalNanosMax,
         deadRetentionNanos,
-        commonCause,
         value);
   }
 
@@ -135,12 +116,6 @@ public record ShardOptions(
             0,
             List.of());
     return new Profiles(first, profiles);
-  }
-
-  private static void check(boolean holds, String option, String bound, Number value) {
-    if (!holds) {
-      throw new IllegalArgumentException(option + " must be " + bound + ", was " + value);
-    }
   }
 
   /** The defaults: 1 M clients, 10 ms ticks, SUSPECT at phi 4, DEAD at phi 8 and 4 intervals. */

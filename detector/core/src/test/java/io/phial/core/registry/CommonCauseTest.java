@@ -1,12 +1,10 @@
 package io.phial.core.registry;
 
-import static io.phial.core.registry.ShardFixture.MILLI;
 import static io.phial.core.registry.ShardFixture.SECOND;
 import static io.phial.core.registry.Verdict.ALIVE;
 import static io.phial.core.registry.Verdict.DEAD;
 import static io.phial.core.registry.Verdict.SUSPECT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
@@ -170,7 +168,7 @@ class CommonCauseTest {
 
   @Test
   void shouldNotCountTheDeadNorTheGone() {
-    CommonCause guard = new CommonCause(CommonCauseOptions.defaults(), 4);
+    CommonCause guard = new CommonCause(4);
     for (int n = 0; n < 100; n++) {
       guard.count(3, 9, ALIVE, 1);
     }
@@ -189,26 +187,5 @@ class CommonCauseTest {
       guard.count(3, 9, SUSPECT, -1);
     }
     assertThat(guard.reason(3, 9, "west")).isEmpty();
-  }
-
-  @Test
-  void shouldRefuseSettingsOutOfBounds() {
-    assertThatThrownBy(() -> new CommonCauseOptions(0, 3, 4, 0.01, 1))
-        .hasMessage("silentMin must be 1 or more, was 0");
-    assertThatThrownBy(() -> new CommonCauseOptions(10, 3, 4, 0.01, 0))
-        .hasMessage("deadPerSecondMin must be 0.001 to 1e6, was 0.0");
-  }
-
-  @Test
-  void shouldBeOffOnRequest() {
-    ShardFixture g =
-        new ShardFixture(
-            ShardFixture.OPTIONS.withCommonCause(CommonCauseOptions.off()), 500 * MILLI);
-    for (int n = 0; n < 200; n++) {
-      g.register(ShardFixture.udp("c" + n, n + 1));
-    }
-    g.pass(30 * SECOND);
-    assertThat(g.shard.count(DEAD)).isEqualTo(200);
-    assertThat(g.shard.deadHeldBack()).isZero();
   }
 }

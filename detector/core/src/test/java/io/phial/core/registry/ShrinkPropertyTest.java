@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class ShrinkPropertyTest {
   private static final int CLIENTS = 30_000;
 
-  private final ClientTable table = new ClientTable(CLIENTS, 7);
+  private final ClientTable table = new ClientTable(CLIENTS, Capacity.OWN, 7);
   private final RetiredRows retired = new RetiredRows();
   private final TimingWheel wheel = new TimingWheel(table.records(), 10, 0);
   private final Map<String, Integer> sessions = new HashMap<>();
