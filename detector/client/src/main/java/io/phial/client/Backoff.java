@@ -11,26 +11,24 @@ import java.util.regex.Pattern;
 final class Backoff {
   private static final Pattern ASKED = Pattern.compile("retry after (\\d{1,9}) ms$");
 
-  private final long nanosMin;
-  private final long nanosMax;
-  private final RandomGenerator random;
-  private long boundNanos;
+  private static final long NANOS_MIN = 250_000_000L;
+  private static final long NANOS_MAX = 30_000_000_000L;
 
-  Backoff(long nanosMin, long nanosMax, RandomGenerator random) {
-    this.nanosMin = nanosMin;
-    this.nanosMax = nanosMax;
+  private final RandomGenerator random;
+  private long boundNanos = NANOS_MIN;
+
+  Backoff(RandomGenerator random) {
     this.random = random;
-    this.boundNanos = nanosMin;
   }
 
   long nextNanos() {
     long pauseNanos = random.nextLong(boundNanos) + 1;
-    boundNanos = boundNanos > nanosMax / 2 ? nanosMax : 2 * boundNanos;
+    boundNanos = Math.min(NANOS_MAX, 2 * boundNanos);
     return pauseNanos;
   }
 
   void reset() {
-    boundNanos = nanosMin;
+    boundNanos = NANOS_MIN;
   }
 
   /** How long a refusal in words asks to stay away, in nanoseconds; 0 when it does not say. */

@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import static io.phial.core.Bounds.check;
+
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.Endpoint;
@@ -15,9 +17,6 @@ import java.util.List;
  * @param intervalNanos the promised time between beats
  * @param leavesInterval the interval is not declared where a node can choose one by the profile
  * @param incarnation grows with every start of the client
- * @param ackTimeoutNanosMax a beat is repeated after half an interval, but not later than this
- * @param backoffNanosMin the first pause before trying again is random below this
- * @param backoffNanosMax pauses grow up to this
  * @param manual beats are sent when the program says so, never by themselves
  * @param usage what the client says of its kind and use
  * @param backgroundNanosMax over a connection, beats may be this far apart in the background
@@ -31,9 +30,6 @@ record BeaterOptions(
     long intervalNanos,
     boolean leavesInterval,
     long incarnation,
-    long ackTimeoutNanosMax,
-    long backoffNanosMin,
-    long backoffNanosMax,
     boolean manual,
     Usage usage,
     long backgroundNanosMax,
@@ -41,6 +37,9 @@ record BeaterOptions(
     String payload) {
   static final int NODES_MAX = 64;
   static final int ANSWER_EVERY_MAX = 100;
+
+  /** A beat is repeated after half an interval, but not later than this. */
+  static final long ACK_TIMEOUT_NANOS_MAX = 1_000_000_000L;
 
   /** However long a node asks a client to stay away, it tries again after this. */
   static final long RETRY_AFTER_NANOS_MAX = 3_600_000_000_000L;
@@ -56,39 +55,27 @@ record BeaterOptions(
     if (transport == Transport.TCP && id.indexOf('=') >= 0) {
       throw new IllegalArgumentException("id must be without = for TCP, was '" + id + "'");
     }
-    if (nodes.isEmpty() || nodes.size() > NODES_MAX) {
-      throw new IllegalArgumentException("nodes must be 1 to 64, was " + nodes.size());
-    }
-    if (manual && transport != Transport.TCP) {
-      throw new IllegalArgumentException(
-          "transport must be TCP for manual beats, was " + transport);
-    }
-    long intervalMillis = intervalNanos / MILLI;
-    if (intervalMillis == 0 || !ClientIds.isInterval(intervalMillis)) {
-      throw new IllegalArgumentException(
-          "interval must be 10 ms to 24 h, was " + intervalNanos + " ns");
-    }
+    check(!nodes.isEmpty() && nodes.size() <= NODES_MAX, "nodes", "1 to 64", nodes.size());
+    check(!manual || transport == Transport.TCP, "transport", "TCP for manual beats", transport);
+    checkInterval("interval", intervalNanos);
     if (incarnation < 0 || incarnation > 999_999_999_999_999_999L) {
       throw new IllegalArgumentException(
           "incarnation must be 0 to 999999999999999999, was " + incarnation);
     }
-    if (!ClientIds.isInterval(backgroundNanosMax / MILLI) || backgroundNanosMax < MILLI) {
-      throw new IllegalArgumentException(
-          "backgroundInterval must be 10 ms to 24 h, was " + backgroundNanosMax + " ns");
-    }
-    if (answerEvery < 1 || answerEvery > ANSWER_EVERY_MAX) {
-      throw new IllegalArgumentException("answerEvery must be 1 to 100, was " + answerEvery);
-    }
-    if (ackTimeoutNanosMax < MILLI
-        || backoffNanosMin < MILLI
-        || backoffNanosMax < backoffNanosMin) {
-      throw new IllegalArgumentException(
-          "timeouts must be 1 ms or more and backoffMax not below backoffMin, was "
-              + List.of(ackTimeoutNanosMax, backoffNanosMin, backoffNanosMax));
-    }
+    checkInterval("backgroundInterval", backgroundNanosMax);
+    check(
+        answerEvery >= 1 && answerEvery <= ANSWER_EVERY_MAX,
+        "answerEvery",
+        "1 to 100",
+        answerEvery);
   }
 
-  /** Options with the usual timeouts: acks within 1 s, pauses from 250 ms up to 30 s. */
+  private static void checkInterval(String name, long nanos) {
+    boolean valid = nanos >= MILLI && ClientIds.isInterval(nanos / MILLI);
+    check(valid, name, "10 ms to 24 h", nanos + " ns");
+  }
+
+  /** Options with the defaults for everything else. */
   static BeaterOptions of(
       String id, List<Endpoint> nodes, Transport transport, long intervalNanos, long incarnation) {
     return new BeaterOptions(
@@ -98,19 +85,11 @@ record BeaterOptions(
         intervalNanos,
         false,
         incarnation,
-        1_000 * MILLI,
-        250 * MILLI,
-        30_000 * MILLI,
         false,
         Usage.NONE,
         240_000 * MILLI,
         1,
         "");
-  }
-
-  /** The same, beating only when told to. */
-  BeaterOptions manually() {
-    return with(true, usage, backgroundNanosMax, answerEvery);
   }
 
   /** The same with what few programs choose. */
@@ -142,9 +121,6 @@ record BeaterOptions(
         intervalNanos,
         leavesInterval,
         incarnation,
-        ackTimeoutNanosMax,
-        backoffNanosMin,
-        backoffNanosMax,
         manual,
         usage,
         backgroundNanosMax,

@@ -71,28 +71,9 @@ abstract class ClientChannel {
     guarded(() -> beater().onWake(nowNanos));
   }
 
-  final void goodbye(long nowNanos) {
-    guarded(() -> beater().goodbye(nowNanos));
-  }
-
-  final void beat(String payload, long nowNanos) {
-    guarded(() -> beater().beat(payload, nowNanos));
-  }
-
-  final void background(boolean value, long nowNanos) {
-    guarded(() -> beater().background(value, nowNanos));
-  }
-
-  final void quiet(Silence silence, long nowNanos) {
-    guarded(() -> beater().quiet(silence, nowNanos));
-  }
-
-  final void gone(String how, long nowNanos) {
-    guarded(() -> beater().gone(how, nowNanos));
-  }
-
-  final void handOver(int millis, long nowNanos) {
-    guarded(() -> beater().handOver(millis, nowNanos));
+  /** Runs an input on the loop, through {@link #guarded}. Any thread may call this. */
+  final void submit(Runnable input) {
+    loop.execute(() -> guarded(input));
   }
 
   /** Stops at once, as a crash would. */

@@ -105,7 +105,7 @@ public final class Phial implements AutoCloseable {
    * client finds out and remembers for each network. Never blocks.
    */
   public void background(boolean value) {
-    channel.loop().execute(() -> channel.background(value, System.nanoTime()));
+    channel.submit(() -> channel.beater().background(value, System.nanoTime()));
   }
 
   /**
@@ -136,7 +136,7 @@ public final class Phial implements AutoCloseable {
     CountDownLatch announced = new CountDownLatch(1);
     long end = left.isNegative() ? 0 : until.toEpochMilli();
     Silence silence = new Silence(end, System::currentTimeMillis, announced::countDown);
-    channel.loop().execute(() -> channel.quiet(silence, System.nanoTime()));
+    channel.submit(() -> channel.beater().quiet(silence, System.nanoTime()));
     try {
       return !channel.loop().isLoopThread()
           && announced.await(ANSWER_WAIT_MILLIS, TimeUnit.MILLISECONDS);
@@ -162,7 +162,7 @@ public final class Phial implements AutoCloseable {
   public void beat(String payload) {
     requireManual();
     requirePayload(payload);
-    channel.loop().execute(() -> channel.beat(payload, System.nanoTime()));
+    channel.submit(() -> channel.beater().beat(payload, System.nanoTime()));
   }
 
   /**
@@ -174,7 +174,7 @@ public final class Phial implements AutoCloseable {
    */
   public void gone(String how) {
     requireManual();
-    channel.loop().execute(() -> channel.gone(how, System.nanoTime()));
+    channel.submit(() -> channel.beater().gone(how, System.nanoTime()));
     awaitEnd();
   }
 
@@ -192,7 +192,7 @@ public final class Phial implements AutoCloseable {
     if (limit.compareTo(Duration.ofMillis(10)) < 0 || limit.compareTo(Duration.ofDays(1)) > 0) {
       throw new IllegalArgumentException("limit must be 10 ms to 24 h, was " + limit);
     }
-    channel.loop().execute(() -> channel.handOver((int) limit.toMillis(), System.nanoTime()));
+    channel.submit(() -> channel.beater().handOver((int) limit.toMillis(), System.nanoTime()));
     awaitEnd();
   }
 
@@ -216,7 +216,7 @@ public final class Phial implements AutoCloseable {
    */
   @Override
   public void close() {
-    channel.loop().execute(() -> channel.goodbye(System.nanoTime()));
+    channel.submit(() -> channel.beater().goodbye(System.nanoTime()));
     awaitEnd();
   }
 

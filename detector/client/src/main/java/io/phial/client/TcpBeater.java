@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
+
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.IntervalLine;
 import java.nio.charset.StandardCharsets;
@@ -72,7 +74,7 @@ final class TcpBeater implements Beater {
     this.random = random;
     this.out = out;
     this.tally = new Tally(options.nodes(), listener);
-    this.backoff = new Backoff(options.backoffNanosMin(), options.backoffNanosMax(), random);
+    this.backoff = new Backoff(random);
     this.schedule = new Schedule(options.intervalNanos());
     this.pace = new Pace(options);
     this.declaration = new Declaration(options, pace);
@@ -289,7 +291,7 @@ final class TcpBeater implements Beater {
     out.disconnect();
     state = State.PAUSING;
     // A node that leaves sends all its clients away at once.
-    long spreadNanos = Math.min(schedule.intervalNanos(), options.ackTimeoutNanosMax()) / 2;
+    long spreadNanos = Math.min(schedule.intervalNanos(), ACK_TIMEOUT_NANOS_MAX) / 2;
     dueNanos = nowNanos + 1 + random.nextLong(Math.max(1, spreadNanos));
   }
 
@@ -338,6 +340,11 @@ final class TcpBeater implements Beater {
     onDisconnected(why, nowNanos);
   }
 
+  private void finish() {
+    out.disconnect();
+    state = State.DONE;
+  }
+
   private void moveOn(long nowNanos) {
     tally.unregistered();
     tally.redirect(tally.next());
@@ -357,8 +364,7 @@ final class TcpBeater implements Beater {
     }
     boolean ending = state == State.PAUSING || state == State.CONNECTING;
     if (ending && lastWord != null && nowNanos - lastWordDueNanos >= 0) {
-      out.disconnect();
-      state = State.DONE;
+      finish();
     }
     switch (state) {
       case PAUSING -> {
@@ -380,8 +386,7 @@ final class TcpBeater implements Beater {
       case OPEN -> onWakeOpen(nowNanos);
       case CLOSING -> {
         if (nowNanos - dueNanos >= 0) {
-          out.disconnect();
-          state = State.DONE;
+          finish();
         }
       }
       case DONE -> {}
@@ -430,9 +435,8 @@ final class TcpBeater implements Beater {
   }
 
   private long ackTimeoutNanos() {
-    long timeoutNanos = options.ackTimeoutNanosMax();
-    long half = schedule.intervalNanos() / 2;
-    return patience.answerNanos(tally.isRegistered() ? Math.min(half, timeoutNanos) : timeoutNanos);
+    long usualNanos = Math.min(schedule.intervalNanos() / 2, ACK_TIMEOUT_NANOS_MAX);
+    return patience.answerNanos(tally.isRegistered() ? usualNanos : ACK_TIMEOUT_NANOS_MAX);
   }
 
   @Override
@@ -441,8 +445,7 @@ final class TcpBeater implements Beater {
       // It is expected back: no goodbye, only the announcement must have arrived.
       leaving = true;
       if (silence.isKnown() || (state != State.OPEN && !known)) {
-        out.disconnect();
-        state = State.DONE;
+        finish();
       }
       return;
     }
@@ -474,8 +477,7 @@ final class TcpBeater implements Beater {
         connect(nowNanos);
       }
     } else if (state != State.CLOSING) {
-      out.disconnect();
-      state = State.DONE;
+      finish();
     }
   }
 

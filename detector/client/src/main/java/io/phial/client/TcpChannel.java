@@ -84,7 +84,7 @@ final class TcpChannel extends ClientChannel implements TcpOutbox {
       opened.setOption(StandardSocketOptions.TCP_NODELAY, true);
       SelectionKey key = opened.register(loop().selector(), SelectionKey.OP_CONNECT, this);
       if (opened.connect(to)) {
-        loop().execute(() -> guarded(() -> onConnected(opened, key)));
+        submit(() -> onConnected(opened, key));
       }
     } catch (IOException e) {
       failSoon(why(e));
@@ -95,15 +95,12 @@ final class TcpChannel extends ClientChannel implements TcpOutbox {
   private void failSoon(String why) {
     SocketChannel failed = socket;
     int node = wanted;
-    loop()
-        .execute(
-            () ->
-                guarded(
-                    () -> {
-                      if (socket == failed && wanted == node) {
-                        onEnd(why, System.nanoTime());
-                      }
-                    }));
+    submit(
+        () -> {
+          if (socket == failed && wanted == node) {
+            onEnd(why, System.nanoTime());
+          }
+        });
   }
 
   private void onConnected(SocketChannel connected, SelectionKey key) {

@@ -1,5 +1,6 @@
 package io.phial.client;
 
+import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.phial.core.wire.BeatCodec;
@@ -388,7 +389,7 @@ final class UdpBeater implements Beater {
   }
 
   private long ackTimeoutNanos() {
-    long usualNanos = Math.min(schedule.intervalNanos() / 2, options.ackTimeoutNanosMax());
+    long usualNanos = Math.min(schedule.intervalNanos() / 2, ACK_TIMEOUT_NANOS_MAX);
     return Math.max(usualNanos, roundTrip.patienceNanos());
   }
 
@@ -449,7 +450,7 @@ final class UdpBeater implements Beater {
       sendGoodbye(nowNanos);
     } else if (registration.isProven()) {
       // Gone without a word, it would be held DEAD.
-      goodbyeDueNanos = nowNanos + options.ackTimeoutNanosMax();
+      goodbyeDueNanos = nowNanos + ACK_TIMEOUT_NANOS_MAX;
     } else {
       done = true;
     }
@@ -462,7 +463,7 @@ final class UdpBeater implements Beater {
     }
     int node = (tally.node() + goodbyes) % tally.size();
     goodbyes++;
-    goodbyeDueNanos = nowNanos + Math.min(options.ackTimeoutNanosMax(), GOODBYE_TIMEOUT_NANOS_MAX);
+    goodbyeDueNanos = nowNanos + GOODBYE_TIMEOUT_NANOS_MAX;
     out.datagram(node, BeatCodec.goodbye(key, session, counter));
   }
 

@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
+
 import io.phial.core.wire.Registration;
 import io.phial.core.wire.Registration.Hello;
 import io.phial.core.wire.Usage;
@@ -45,7 +47,7 @@ final class UdpRegistration {
     this.tally = tally;
     this.random = random;
     this.out = out;
-    this.backoff = new Backoff(options.backoffNanosMin(), options.backoffNanosMax(), random);
+    this.backoff = new Backoff(random);
     this.usage = options.usage();
     this.hello = newHello();
   }
@@ -97,7 +99,7 @@ final class UdpRegistration {
     pausing = false;
     cookiesLeft = 0;
     sentNanos = nowNanos;
-    dueNanos = nowNanos + options.ackTimeoutNanosMax();
+    dueNanos = nowNanos + ACK_TIMEOUT_NANOS_MAX;
     out.refresh(node);
     out.datagram(node, hello.encode());
   }
@@ -147,9 +149,9 @@ final class UdpRegistration {
       if (!pausing) {
         cookieNanos = Math.max(ROUND_TRIPS * (nowNanos - sentNanos), PATIENCE_NANOS_MIN);
         // Not where answers take long: a node in a storm has enough to do.
-        boolean quick = there && COOKIES * cookieNanos <= options.ackTimeoutNanosMax();
+        boolean quick = there && COOKIES * cookieNanos <= ACK_TIMEOUT_NANOS_MAX;
         cookiesLeft = quick ? COOKIES - 1 : 0;
-        dueNanos = nowNanos + (quick ? cookieNanos : options.ackTimeoutNanosMax());
+        dueNanos = nowNanos + (quick ? cookieNanos : ACK_TIMEOUT_NANOS_MAX);
       }
       // Also good at other nodes that see the same address.
       hello = hello.withCookie(challenge.cookie());

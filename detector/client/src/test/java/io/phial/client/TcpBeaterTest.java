@@ -64,7 +64,10 @@ class TcpBeaterTest {
         };
     BeaterOptions usual = BeaterOptions.of("a", nodes, Transport.TCP, SECOND, 5);
     return new TcpBeater(
-        manual ? usual.manually() : usual, recorder, new SplittableRandom(seed), outbox);
+        usual.with(manual, usual.usage(), usual.backgroundNanosMax(), 1),
+        recorder,
+        new SplittableRandom(seed),
+        outbox);
   }
 
   @Test

@@ -228,7 +228,7 @@ class ToldIntervalTest {
 
   @Test
   void shouldNotFollowWhenTheProgramBeats() {
-    connected(DECLARED.manually(), 1);
+    connected(DECLARED.with(true, DECLARED.usage(), DECLARED.backgroundNanosMax(), 1), 1);
     beater.beat("", now);
     beater.onConnected(now);
     hear("ACK\nINTERVAL 20s\n");
