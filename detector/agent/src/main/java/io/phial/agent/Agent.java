@@ -32,8 +32,8 @@ final class Agent implements AutoCloseable {
   private final Unregistered unregistered;
   private final Keeper keeper;
   private final Peers peers;
-  private final LocalApi api;
-  private final @Nullable HealthPort health;
+  private final EmbeddedHttpServer api;
+  private final @Nullable EmbeddedHttpServer health;
   private final ScheduledThreadPoolExecutor watcher = loop("phial-agent-watch");
   private final ScheduledThreadPoolExecutor poller = loop("phial-agent-peers");
   private final List<Future<?>> tasks = new ArrayList<>();
@@ -64,35 +64,25 @@ final class Agent implements AutoCloseable {
             config.poll().toNanos(),
             System::nanoTime,
             task -> poller.execute(() -> guarded(task)));
-    this.api = new LocalApi(config, keeper, peers);
+    this.api = new LocalApi(config, keeper, peers).bind();
     try {
       this.health = config.healthPort() == 0 ? null : healthPort();
     } catch (IOException e) {
       // Or the next try finds the other port taken. The JDK's server frees it only when started.
       api.start();
-      api.stop();
+      api.close();
       throw e;
     }
   }
 
-  private HealthPort healthPort() throws IOException {
-    return new HealthPort(
-        config.healthBind(),
-        config.healthPort(),
-        keeper,
-        () -> System.nanoTime() - turnNanos,
-        STUCK_NANOS);
+  private EmbeddedHttpServer healthPort() throws IOException {
+    return new HealthPort(keeper, () -> System.nanoTime() - turnNanos, STUCK_NANOS)
+        .bind(config.healthBind(), config.healthPort());
   }
 
   private static ScheduledThreadPoolExecutor loop(String name) {
     ScheduledThreadPoolExecutor executor =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread thread = new Thread(task, name);
-              thread.setDaemon(true);
-              return thread;
-            });
+        new ScheduledThreadPoolExecutor(1, EmbeddedHttpServer.daemons(name));
     executor.setRemoveOnCancelPolicy(true);
     executor.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
     return executor;
@@ -169,10 +159,6 @@ final class Agent implements AutoCloseable {
     }
   }
 
-  Keeper keeper() {
-    return keeper;
-  }
-
   int port() {
     return api.port();
   }
@@ -192,9 +178,9 @@ final class Agent implements AutoCloseable {
     watcher.shutdownNow();
     poller.shutdownNow();
     keeper.stop();
-    api.stop();
+    api.close();
     if (health != null) {
-      health.stop();
+      health.close();
     }
   }
 

@@ -1,13 +1,9 @@
 package io.phial.agent;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.phial.client.Standing;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.LongSupplier;
 
 /**
@@ -20,37 +16,26 @@ final class HealthPort {
   private final Keeper keeper;
   private final LongSupplier sinceTurnNanos;
   private final long stuckNanos;
-  private final HttpServer server;
-  private final ThreadPoolExecutor threads = Threads.named("phial-agent-health");
 
   /**
-   * Creates it; listens from {@link #start} on.
+   * Creates it; {@link #bind} opens the port.
    *
    * @param sinceTurnNanos how long ago the agent's loop turned last
    * @param stuckNanos after this long it is called stuck
    */
-  HealthPort(String bind, int port, Keeper keeper, LongSupplier sinceTurnNanos, long stuckNanos)
-      throws IOException {
+  HealthPort(Keeper keeper, LongSupplier sinceTurnNanos, long stuckNanos) {
     this.keeper = keeper;
     this.sinceTurnNanos = sinceTurnNanos;
     this.stuckNanos = stuckNanos;
-    this.server = HttpServer.create(new InetSocketAddress(InetAddress.getByName(bind), port), 16);
-    server.setExecutor(threads);
-    server.createContext("/livez", this::live);
-    server.createContext("/metrics", this::metrics);
   }
 
-  void start() {
-    server.start();
-  }
-
-  int port() {
-    return server.getAddress().getPort();
-  }
-
-  void stop() {
-    server.stop(0);
-    threads.shutdown();
+  /** Binds the port. The caller starts and closes the server. */
+  EmbeddedHttpServer bind(String address, int port) throws IOException {
+    var server =
+        new EmbeddedHttpServer("phial-agent-health", InetAddress.getByName(address), port, 16);
+    server.route("/livez", this::live);
+    server.route("/metrics", this::metrics);
+    return server;
   }
 
   private void live(HttpExchange exchange) throws IOException {
@@ -77,11 +62,7 @@ final class HealthPort {
   }
 
   private static void send(HttpExchange exchange, int status, String text) throws IOException {
-    try (exchange) {
-      byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-      exchange.getResponseHeaders().set("content-type", TEXT);
-      exchange.sendResponseHeaders(status, bytes.length);
-      exchange.getResponseBody().write(bytes);
-    }
+    exchange.getResponseHeaders().set("content-type", TEXT);
+    EmbeddedHttpServer.respond(exchange, status, text);
   }
 }

@@ -112,7 +112,7 @@ final class Keeper {
           stopped ? "the agent stops" : "beats are not pushed here: the agent watches by itself");
     }
     push.onPush();
-    alive(Sighting.alive("beat pushed", 0), 0, true, payload);
+    alive(Sighting.alive("beat pushed", 0), 0, payload);
   }
 
   private static int rank(State state) {
@@ -131,7 +131,7 @@ final class Keeper {
     switch (seen.state()) {
       case ALIVE -> {
         if (beats) {
-          alive(seen, seenBirth, true, "");
+          alive(seen, seenBirth, "");
         }
       }
       case SILENT, ABSENT -> silent(seen);
@@ -139,7 +139,7 @@ final class Keeper {
     }
   }
 
-  private void alive(Sighting seen, long seenBirth, boolean beats, String payload) {
+  private void alive(Sighting seen, long seenBirth, String payload) {
     boolean another = mouth == null || (seenBirth != 0 && birth != 0 && seenBirth != birth);
     if (another) {
       end(leaving || ending, "another process of this name runs");
@@ -151,7 +151,7 @@ final class Keeper {
     birth = seenBirth;
     move(Phase.BEATING, seen);
     Mouth open = mouth;
-    if (beats && open != null) {
+    if (open != null) {
       open.beat(another && payload.isEmpty() ? firstPayload : payload);
     }
   }

@@ -3,17 +3,14 @@ package io.phial.agent;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.phial.client.Standing;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.ThreadPoolExecutor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +23,6 @@ final class LocalApi {
   private final AgentConfig config;
   private final Keeper keeper;
   private final Peers peers;
-  private final HttpServer server;
-  private final ThreadPoolExecutor threads;
 
   /** An answer. */
   private record Answer(int status, String json) {}
@@ -38,30 +33,20 @@ final class LocalApi {
     void write(JsonGenerator json) throws IOException;
   }
 
-  LocalApi(AgentConfig config, Keeper keeper, Peers peers) throws IOException {
+  LocalApi(AgentConfig config, Keeper keeper, Peers peers) {
     this.config = config;
     this.keeper = keeper;
     this.peers = peers;
-    this.threads = Threads.named("phial-agent-api");
-    this.server =
-        HttpServer.create(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), config.port()),
-            Threads.WAITING_MAX);
-    server.setExecutor(threads);
-    server.createContext("/", this::handle);
   }
 
-  void start() {
-    server.start();
-  }
-
-  int port() {
-    return server.getAddress().getPort();
-  }
-
-  void stop() {
-    server.stop(0);
-    threads.shutdown();
+  /** Binds the port on the loopback. The caller starts and closes the server. */
+  EmbeddedHttpServer bind() throws IOException {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    var server =
+        new EmbeddedHttpServer(
+            "phial-agent-api", loopback, config.port(), EmbeddedHttpServer.WAITING_MAX);
+    server.route("/", this::handle);
+    return server;
   }
 
   private void handle(HttpExchange exchange) throws IOException {
@@ -74,11 +59,9 @@ final class LocalApi {
       } catch (IllegalStateException e) {
         answer = error(409, String.valueOf(e.getMessage()));
       }
-      byte[] bytes = answer.json.getBytes(StandardCharsets.UTF_8);
       exchange.getResponseHeaders().set("content-type", "application/json");
       exchange.getResponseHeaders().set("cache-control", "no-store");
-      exchange.sendResponseHeaders(answer.status, bytes.length);
-      exchange.getResponseBody().write(bytes);
+      EmbeddedHttpServer.respond(exchange, answer.status, answer.json);
     }
   }
 

@@ -43,11 +43,6 @@ final class PortWatch implements Watch {
   }
 
   @Override
-  public String kind() {
-    return path == null ? "tcp" : "http";
-  }
-
-  @Override
   public Sighting look() {
     Sighting seen = ask();
     if (seen.is(Sighting.State.ALIVE)) {

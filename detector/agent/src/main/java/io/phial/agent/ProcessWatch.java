@@ -41,18 +41,11 @@ final class ProcessWatch implements Watch {
   }
 
   @Override
-  public String kind() {
-    return "process";
-  }
-
-  @Override
   public Sighting look() {
-    Seen known = seen;
-    if (known == null) {
-      known = find();
-      seen = known;
+    if (seen == null) {
+      seen = find();
     }
-    return known == null ? Sighting.absent("no process " + name) : judge(known);
+    return glance();
   }
 
   @Override

@@ -28,11 +28,6 @@ final class PushWatch implements Watch {
   }
 
   @Override
-  public String kind() {
-    return "push";
-  }
-
-  @Override
   public synchronized Sighting look() {
     if (!pushed) {
       return Sighting.absent("no beat was pushed yet");

@@ -2,8 +2,6 @@ package io.phial.agent;
 
 /** A way to see whether the program lives. Used by one thread; a look takes a bounded time. */
 interface Watch {
-  /** One lower-case word. */
-  String kind();
 
   /** A full look, once an interval. */
   Sighting look();

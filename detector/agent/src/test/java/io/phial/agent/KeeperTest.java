@@ -28,11 +28,6 @@ class KeeperTest {
     Sighting next = Sighting.absent("not yet");
 
     @Override
-    public String kind() {
-      return "puppet";
-    }
-
-    @Override
     public Sighting look() {
       return next;
     }
@@ -188,10 +183,6 @@ class KeeperTest {
     CountDownLatch answered = new CountDownLatch(1);
     Watch hanging =
         new Watch() {
-          @Override
-          public String kind() {
-            return "puppet";
-          }
 
           @Override
           public Sighting look() {
