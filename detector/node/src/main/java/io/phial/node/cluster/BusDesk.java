@@ -24,17 +24,19 @@ final class BusDesk {
   private static final Logger LOG = LoggerFactory.getLogger(BusDesk.class);
   private static final int HANDLER_SECONDS_MAX = 60;
 
-  private final int requestsMax;
-  private final int bodyBytesMax;
+  /** Requests under way, in each direction. */
+  static final int REQUESTS_MAX = 1_024;
+
+  /** The largest body of a request, reply or publication. */
+  static final int BODY_BYTES_MAX = 8 << 20;
+
   private final Context context;
   private final Map<String, NodeBus.Handler> handlers = new ConcurrentHashMap<>();
   private final Map<String, List<Consumer<Buffer>>> listeners = new ConcurrentHashMap<>();
   private final AtomicInteger serving = new AtomicInteger();
 
-  BusDesk(Vertx vertx, int requestsMax, int bodyBytesMax) {
+  BusDesk(Vertx vertx) {
     this.context = vertx.getOrCreateContext();
-    this.requestsMax = requestsMax;
-    this.bodyBytesMax = bodyBytesMax;
   }
 
   void serve(String operation, NodeBus.Handler handler) {
@@ -59,7 +61,7 @@ final class BusDesk {
       return Future.failedFuture(
           new ClusterException(Reason.UNKNOWN, request.name() + " is not served here"));
     }
-    if (serving.incrementAndGet() > requestsMax) {
+    if (serving.incrementAndGet() > REQUESTS_MAX) {
       serving.decrementAndGet();
       return Future.failedFuture(
           new ClusterException(Reason.REFUSED, "too many requests under way"));
@@ -85,13 +87,13 @@ final class BusDesk {
 
   /** The same body, or a failure when it is larger than the bound. */
   Future<Buffer> bounded(Buffer body) {
-    if (body.length() <= bodyBytesMax) {
+    if (body.length() <= BODY_BYTES_MAX) {
       return Future.succeededFuture(body);
     }
     return Future.failedFuture(
         new ClusterException(
             Reason.REFUSED,
-            "body must be at most " + bodyBytesMax + " bytes, was " + body.length()));
+            "body must be at most " + BODY_BYTES_MAX + " bytes, was " + body.length()));
   }
 
   /** Hands a publication to the listeners of its topic. */

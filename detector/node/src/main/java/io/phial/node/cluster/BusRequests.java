@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * under way. Bounded in number and size.
  */
 final class BusRequests {
-  private final ClusterOptions options;
+  private final String selfId;
   private final BusDesk desk;
   private final ClusterMeters meters;
   private final Executor worker;
@@ -23,12 +23,12 @@ final class BusRequests {
   private final AtomicInteger underWay = new AtomicInteger();
 
   BusRequests(
-      ClusterOptions options,
+      String selfId,
       BusDesk desk,
       ClusterMeters meters,
       Executor worker,
       Supplier<@Nullable HazelcastLink> link) {
-    this.options = options;
+    this.selfId = selfId;
     this.desk = desk;
     this.meters = meters;
     this.worker = worker;
@@ -38,11 +38,11 @@ final class BusRequests {
   Future<Buffer> request(String nodeId, String operation, Buffer body, Duration timeout) {
     String what = operation + " of " + nodeId;
     CompletableFuture<Buffer> answer;
-    if (underWay.incrementAndGet() > options.busRequestsMax()) {
+    if (underWay.incrementAndGet() > BusDesk.REQUESTS_MAX) {
       answer =
           CompletableFuture.failedFuture(
               new ClusterException(Reason.REFUSED, what + ": too many requests under way"));
-    } else if (body.length() > options.busBodyBytesMax()) {
+    } else if (body.length() > BusDesk.BODY_BYTES_MAX) {
       answer = desk.bounded(body).toCompletionStage().toCompletableFuture();
     } else {
       answer = ask(what, nodeId, new BusFrame(operation, body.copy()), timeout);
@@ -58,7 +58,7 @@ final class BusRequests {
 
   private CompletableFuture<Buffer> ask(
       String what, String nodeId, BusFrame frame, Duration timeout) {
-    if (nodeId.equals(options.nodeId())) {
+    if (nodeId.equals(selfId)) {
       return desk.answer(frame).toCompletionStage().toCompletableFuture();
     }
     HazelcastLink joined = link.get();
@@ -75,7 +75,7 @@ final class BusRequests {
   }
 
   void publish(String topic, Buffer body) {
-    if (body.length() > options.busBodyBytesMax()) {
+    if (body.length() > BusDesk.BODY_BYTES_MAX) {
       meters.publicationsDropped.increment();
       return;
     }

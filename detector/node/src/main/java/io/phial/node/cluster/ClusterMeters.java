@@ -1,6 +1,7 @@
 package io.phial.node.cluster;
 
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.phial.core.wire.MalformedFrameException.Kind;
@@ -54,10 +55,7 @@ final class ClusterMeters {
   }
 
   void gauge(String name, String description, Supplier<Number> value) {
-    io.micrometer.core.instrument.Gauge.builder(name, value)
-        .description(description)
-        .strongReference(true)
-        .register(registry);
+    Gauge.builder(name, value).description(description).strongReference(true).register(registry);
   }
 
   private Counter counter(String name, String description) {

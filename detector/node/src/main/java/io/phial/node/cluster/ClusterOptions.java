@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Settings of {@link HazelcastCluster}. Checked when built; start from {@link #of}.
+ * Settings of {@link HazelcastCluster}. Checked when built.
  *
  * @param nodeId this node's id; unique in the cluster, at most one live process may use it
  * @param clusterName fences this cluster from others that reach its port; all members share it
@@ -17,10 +17,6 @@ import java.util.List;
  *     loss of a member that owns the data (some seconds until gossip is sure); shorter fails
  *     sooner. Rule of thumb: above the time from a hang to DEAD
  * @param startTimeout the longest that {@code start} and {@code rejoin} may take
- * @param recordQueueMax client records that wait to be written; beyond it the oldest is dropped
- * @param recordBatchMax records in one batch; one batch is under way at a time
- * @param busRequestsMax bus requests under way, in each direction
- * @param busBodyBytesMax the largest body of a request, reply or publication
  * @param eventsMax entries of the event log kept by the cluster; the same on all members
  * @param deadRetention how long the records of DEAD and LEFT clients stay; 0 for not at all
  */
@@ -33,10 +29,6 @@ public record ClusterOptions(
     List<String> members,
     Duration operationTimeout,
     Duration startTimeout,
-    int recordQueueMax,
-    int recordBatchMax,
-    int busRequestsMax,
-    int busBodyBytesMax,
     int eventsMax,
     Duration deadRetention) {
 
@@ -68,74 +60,8 @@ public record ClusterOptions(
     }
     range("operationTimeout", operationTimeout, 100, 60_000);
     range("startTimeout", startTimeout, 5_000, 600_000);
-    range("recordQueueMax", recordQueueMax, 1, 10_000_000);
-    range("recordBatchMax", recordBatchMax, 1, 10_000);
-    range("busRequestsMax", busRequestsMax, 1, 100_000);
-    range("busBodyBytesMax", busBodyBytesMax, 1_024, 64 << 20);
     range("eventsMax", eventsMax, 16, 1_000_000);
     range("deadRetention", deadRetention, 0, 7 * 86_400_000L);
-  }
-
-  /** The defaults for one node: 8 s an operation, 60 s to start, 65,536 queued records. */
-  public static ClusterOptions of(
-      String nodeId,
-      String clusterName,
-      String bindAddress,
-      int hazelcastPort,
-      List<String> members) {
-    return new ClusterOptions(
-        nodeId,
-        clusterName,
-        bindAddress,
-        hazelcastPort,
-        0,
-        members,
-        Duration.ofSeconds(8),
-        Duration.ofSeconds(60),
-        65_536,
-        512,
-        1_024,
-        8 << 20,
-        16_384,
-        Duration.ofMinutes(10));
-  }
-
-  /** The same with another operation time-out. */
-  public ClusterOptions withOperationTimeout(Duration timeout) {
-    return new ClusterOptions(
-        nodeId,
-        clusterName,
-        bindAddress,
-        hazelcastPort,
-        busPort,
-        members,
-        timeout,
-        startTimeout,
-        recordQueueMax,
-        recordBatchMax,
-        busRequestsMax,
-        busBodyBytesMax,
-        eventsMax,
-        deadRetention);
-  }
-
-  /** The same with another retention of the dead. */
-  public ClusterOptions withDeadRetention(Duration retention) {
-    return new ClusterOptions(
-        nodeId,
-        clusterName,
-        bindAddress,
-        hazelcastPort,
-        busPort,
-        members,
-        operationTimeout,
-        startTimeout,
-        recordQueueMax,
-        recordBatchMax,
-        busRequestsMax,
-        busBodyBytesMax,
-        eventsMax,
-        retention);
   }
 
   private static void range(String option, Duration value, long minMillis, long maxMillis) {

@@ -1,7 +1,9 @@
 package io.phial.node.cluster;
 
 import io.phial.core.placement.View;
+import io.phial.core.placement.ViewCodec;
 import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.wire.KeyRing;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.NodeKeys;
@@ -20,7 +22,6 @@ import org.slf4j.LoggerFactory;
 final class ClusterSeal {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSeal.class);
 
-  private final ClusterCodecs codecs;
   private final ClusterMeters meters;
   private final @Nullable NodeKeys keys;
   private final @Nullable ValueSeal values;
@@ -29,18 +30,13 @@ final class ClusterSeal {
   private final AtomicBoolean warned = new AtomicBoolean();
   private volatile @Nullable View lastView;
 
-  ClusterSeal(String clusterName, ClusterCodecs codecs, ClusterMeters meters) {
-    this.codecs = codecs;
+  ClusterSeal(String clusterName, @Nullable NodeKeys keys, ClusterMeters meters) {
     this.meters = meters;
-    this.keys = codecs.keys();
+    this.keys = keys;
     this.values = keys == null ? null : new ValueSeal(clusterName, keys);
     this.bus = new BusSeal(keys == null ? null : new ValueSeal(clusterName, keys), meters);
     // Stays for this process: after a change of it a node that joins afresh would be alone.
     this.hazelcastName = keys == null ? clusterName : clusterName + "-" + keys.ring().clusterId();
-  }
-
-  ClusterCodecs codecs() {
-    return codecs;
   }
 
   BusSeal bus() {
@@ -90,7 +86,7 @@ final class ClusterSeal {
 
   byte[] pack(ClientRecord record) {
     String id = record.spec().id();
-    byte[] bytes = codecs.record().encode(record);
+    byte[] bytes = ClientRecordCodec.encode(record);
     return pack(HazelcastSettings.CLIENTS_MAP, id, record.lastSeenEpochMillis(), bytes);
   }
 
@@ -100,7 +96,7 @@ final class ClusterSeal {
    * @throws IllegalArgumentException when the bytes are not one
    */
   ClientRecord unpackRecord(String id, byte[] packed) {
-    return codecs.record().decode(unpack(HazelcastSettings.CLIENTS_MAP, id, packed));
+    return Records.decode(unpack(HazelcastSettings.CLIENTS_MAP, id, packed));
   }
 
   /** The same; empty when it cannot be read, which is counted. */
@@ -114,7 +110,7 @@ final class ClusterSeal {
   }
 
   byte[] pack(View view) {
-    byte[] bytes = codecs.view().encode(view);
+    byte[] bytes = ViewCodec.encode(view);
     return pack(HazelcastSettings.VIEW_MAP, HazelcastSettings.VIEW_KEY, view.epoch(), bytes);
   }
 
@@ -127,7 +123,7 @@ final class ClusterSeal {
   View view(byte[] packed) {
     try {
       byte[] bytes = unpack(HazelcastSettings.VIEW_MAP, HazelcastSettings.VIEW_KEY, packed);
-      View read = codecs.view().decode(bytes);
+      View read = Records.decodeView(bytes);
       lastView = read;
       return read;
     } catch (IllegalArgumentException e) {

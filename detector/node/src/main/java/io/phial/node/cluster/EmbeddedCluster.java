@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientRecordCodec;
 import io.phial.node.cluster.ClusterException.Reason;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -28,13 +29,8 @@ import org.jspecify.annotations.Nullable;
  * lock for their pass and run where the caller is; at 100,000 records that is some 10 ms.
  */
 public final class EmbeddedCluster implements ClusterStore, NodeBus {
-  private static final int REQUESTS_MAX = 1_024;
-  private static final int BODY_BYTES_MAX = 8 << 20;
-
   private final String nodeId;
   private final int recordsMax;
-  private final ClusterCodecs codecs;
-  private final ClusterSeal seal;
   private final ClusterMeters meters;
   private final BusDesk desk;
   private final ViewHints hints;
@@ -48,18 +44,12 @@ public final class EmbeddedCluster implements ClusterStore, NodeBus {
    *
    * @param nodeId this node's id
    * @param vertx the node's Vert.x; handlers, listeners and hints run on a context of it
-   * @param codecs only the slot function is used
    * @param recordsMax records kept
    * @param eventsMax entries of the event log kept
    * @param registry where the {@code phial_cluster_} meters go
    */
   public EmbeddedCluster(
-      String nodeId,
-      Vertx vertx,
-      ClusterCodecs codecs,
-      int recordsMax,
-      int eventsMax,
-      MeterRegistry registry) {
+      String nodeId, Vertx vertx, int recordsMax, int eventsMax, MeterRegistry registry) {
     if (eventsMax < 1) {
       throw new IllegalArgumentException("eventsMax must be at least 1, was " + eventsMax);
     }
@@ -69,12 +59,10 @@ public final class EmbeddedCluster implements ClusterStore, NodeBus {
     this.nodeId = nodeId;
     this.recordsMax = recordsMax;
     this.log = new EmbeddedLog(eventsMax);
-    this.codecs = codecs;
     this.meters = new ClusterMeters(registry);
-    this.seal = new ClusterSeal("", codecs, meters);
-    this.desk = new BusDesk(vertx, REQUESTS_MAX, BODY_BYTES_MAX);
+    this.desk = new BusDesk(vertx);
     this.hints = new ViewHints(desk);
-    meters.gauge("phial_cluster_members", "Members, this one", () -> running ? 1 : 0);
+    meters.gauge("phial_cluster_members", "Members, this one", this::members);
     meters.gauge("phial_cluster_usable", "1 while operations succeed", () -> running ? 1 : 0);
   }
 
@@ -131,12 +119,12 @@ public final class EmbeddedCluster implements ClusterStore, NodeBus {
 
   private void put(ClientRecord record) {
     String id = record.spec().id();
-    int slot = codecs.slotOf().applyAsInt(id);
+    int slot = Slots.slotOf(id);
     if (records.size() >= recordsMax && records.get(slot, id) == null) {
       records.removeAny();
       meters.recordsDropped.increment();
     }
-    records.put(slot, id, codecs.record().encode(record));
+    records.put(slot, id, ClientRecordCodec.encode(record));
   }
 
   @Override
@@ -147,7 +135,7 @@ public final class EmbeddedCluster implements ClusterStore, NodeBus {
   @Override
   public void removeRecords(Collection<String> ids) {
     synchronized (this) {
-      ids.forEach(id -> records.remove(codecs.slotOf().applyAsInt(id), id));
+      ids.forEach(id -> records.remove(Slots.slotOf(id), id));
     }
     meters.recordsWritten.increment(ids.size());
   }
@@ -165,31 +153,30 @@ public final class EmbeddedCluster implements ClusterStore, NodeBus {
   public Future<Optional<ClientRecord>> readRecord(String id) {
     return operate(
         "read record",
-        () ->
-            Optional.ofNullable(records.get(codecs.slotOf().applyAsInt(id), id))
-                .map(codecs.record()::decode));
+        () -> Optional.ofNullable(records.get(Slots.slotOf(id), id)).map(Records::decode));
   }
 
   @Override
   public Future<List<ClientRecord>> readRecords(BitSet slots, Collection<String> homes) {
-    RecordFilter filter = new RecordFilter(seal, slots, homes);
-    return operate(
-        "read records",
-        () -> {
-          List<ClientRecord> found = new ArrayList<>();
-          for (int slot = 0; slot < Slots.COUNT; slot++) {
-            if (slots.get(slot) || !homes.isEmpty()) {
-              records.forEach(slot, bytes -> add(found, codecs.record().decode(bytes), filter));
-            }
-          }
-          return found;
-        });
+    return operate("read records", () -> find(slots, homes));
   }
 
-  private static void add(List<ClientRecord> found, ClientRecord record, RecordFilter filter) {
-    if (filter.matches(record)) {
-      found.add(record);
+  private List<ClientRecord> find(BitSet slots, Collection<String> homes) {
+    List<ClientRecord> found = new ArrayList<>();
+    for (int slot = 0; slot < Slots.COUNT; slot++) {
+      boolean isWanted = slots.get(slot);
+      if (isWanted || !homes.isEmpty()) {
+        records.forEach(
+            slot,
+            bytes -> {
+              ClientRecord record = Records.decode(bytes);
+              if (isWanted || RecordFilter.isAtHome(record, homes)) {
+                found.add(record);
+              }
+            });
+      }
     }
+    return found;
   }
 
   @Override
@@ -299,7 +286,7 @@ public final class EmbeddedCluster implements ClusterStore, NodeBus {
 
   @Override
   public void publish(String topic, Buffer body) {
-    if (body.length() > BODY_BYTES_MAX) {
+    if (body.length() > BusDesk.BODY_BYTES_MAX) {
       meters.publicationsDropped.increment();
     } else {
       desk.hear(new BusFrame(topic, body.copy()));

@@ -29,7 +29,7 @@ final class HazelcastBus {
   /** The first byte of an answer; of a refusal it is the code of its reason. */
   private static final byte ANSWERED = 0;
 
-  private final ClusterOptions options;
+  private final String selfId;
   private final String ownAddress;
   private final BusSeal seal;
   private final BusDesk desk;
@@ -40,14 +40,9 @@ final class HazelcastBus {
   private @Nullable MessageProducer<Buffer> topics;
 
   HazelcastBus(
-      ClusterOptions options,
-      String life,
-      Vertx vertx,
-      BusSeal seal,
-      BusDesk desk,
-      ClusterMeters meters) {
-    this.options = options;
-    this.ownAddress = address(options.nodeId(), life);
+      String selfId, String life, Vertx vertx, BusSeal seal, BusDesk desk, ClusterMeters meters) {
+    this.selfId = selfId;
+    this.ownAddress = address(selfId, life);
     this.seal = seal;
     this.desk = desk;
     this.meters = meters;
@@ -69,8 +64,7 @@ final class HazelcastBus {
 
   /** Registers both consumers; completes when the cluster knows them. */
   Future<Void> open() {
-    topics =
-        vertx.eventBus().publisher(TOPICS, new DeliveryOptions().addHeader(FROM, options.nodeId()));
+    topics = vertx.eventBus().publisher(TOPICS, new DeliveryOptions().addHeader(FROM, selfId));
     MessageConsumer<Object> own = vertx.eventBus().consumer(ownAddress, this::onRequest);
     MessageConsumer<Object> common = vertx.eventBus().consumer(TOPICS, this::onPublication);
     return Future.all(own.completion(), common.completion()).mapEmpty();
@@ -123,7 +117,7 @@ final class HazelcastBus {
   /** Tells the other nodes; dropped and counted when too many are still being written. */
   void publish(Buffer frame) {
     MessageProducer<Buffer> producer = topics;
-    if (producer == null || publishing.get() >= options.busRequestsMax()) {
+    if (producer == null || publishing.get() >= BusDesk.REQUESTS_MAX) {
       meters.publicationsDropped.increment();
       return;
     }
@@ -151,8 +145,9 @@ final class HazelcastBus {
     BusFrame frame = open(ownAddress, message);
     if (frame != null && message.body() instanceof Buffer question) {
       desk.answer(frame)
-          .onComplete(
-              answer -> reply(message, seal.answerTo(question), answer.result(), answer.cause()));
+          .map(body -> Buffer.buffer().appendByte(ANSWERED).appendBuffer(body))
+          .otherwise(HazelcastBus::refusal)
+          .onSuccess(answer -> reply(message, seal.answerTo(question), answer));
     }
   }
 
@@ -167,29 +162,18 @@ final class HazelcastBus {
   }
 
   /** A refusal is sealed as an answer is. */
-  private void reply(
-      Message<Object> message, String place, @Nullable Buffer body, @Nullable Throwable failure) {
-    CompletableFuture<Void> ignored = new CompletableFuture<>();
-    onLoop(
-        () -> {
-          Buffer answer = Buffer.buffer();
-          if (failure != null) {
-            answer.appendByte((byte) code(failure)).appendString(ClusterException.brief(failure));
-          } else {
-            answer.appendByte(ANSWERED).appendBuffer(body == null ? Buffer.buffer() : body);
-          }
-          message.reply(seal.seal(place, answer));
-        },
-        ignored);
+  private void reply(Message<Object> message, String place, Buffer answer) {
+    onLoop(() -> message.reply(seal.seal(place, answer)), new CompletableFuture<>());
   }
 
-  private static int code(Throwable failure) {
+  private static Buffer refusal(Throwable failure) {
     Reason reason = failure instanceof ClusterException known ? known.reason() : Reason.FAILED;
-    return reason.code();
+    return Buffer.buffer(new byte[] {(byte) reason.code()})
+        .appendString(ClusterException.brief(failure));
   }
 
   private void onPublication(Message<Object> message) {
-    if (options.nodeId().equals(message.headers().get(FROM))) {
+    if (selfId.equals(message.headers().get(FROM))) {
       return; // it was handed over when it was published
     }
     BusFrame frame = open(TOPICS, message);

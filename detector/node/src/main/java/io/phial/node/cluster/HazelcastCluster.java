@@ -1,10 +1,14 @@
 package io.phial.node.cluster;
 
+import static io.phial.node.cluster.HazelcastSettings.VIEW_KEY;
+
+import com.hazelcast.config.Config;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.map.IMap;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
+import io.phial.core.wire.NodeKeys;
 import io.phial.node.cluster.ClusterException.Reason;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -48,6 +52,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   private static final int FLUSH_MILLIS_MAX = 2_000;
   private static final int STOP_SECONDS_MAX = 40;
   private static final int RETIRED_MAX = 100_000;
+  private static final int QUEUED_RECORDS_MAX = 65_536;
 
   private enum State {
     NEW,
@@ -66,7 +71,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   private final BusDesk desk;
   private final ClusterThreads threads = ClusterThreads.create();
   private final MemberEviction eviction = new MemberEviction();
-  private final RecordQueue queue;
+  private final RecordQueue queue = new RecordQueue(QUEUED_RECORDS_MAX);
   private final RetiredQuota retired;
   private final RecordWriter writer;
   private final RecordReader reader;
@@ -75,23 +80,6 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   private final StoreOperations operations;
   private final StoreProbe probe;
   private final ValueRenewal renewal;
-  private final HazelcastLink.Events events =
-      new HazelcastLink.Events() {
-        @Override
-        public void viewHint() {
-          hints.hint();
-        }
-
-        @Override
-        public void lost(HazelcastLink lost) {
-          onLost(lost);
-        }
-
-        @Override
-        public boolean isPeer(InetSocketAddress member) {
-          return isPeer.test(member);
-        }
-      };
 
   private volatile State state = State.NEW;
   private volatile @Nullable HazelcastLink link;
@@ -106,7 +94,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
    * @param isPeer true for the Hazelcast address of a node that gossip knows: others are not
    *     joined, whatever listens there; any thread
    * @param vertx the node's own Vert.x; handlers, listeners and hints run on a context of it
-   * @param codecs the forms of the shared values, and what seals them
+   * @param keys seal what leaves this process, and hold the cluster's id; null for plain text
    * @param registry where the {@code phial_cluster_} meters go
    */
   public HazelcastCluster(
@@ -114,20 +102,19 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
       LongSupplier incarnation,
       Predicate<InetSocketAddress> isPeer,
       Vertx vertx,
-      ClusterCodecs codecs,
+      @Nullable NodeKeys keys,
       MeterRegistry registry) {
     this.options = options;
     this.incarnation = incarnation;
     this.isPeer = isPeer;
     this.meters = new ClusterMeters(registry);
-    this.seal = new ClusterSeal(options.clusterName(), codecs, meters);
-    this.desk = new BusDesk(vertx, options.busRequestsMax(), options.busBodyBytesMax());
+    this.seal = new ClusterSeal(options.clusterName(), keys, meters);
+    this.desk = new BusDesk(vertx);
     this.hints = new ViewHints(desk);
-    this.queue = new RecordQueue(options.recordQueueMax());
     this.retired = new RetiredQuota(RETIRED_MAX, options.deadRetention(), meters);
     this.writer = new RecordWriter(queue, options, seal, meters, this::clients, threads);
     this.reader = new RecordReader(queue, options, meters, threads);
-    this.requests = new BusRequests(options, desk, meters, threads.worker(), () -> link);
+    this.requests = new BusRequests(options.nodeId(), desk, meters, threads.worker(), () -> link);
     this.operations = new StoreOperations(options, meters, threads.worker(), this::joined);
     this.probe =
         new StoreProbe(
@@ -169,8 +156,10 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     if (state == State.STOPPED) {
       throw ClusterException.away("start");
     }
-    HazelcastLink opened =
-        HazelcastLink.open(options, incarnation.getAsLong(), seal, meters, desk, events);
+    MemberNames names = new MemberNames(options.members(), isPeer);
+    Config config = HazelcastSettings.config(options, incarnation.getAsLong(), seal, hints, names);
+    HazelcastLink opened = HazelcastLink.open(config, seal, hints, this::onLost);
+    opened.openBus(options, seal.bus(), desk, meters);
     synchronized (this) {
       if (state != State.STOPPED) {
         operations.answered();
@@ -196,7 +185,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   public Future<Optional<View>> readView() {
     return operations.run(
         "read view",
-        joined -> joined.view().getAsync(HazelcastSettings.VIEW_KEY),
+        joined -> joined.view().getAsync(VIEW_KEY),
         bytes -> Optional.ofNullable(bytes).map(seal::view));
   }
 
@@ -214,11 +203,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     }
     return operations.run(
         "write view",
-        joined ->
-            joined
-                .view()
-                .submitToKey(
-                    HazelcastSettings.VIEW_KEY, new ViewSwap(expectedEpoch, seal.pack(next))),
+        joined -> joined.view().submitToKey(VIEW_KEY, new ViewSwap(expectedEpoch, seal.pack(next))),
         swapped -> swapped);
   }
 
@@ -229,31 +214,23 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
 
   @Override
   public void putRecords(Collection<ClientRecord> records) {
-    int dropped = 0;
-    for (ClientRecord record : records) {
-      dropped += queue.offer(record.spec().id(), RecordChange.put(record));
-    }
-    queued(dropped);
+    records.forEach(record -> enqueue(record.spec().id(), RecordChange.put(record)));
+    writer.kick();
   }
 
   @Override
   public void retireRecords(Collection<ClientRecord> records) {
-    int dropped = 0;
     for (ClientRecord record : records) {
       boolean stays = retired.take(System.nanoTime());
-      RecordChange change = stays ? RecordChange.retire(record) : RecordChange.REMOVE;
-      dropped += queue.offer(record.spec().id(), change);
+      enqueue(record.spec().id(), stays ? RecordChange.retire(record) : RecordChange.REMOVE);
     }
-    queued(dropped);
+    writer.kick();
   }
 
   @Override
   public void removeRecords(Collection<String> ids) {
-    int dropped = 0;
-    for (String id : ids) {
-      dropped += queue.offer(id, RecordChange.REMOVE);
-    }
-    queued(dropped);
+    ids.forEach(id -> enqueue(id, RecordChange.REMOVE));
+    writer.kick();
   }
 
   @Override
@@ -266,11 +243,8 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     return queue.size();
   }
 
-  private void queued(int dropped) {
-    if (dropped > 0) {
-      meters.recordsDropped.increment(dropped);
-    }
-    writer.kick();
+  private void enqueue(String id, RecordChange change) {
+    meters.recordsDropped.increment(queue.offer(id, change));
   }
 
   @Override
@@ -362,31 +336,23 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     if (state == State.STOPPED || state == State.NEW) {
       return CompletableFuture.failedFuture(ClusterException.away("rejoin"));
     }
-    CompletableFuture<Void> underWay = rejoining;
-    if (underWay != null && !underWay.isDone()) {
-      return underWay;
+    if (rejoining != null && !rejoining.isDone()) {
+      return rejoining;
     }
     meters.rejoins.increment();
     LOG.warn("cluster rejoins node={} reason={}", options.nodeId(), reason);
     HazelcastLink old = link;
     link = null;
     state = State.AWAY;
-    CompletableFuture<Void> begun =
-        inLife(
-            "rejoin",
-            options.startTimeout(),
-            () -> {
-              if (old != null) {
-                old.abandon();
-              }
-              reopen();
-            });
-    rejoining = begun;
-    return begun;
+    rejoining = inLife("rejoin", options.startTimeout(), () -> reopen(old));
+    return rejoining;
   }
 
   /** On the life thread. Tries again later when it fails: a node must not stay away for good. */
-  private void reopen() {
+  private void reopen(@Nullable HazelcastLink old) {
+    if (old != null) {
+      old.abandon();
+    }
     try {
       open();
     } catch (RuntimeException e) {
@@ -408,7 +374,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
         () -> {
           if (state == State.AWAY && link == null) {
             try {
-              reopen();
+              reopen(null);
             } catch (RuntimeException e) {
               LOG.debug("the next try is scheduled", e);
             }

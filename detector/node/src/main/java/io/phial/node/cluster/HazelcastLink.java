@@ -1,21 +1,22 @@
 package io.phial.node.cluster;
 
 import com.hazelcast.cluster.Member;
+import com.hazelcast.config.Config;
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.core.LifecycleEvent.LifecycleState;
+import com.hazelcast.core.LifecycleService;
 import com.hazelcast.map.IMap;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.eventbus.EventBusOptions;
 import io.vertx.core.file.FileSystemOptions;
-import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -28,17 +29,6 @@ import org.slf4j.LoggerFactory;
  * leave. A node that rejoins gets a new one. Opening and closing block and run on the life thread.
  */
 final class HazelcastLink {
-  /** What the owner wants to know of a life. */
-  interface Events {
-    /** The view may have changed. Any thread. */
-    void viewHint();
-
-    /** Hazelcast ended by itself. Any thread. */
-    void lost(HazelcastLink link);
-
-    /** True for the address of a member that may be joined. Any thread. */
-    boolean isPeer(InetSocketAddress member);
-  }
 
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastLink.class);
   private static final int CLOSE_SECONDS_MAX = 8;
@@ -56,7 +46,7 @@ final class HazelcastLink {
   private volatile boolean closing;
   private volatile boolean merging;
 
-  private HazelcastLink(HazelcastInstance hazelcast, ClusterSeal seal, Events events) {
+  private HazelcastLink(HazelcastInstance hazelcast, ClusterSeal seal) {
     this.hazelcast = hazelcast;
     this.membership = ClusterThreads.pool("membership", 1, 10_000);
     this.manager = new SerialClusterManager(hazelcast, this::onMembership);
@@ -65,55 +55,53 @@ final class HazelcastLink {
     this.log = new HazelcastLog(hazelcast, seal);
     this.scanParts = ClusterThreads.pool("scan-part", RecordScan.PARTS, 8 * RecordScan.PARTS);
     this.scan = new RecordScan(clients, hazelcast.getPartitionService(), seal, scanParts);
-    hazelcast
-        .getLifecycleService()
-        .addLifecycleListener(event -> onLifecycle(event.getState(), events));
   }
 
   /**
    * Joins the cluster, or founds it when no member answers. Closes what it opened when it fails.
    *
-   * @param incarnation this node's one in gossip
-   * @throws ClusterException when it does not succeed in time
+   * @param onLost told when Hazelcast ends by itself; any thread
    */
   static HazelcastLink open(
-      ClusterOptions options,
-      long incarnation,
-      ClusterSeal seal,
-      ClusterMeters meters,
-      BusDesk desk,
-      Events events) {
+      Config config, ClusterSeal seal, ViewHints hints, Consumer<HazelcastLink> onLost) {
     AsyncExecutorGuard.install();
-    HazelcastInstance hazelcast =
-        Hazelcast.newHazelcastInstance(
-            HazelcastSettings.config(options, incarnation, seal, events));
-    HazelcastLink link = null;
+    HazelcastInstance hazelcast = Hazelcast.newHazelcastInstance(config);
+    LifecycleService lifecycle = hazelcast.getLifecycleService();
     try {
-      link = new HazelcastLink(hazelcast, seal, events);
-      link.openBus(options, seal.bus(), desk, meters);
+      HazelcastLink link = new HazelcastLink(hazelcast, seal);
+      lifecycle.addLifecycleListener(event -> link.onLifecycle(event.getState(), hints, onLost));
       return link;
     } catch (RuntimeException e) {
-      if (link == null) {
-        hazelcast.getLifecycleService().terminate();
-      } else {
-        link.abandon();
-      }
+      lifecycle.terminate();
       throw e;
     }
   }
 
-  private void openBus(ClusterOptions options, BusSeal seal, BusDesk desk, ClusterMeters meters) {
+  private void onLifecycle(LifecycleState state, ViewHints hints, Consumer<HazelcastLink> onLost) {
+    merging = state == LifecycleState.MERGING;
+    if (state == LifecycleState.MERGED) {
+      hints.hint();
+    } else if (state == LifecycleState.SHUTDOWN && !closing) {
+      onLost.accept(this);
+    }
+  }
+
+  /**
+   * Starts the event bus.
+   *
+   * @throws ClusterException when it does not succeed in time; the link is then closed
+   */
+  void openBus(ClusterOptions options, BusSeal seal, BusDesk desk, ClusterMeters meters) {
     long seconds = options.startTimeout().toSeconds();
-    vertx =
-        await(
-            "event bus",
-            seconds,
-            Vertx.builder()
-                .with(vertxOptions(options))
-                .withClusterManager(manager)
-                .buildClustered());
-    bus = new HazelcastBus(options, manager.getNodeId(), vertx, seal, desk, meters);
-    await("event bus consumers", seconds, bus.open());
+    try {
+      var builder = Vertx.builder().with(vertxOptions(options)).withClusterManager(manager);
+      vertx = await("event bus", seconds, builder.buildClustered());
+      bus = new HazelcastBus(options.nodeId(), manager.getNodeId(), vertx, seal, desk, meters);
+      await("event bus consumers", seconds, bus.open());
+    } catch (RuntimeException e) {
+      abandon();
+      throw e;
+    }
   }
 
   private static VertxOptions vertxOptions(ClusterOptions options) {
@@ -153,16 +141,6 @@ final class HazelcastLink {
   private void onMembership(Runnable event) {
     if (!closing) {
       membership.execute(event);
-    }
-  }
-
-  private void onLifecycle(LifecycleState state, Events events) {
-    merging = state == LifecycleState.MERGING;
-    if (state == LifecycleState.MERGED) {
-      events.viewHint();
-    }
-    if (state == LifecycleState.SHUTDOWN && !closing) {
-      events.lost(this);
     }
   }
 
@@ -234,7 +212,7 @@ final class HazelcastLink {
     closing = true;
     closeVertx();
     if (!bounded("leave", () -> hazelcast.getLifecycleService().shutdown())) {
-      terminate();
+      bounded("terminate", () -> hazelcast.getLifecycleService().terminate());
     }
     membership.shutdownNow();
     // What waits there fails by itself now; dropped, its pass would wait for ever.
@@ -248,14 +226,10 @@ final class HazelcastLink {
   void abandon() {
     closing = true;
     manager.abandon();
-    terminate();
+    bounded("terminate", () -> hazelcast.getLifecycleService().terminate());
     membership.shutdownNow();
     scanParts.shutdown();
     closeVertx();
-  }
-
-  private void terminate() {
-    bounded("terminate", () -> hazelcast.getLifecycleService().terminate());
   }
 
   private void closeVertx() {
@@ -267,17 +241,8 @@ final class HazelcastLink {
 
   /** Runs a step on its own thread, which is left behind when it does not return in time. */
   private static boolean bounded(String step, Runnable task) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    Consumer<Runnable> guarded =
-        body -> {
-          try {
-            body.run();
-            done.complete(null);
-          } catch (RuntimeException | Error e) {
-            done.completeExceptionally(e);
-          }
-        };
-    Thread thread = new Thread(() -> guarded.accept(task), "phial-cluster-" + step);
+    FutureTask<Void> done = new FutureTask<>(task, null);
+    Thread thread = new Thread(done, "phial-cluster-" + step);
     thread.setDaemon(true);
     thread.start();
     try {

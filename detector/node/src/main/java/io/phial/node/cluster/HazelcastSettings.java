@@ -49,7 +49,11 @@ final class HazelcastSettings {
   private HazelcastSettings() {}
 
   static Config config(
-      ClusterOptions options, long incarnation, ClusterSeal seal, HazelcastLink.Events events) {
+      ClusterOptions options,
+      long incarnation,
+      ClusterSeal seal,
+      ViewHints hints,
+      MemberNames names) {
     Config config = new Config();
     String life = UUID.randomUUID().toString();
     // Without a name of its own the instance, and so each of its threads, is called like the
@@ -60,9 +64,9 @@ final class HazelcastSettings {
         .setAttribute(NODE_ATTRIBUTE, options.nodeId())
         .setAttribute(INCARNATION_ATTRIBUTE, Long.toString(incarnation))
         .setAttribute(LIFE_ATTRIBUTE, life);
-    network(config, options, events);
+    network(config, options, names);
     serialization(config, seal);
-    maps(config, new ViewListener(events));
+    maps(config, hints);
     events(config, options);
     properties(config, options);
     config.getMetricsConfig().setEnabled(false);
@@ -72,7 +76,7 @@ final class HazelcastSettings {
     return config;
   }
 
-  private static void network(Config config, ClusterOptions options, HazelcastLink.Events events) {
+  private static void network(Config config, ClusterOptions options, MemberNames names) {
     ServerSocketEndpointConfig endpoint = new ServerSocketEndpointConfig();
     endpoint.setPort(options.hazelcastPort()).setPortAutoIncrement(false).setReuseAddress(true);
     endpoint.getInterfaces().setEnabled(true).addInterface(options.bindAddress());
@@ -87,7 +91,6 @@ final class HazelcastSettings {
     JoinConfig join = network.getJoin();
     join.getAutoDetectionConfig().setEnabled(false);
     join.getMulticastConfig().setEnabled(false);
-    MemberNames names = new MemberNames(options.members(), events::isPeer);
     join.getDiscoveryConfig().setDiscoveryServiceProvider(settings -> names);
   }
 

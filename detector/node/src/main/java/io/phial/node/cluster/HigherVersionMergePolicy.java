@@ -2,7 +2,6 @@ package io.phial.node.cluster;
 
 import com.hazelcast.nio.ObjectDataInput;
 import com.hazelcast.nio.ObjectDataOutput;
-import com.hazelcast.nio.serialization.IdentifiedDataSerializable;
 import com.hazelcast.spi.merge.MergingValue;
 import com.hazelcast.spi.merge.SplitBrainMergePolicy;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +12,7 @@ import org.jspecify.annotations.Nullable;
  * by name.
  */
 public final class HigherVersionMergePolicy
-    implements SplitBrainMergePolicy<byte[], MergingValue<byte[]>, Object>,
-        IdentifiedDataSerializable {
+    implements SplitBrainMergePolicy<byte[], MergingValue<byte[]>, Object>, WireObjects.Identified {
   /** For Hazelcast. */
   public HigherVersionMergePolicy() {}
 
@@ -30,11 +28,6 @@ public final class HigherVersionMergePolicy
     long offered = VersionedBytes.version(merging.getDeserializedValue());
     long held = VersionedBytes.version(existing.getDeserializedValue());
     return offered > held ? merging.getRawValue() : existing.getRawValue();
-  }
-
-  @Override
-  public int getFactoryId() {
-    return WireObjects.FACTORY;
   }
 
   @Override

@@ -78,13 +78,10 @@ final class MemberNames implements DiscoveryService {
 
   @Override
   public Iterable<DiscoveryNode> discoverNodes() {
-    List<DiscoveryNode> nodes = new ArrayList<>();
-    for (InetSocketAddress address : addresses()) {
-      if (isPeer.test(address)) {
-        nodes.add(new SimpleDiscoveryNode(new Address(address)));
-      }
-    }
-    return nodes;
+    return addresses().stream()
+        .filter(isPeer)
+        .<DiscoveryNode>map(address -> new SimpleDiscoveryNode(new Address(address)))
+        .toList();
   }
 
   @Override

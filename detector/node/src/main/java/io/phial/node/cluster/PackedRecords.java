@@ -4,6 +4,7 @@ import io.phial.core.wire.SipHash;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,11 +13,6 @@ import org.jspecify.annotations.Nullable;
  * slot, so that none is large and growth never takes long. Not thread-safe.
  */
 final class PackedRecords {
-  /** Takes one record of a visit. */
-  interface Visitor {
-    /** A record as it was put. */
-    void onRecord(byte[] record);
-  }
 
   private static final byte[][] NONE = new byte[1][];
   private static final int ENTRIES_MIN = 4;
@@ -151,10 +147,10 @@ final class PackedRecords {
   }
 
   /** Visits all records of a slot; none may be put or removed meanwhile. */
-  void forEach(int slot, Visitor visitor) {
+  void forEach(int slot, Consumer<byte[]> visitor) {
     for (byte[] entry : tables[slot]) {
       if (entry != null) {
-        visitor.onRecord(record(entry));
+        visitor.accept(record(entry));
       }
     }
   }

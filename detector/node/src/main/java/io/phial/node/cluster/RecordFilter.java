@@ -2,8 +2,8 @@ package io.phial.node.cluster;
 
 import com.hazelcast.nio.ObjectDataInput;
 import com.hazelcast.nio.ObjectDataOutput;
-import com.hazelcast.nio.serialization.IdentifiedDataSerializable;
 import com.hazelcast.query.Predicate;
+import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Transport;
 import java.io.IOException;
@@ -16,7 +16,7 @@ import java.util.Set;
  * Picks the records of some slots or homes where they are kept, so that only those cross the
  * network. Records that cannot be read are picked: the asker looks again, and counts them.
  */
-final class RecordFilter implements Predicate<String, byte[]>, IdentifiedDataSerializable {
+final class RecordFilter implements Predicate<String, byte[]>, WireObjects.Identified {
   private final transient ClusterSeal seal;
   private BitSet slots = new BitSet();
   private Set<String> homes = Set.of();
@@ -33,34 +33,26 @@ final class RecordFilter implements Predicate<String, byte[]>, IdentifiedDataSer
 
   @Override
   public boolean apply(Map.Entry<String, byte[]> entry) {
-    if (isInSlots(entry.getKey())) {
+    if (slots.get(Slots.slotOf(entry.getKey()))) {
       return true;
     }
     if (homes.isEmpty()) {
       return false;
     }
     try {
-      return isAtHome(seal.unpackRecord(entry.getKey(), entry.getValue()));
+      return isAtHome(seal.unpackRecord(entry.getKey(), entry.getValue()), homes);
     } catch (IllegalArgumentException e) {
       return true;
     }
   }
 
   boolean matches(ClientRecord record) {
-    return isInSlots(record.spec().id()) || isAtHome(record);
+    return slots.get(Slots.slotOf(record.spec().id())) || isAtHome(record, homes);
   }
 
-  private boolean isInSlots(String id) {
-    return slots.get(seal.codecs().slotOf().applyAsInt(id));
-  }
-
-  private boolean isAtHome(ClientRecord record) {
+  /** True for a client with a connection to one of these nodes. */
+  static boolean isAtHome(ClientRecord record, Collection<String> homes) {
     return record.spec().transport() == Transport.TCP && homes.contains(record.home());
-  }
-
-  @Override
-  public int getFactoryId() {
-    return WireObjects.FACTORY;
   }
 
   @Override

@@ -1,9 +1,7 @@
 package io.phial.node.cluster;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -106,11 +104,6 @@ final class RecordQueue {
     Map<String, RecordChange> all = new HashMap<>(underWay);
     all.putAll(waiting);
     return all;
-  }
-
-  /** The ids that wait, oldest first. */
-  synchronized List<String> waitingIds() {
-    return new ArrayList<>(waiting.keySet());
   }
 
   /** Changes that are not known to be written. */

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Runs scans off the loops and lays this node's own unwritten changes over what they found. At most
@@ -34,16 +35,9 @@ final class RecordReader {
     CompletableFuture<List<ClientRecord>> result =
         new CompletableFuture<List<ClientRecord>>()
             .orTimeout(options.operationTimeout().toMillis(), TimeUnit.MILLISECONDS);
-    Runnable pass =
-        () -> {
-          try {
-            result.complete(meters.recordScan.recordCallable(() -> pass(scan, filter, result)));
-          } catch (Exception e) {
-            result.completeExceptionally(e);
-          }
-        };
+    Supplier<List<ClientRecord>> pass = () -> pass(scan, filter, result);
     try {
-      executor.execute(pass);
+      var unused = result.completeAsync(meters.recordScan.wrap(pass), executor);
     } catch (RejectedExecutionException e) {
       result.completeExceptionally(
           new ClusterException(Reason.REFUSED, "read records: too many scans wait"));

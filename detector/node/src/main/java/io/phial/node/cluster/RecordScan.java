@@ -9,11 +9,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 
 /**
  * One pass over the client records, in parts side by side, filtered where they are kept. After the
@@ -80,16 +80,12 @@ final class RecordScan {
   private synchronized List<String> partitionKeys() {
     if (partitionKeys.isEmpty()) {
       int count = partitions.getPartitions().size();
-      Map<Integer, String> keyOf = new HashMap<>();
+      Map<Integer, String> keyOf = new TreeMap<>();
       for (int i = 0; keyOf.size() < count; i++) {
         String key = "p" + i;
         keyOf.putIfAbsent(partitions.getPartition(key).getPartitionId(), key);
       }
-      partitionKeys =
-          keyOf.entrySet().stream()
-              .sorted(Map.Entry.comparingByKey())
-              .map(Map.Entry::getValue)
-              .collect(Collectors.toCollection(ArrayList::new));
+      partitionKeys = List.copyOf(keyOf.values());
     }
     return partitionKeys;
   }

@@ -26,6 +26,7 @@ final class RecordWriter {
   private static final Logger LOG = LoggerFactory.getLogger(RecordWriter.class);
   private static final long PAUSE_MILLIS_MIN = 250;
   private static final long PAUSE_MILLIS_MAX = 4_000;
+  private static final int BATCH_MAX = 512;
 
   /** A batch that Hazelcast never answers is given up after this many operation time-outs. */
   private static final int HUNG_TIMEOUTS = 4;
@@ -83,7 +84,7 @@ final class RecordWriter {
 
   private void write() {
     IMap<String, byte[]> map = clients.get();
-    Map<String, RecordChange> batch = map == null ? Map.of() : queue.take(options.recordBatchMax());
+    Map<String, RecordChange> batch = map == null ? Map.of() : queue.take(BATCH_MAX);
     if (map == null || batch.isEmpty()) {
       busy.set(false);
       kick();

@@ -4,7 +4,6 @@ import com.hazelcast.map.EntryProcessor;
 import com.hazelcast.map.ExtendedMapEntry;
 import com.hazelcast.nio.ObjectDataInput;
 import com.hazelcast.nio.ObjectDataOutput;
-import com.hazelcast.nio.serialization.IdentifiedDataSerializable;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Map;
@@ -13,8 +12,7 @@ import java.util.Map;
  * Puts the same value in another seal where it is kept, on backups too: unless it was written since
  * it was read, and without keeping it for longer than it had left.
  */
-final class ValueSwap
-    implements EntryProcessor<String, byte[], Boolean>, IdentifiedDataSerializable {
+final class ValueSwap implements EntryProcessor<String, byte[], Boolean>, WireObjects.Identified {
   private byte[] before = new byte[0];
   private byte[] after = new byte[0];
 
@@ -32,11 +30,6 @@ final class ValueSwap
       ((ExtendedMapEntry<String, byte[]>) entry).setValueWithoutChangingExpiryTime(after);
     }
     return same;
-  }
-
-  @Override
-  public int getFactoryId() {
-    return WireObjects.FACTORY;
   }
 
   @Override

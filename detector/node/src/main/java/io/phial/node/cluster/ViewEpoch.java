@@ -4,13 +4,12 @@ import com.hazelcast.core.ReadOnly;
 import com.hazelcast.map.EntryProcessor;
 import com.hazelcast.nio.ObjectDataInput;
 import com.hazelcast.nio.ObjectDataOutput;
-import com.hazelcast.nio.serialization.IdentifiedDataSerializable;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The epoch of the stored view, 0 without one, read where the view is kept: 8 bytes travel. */
 final class ViewEpoch
-    implements EntryProcessor<String, byte[], Long>, ReadOnly, IdentifiedDataSerializable {
+    implements EntryProcessor<String, byte[], Long>, ReadOnly, WireObjects.Identified {
   @Override
   public Long process(Map.Entry<String, byte[]> entry) {
     byte[] current = entry.getValue();
@@ -20,11 +19,6 @@ final class ViewEpoch
   @Override
   public @Nullable EntryProcessor<String, byte[], Long> getBackupProcessor() {
     return null;
-  }
-
-  @Override
-  public int getFactoryId() {
-    return WireObjects.FACTORY;
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.phial.node.cluster;
 import com.hazelcast.map.EntryProcessor;
 import com.hazelcast.nio.ObjectDataInput;
 import com.hazelcast.nio.ObjectDataOutput;
-import com.hazelcast.nio.serialization.IdentifiedDataSerializable;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Compare-and-set of the view on its epoch, run where the view is kept. On backups it only moves
  * the epoch forward, so a backup that lags catches up instead of refusing.
  */
-final class ViewSwap
-    implements EntryProcessor<String, byte[], Boolean>, IdentifiedDataSerializable {
+final class ViewSwap implements EntryProcessor<String, byte[], Boolean>, WireObjects.Identified {
   private static final long ON_BACKUP = -1;
 
   private long expectedEpoch;
@@ -41,11 +39,6 @@ final class ViewSwap
   @Override
   public @Nullable EntryProcessor<String, byte[], Boolean> getBackupProcessor() {
     return new ViewSwap(ON_BACKUP, next);
-  }
-
-  @Override
-  public int getFactoryId() {
-    return WireObjects.FACTORY;
   }
 
   @Override

@@ -18,6 +18,14 @@ final class WireObjects implements DataSerializableFactory {
 
   private final ClusterSeal seal;
 
+  /** An object that this factory creates. */
+  interface Identified extends IdentifiedDataSerializable {
+    @Override
+    default int getFactoryId() {
+      return FACTORY;
+    }
+  }
+
   WireObjects(ClusterSeal seal) {
     this.seal = seal;
   }

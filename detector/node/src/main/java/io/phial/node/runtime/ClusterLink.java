@@ -2,16 +2,11 @@ package io.phial.node.runtime;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.NetUtil;
-import io.phial.core.placement.Slots;
-import io.phial.core.placement.ViewCodec;
-import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import io.phial.core.wire.NodeKeys;
-import io.phial.node.cluster.ClusterCodecs;
 import io.phial.node.cluster.ClusterOptions;
 import io.phial.node.cluster.ClusterStore;
-import io.phial.node.cluster.Codec;
 import io.phial.node.cluster.EmbeddedCluster;
 import io.phial.node.cluster.HazelcastCluster;
 import io.phial.node.cluster.NodeBus;
@@ -47,16 +42,11 @@ record ClusterLink(ClusterStore store, NodeBus bus, @Nullable NodeKeys keys) {
     String id = config.node().id();
     KeyRing ring = config.gossip().keys();
     NodeKeys keys = ring == null ? null : new NodeKeys(ring, () -> GossipSeal.salt(id));
-    ClusterCodecs codecs =
-        new ClusterCodecs(
-            Codec.of(ViewCodec::encode, Records::decodeView),
-            Codec.of(ClientRecordCodec::encode, Records::decode),
-            Slots::slotOf,
-            keys);
+
     if (config.cluster().view() == ViewKind.EMBEDDED) {
       EmbeddedCluster embedded =
           new EmbeddedCluster(
-              id, vertx, codecs, config.clients().max(), config.events().capacity(), meters);
+              id, vertx, config.clients().max(), config.events().capacity(), meters);
       return new ClusterLink(embedded, embedded, keys);
     }
     HazelcastCluster hazelcast =
@@ -65,7 +55,7 @@ record ClusterLink(ClusterStore store, NodeBus bus, @Nullable NodeKeys keys) {
             incarnation,
             member -> isKnown.test(gossipOf(member, distance(config))),
             vertx,
-            codecs,
+            keys,
             meters);
     return new ClusterLink(hazelcast, hazelcast, keys);
   }
@@ -77,26 +67,15 @@ record ClusterLink(ClusterStore store, NodeBus bus, @Nullable NodeKeys keys) {
   }
 
   private static ClusterOptions options(NodeConfig config) {
-    ClusterOptions defaults =
-        ClusterOptions.of(
-            config.node().id(),
-            config.cluster().name(),
-            config.node().advertise(),
-            config.hazelcast().port(),
-            members(config));
     return new ClusterOptions(
-        defaults.nodeId(),
-        defaults.clusterName(),
-        defaults.bindAddress(),
-        defaults.hazelcastPort(),
+        config.node().id(),
+        config.cluster().name(),
+        config.node().advertise(),
+        config.hazelcast().port(),
         config.hazelcast().busPort(),
-        defaults.members(),
+        members(config),
         config.cluster().operationTimeout(),
         config.cluster().startTimeout(),
-        defaults.recordQueueMax(),
-        defaults.recordBatchMax(),
-        defaults.busRequestsMax(),
-        defaults.busBodyBytesMax(),
         config.events().capacity(),
         config.clients().deadRetention());
   }

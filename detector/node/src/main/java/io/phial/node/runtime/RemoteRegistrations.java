@@ -5,6 +5,7 @@ import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Verdict;
 import io.phial.node.cluster.NodeBus;
+import io.phial.node.cluster.Records;
 import io.phial.node.ingress.ClientDesk.Registration;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

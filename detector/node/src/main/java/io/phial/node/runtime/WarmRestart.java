@@ -8,6 +8,7 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.node.cluster.ClusterStore;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.cluster.Records;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

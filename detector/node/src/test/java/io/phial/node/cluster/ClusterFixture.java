@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
@@ -18,7 +19,6 @@ import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Values, codecs, ports and waiting for the tests of this package. */
+/** Values, keys, ports and waiting for the tests of this package. */
 final class ClusterFixture {
   static final int SLOTS = 4096;
 
@@ -43,21 +43,13 @@ final class ClusterFixture {
 
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** Small forms of our own, text joined by blanks, sealed with the same key in all processes. */
-  static final ClusterCodecs CODECS = codecs(keys(CLUSTER + KEY));
+  /** The same key in all processes. */
+  static final NodeKeys KEYS = keys(CLUSTER + KEY);
 
   private ClusterFixture() {}
 
   static NodeKeys keys(String ring) {
     return new NodeKeys(KeyRing.parse(ring), RANDOM::nextLong);
-  }
-
-  static ClusterCodecs codecs(@Nullable NodeKeys keys) {
-    return new ClusterCodecs(
-        Codec.of(ClusterFixture::encodeView, ClusterFixture::decodeView),
-        Codec.of(ClusterFixture::encodeRecord, ClusterFixture::decodeRecord),
-        ClusterFixture::slotOf,
-        keys);
   }
 
   /** Hazelcast tells of every connection and migration; only its warnings matter here. */
@@ -73,7 +65,7 @@ final class ClusterFixture {
   }
 
   static int slotOf(String id) {
-    return Math.floorMod(id.hashCode(), SLOTS);
+    return Slots.slotOf(id);
   }
 
   static View view(long epoch) {
@@ -87,27 +79,6 @@ final class ClusterFixture {
     Transport transport = id.startsWith("udp") ? Transport.UDP : Transport.TCP;
     ClientSpec spec = new ClientSpec(id, slotOf(id), 1, transport, 1_000_000_000L, false);
     return new ClientRecord(spec, home, Verdict.ALIVE, lastSeen, new byte[40]);
-  }
-
-  private static byte[] encodeView(View view) {
-    return String.valueOf(view.epoch()).getBytes(StandardCharsets.UTF_8);
-  }
-
-  private static View decodeView(byte[] bytes) {
-    return view(Long.parseLong(new String(bytes, StandardCharsets.UTF_8)));
-  }
-
-  private static byte[] encodeRecord(ClientRecord record) {
-    return (record.spec().id() + " " + record.home() + " " + record.lastSeenEpochMillis())
-        .getBytes(StandardCharsets.UTF_8);
-  }
-
-  private static ClientRecord decodeRecord(byte[] bytes) {
-    String[] parts = new String(bytes, StandardCharsets.UTF_8).split(" ", -1);
-    if (parts.length != 3) {
-      throw new IllegalArgumentException("parts must be 3, was " + parts.length);
-    }
-    return record(parts[0], parts[1], Long.parseLong(parts[2]));
   }
 
   static BitSet allSlots() {
@@ -141,7 +112,7 @@ final class ClusterFixture {
 
   static HazelcastCluster hazelcast(
       String nodeId, String cluster, int port, List<Integer> ports, Vertx vertx) {
-    return hazelcast(nodeId, cluster, port, ports, vertx, CODECS, new SimpleMeterRegistry());
+    return hazelcast(nodeId, cluster, port, ports, vertx, KEYS, new SimpleMeterRegistry());
   }
 
   static HazelcastCluster hazelcast(
@@ -150,12 +121,10 @@ final class ClusterFixture {
       int port,
       List<Integer> ports,
       Vertx vertx,
-      ClusterCodecs codecs,
+      @Nullable NodeKeys keys,
       MeterRegistry meters) {
-    ClusterOptions options =
-        ClusterOptions.of(nodeId, cluster, "127.0.0.1", port, members(ports))
-            .withDeadRetention(Duration.ofSeconds(1));
-    return new HazelcastCluster(options, () -> INCARNATION, any -> true, vertx, codecs, meters);
+    ClusterOptions options = options(nodeId, cluster, "127.0.0.1", port, members(ports));
+    return new HazelcastCluster(options, () -> INCARNATION, any -> true, vertx, keys, meters);
   }
 
   static <T> T await(Future<T> future) throws Exception {
@@ -190,5 +159,20 @@ final class ClusterFixture {
       late.initCause(last);
     }
     throw late;
+  }
+
+  static ClusterOptions options(
+      String nodeId, String cluster, String bind, int port, List<String> members) {
+    return new ClusterOptions(
+        nodeId,
+        cluster,
+        bind,
+        port,
+        0,
+        members,
+        Duration.ofSeconds(8),
+        Duration.ofSeconds(60),
+        16_384,
+        Duration.ofSeconds(1));
   }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class ClusterOptionsTest {
   private static ClusterOptions of(String id, String bind, int port, String member) {
-    return ClusterOptions.of(id, "c", bind, port, List.of(member));
+    return ClusterFixture.options(id, "c", bind, port, List.of(member));
   }
 
   @Test
@@ -32,9 +32,12 @@ final class ClusterOptionsTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> of("n1", "127.0.0.1", 5701, "h"))
         .withMessage("members must be host:port, was h");
-    ClusterOptions good = of("n1", "127.0.0.1", 5701, "h:1");
+    Duration brief = Duration.ofMillis(5);
+    Duration minute = Duration.ofMinutes(1);
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> good.withOperationTimeout(Duration.ofMillis(5)))
+        .isThrownBy(
+            () ->
+                new ClusterOptions("n1", "c", "::1", 5701, 0, List.of(), brief, minute, 16, minute))
         .withMessage("operationTimeout must be 100 to 60000 ms, was 5 ms");
   }
 }

@@ -27,7 +27,7 @@ final class ClusterRecordQueueTest {
     queue.offer("c", put("c", 1));
     assertThat(queue.offer("a", put("a", 2))).isZero();
     assertThat(queue.offer("d", put("d", 1))).isEqualTo(1);
-    assertThat(queue.waitingIds()).containsExactly("b", "c", "d");
+    assertThat(queue.take(Integer.MAX_VALUE).keySet()).containsExactly("b", "c", "d");
   }
 
   @Test
@@ -62,7 +62,7 @@ final class ClusterRecordQueueTest {
     queue.forget("b");
     assertThat(batch).as("the writer may be reading it").containsOnlyKeys("a");
     queue.giveBack();
-    assertThat(queue.waitingIds()).isEmpty();
+    assertThat(queue.take(Integer.MAX_VALUE).keySet()).isEmpty();
   }
 
   @Test

@@ -74,7 +74,7 @@ final class ClusterValuesTest {
   @Property(tries = 2_000)
   void shouldOpenSealedValuesOrRefuseThem(@ForAll long seed) {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    ClusterSeal seal = new ClusterSeal("test", ClusterFixture.CODECS, new ClusterMeters(meters));
+    ClusterSeal seal = new ClusterSeal("test", ClusterFixture.KEYS, new ClusterMeters(meters));
     byte[] valid = seal.pack(ClusterFixture.record("a", "n1", 5));
     byte[] bytes = new Fuzz(seed).bytes(List.of(valid));
     boolean same = Arrays.equals(bytes, valid);

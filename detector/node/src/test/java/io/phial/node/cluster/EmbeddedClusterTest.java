@@ -17,16 +17,14 @@ final class EmbeddedClusterTest extends ClusterContract<EmbeddedCluster> {
 
   @Override
   EmbeddedCluster create(Vertx vertx) {
-    return new EmbeddedCluster(
-        SELF, vertx, ClusterFixture.CODECS, 10_000, 64, new SimpleMeterRegistry());
+    return new EmbeddedCluster(SELF, vertx, 10_000, 64, new SimpleMeterRegistry());
   }
 
   @Test
   void shouldDropAnotherRecordBeyondTheBound() throws Exception {
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     Vertx vertx = Vertx.vertx();
-    EmbeddedCluster cluster =
-        new EmbeddedCluster(SELF, vertx, ClusterFixture.CODECS, 2, 64, registry);
+    EmbeddedCluster cluster = new EmbeddedCluster(SELF, vertx, 2, 64, registry);
     await(cluster.start());
     cluster.putRecords(List.of(record("a", "n1", 1), record("b", "n1", 2), record("c", "n1", 3)));
     boolean first = await(cluster.readRecord("a")).isPresent();

@@ -18,7 +18,7 @@ class FoundingTurnTest {
 
   private FoundingTurn turn(int port, AtomicBoolean stopped) {
     ClusterOptions options =
-        ClusterOptions.of("n", "c", "127.0.0.1", port, ClusterFixture.members(ports));
+        ClusterFixture.options("n", "c", "127.0.0.1", port, ClusterFixture.members(ports));
     return new FoundingTurn(options, any -> true, stopped::get);
   }
 
@@ -55,7 +55,7 @@ class FoundingTurnTest {
   void shouldNotJoinWhomGossipDoesNotKnowButGiveItTimeToBeHeard() throws Exception {
     AtomicBoolean known = new AtomicBoolean();
     ClusterOptions options =
-        ClusterOptions.of("n", "c", "127.0.0.1", ports.get(0), ClusterFixture.members(ports));
+        ClusterFixture.options("n", "c", "127.0.0.1", ports.get(0), ClusterFixture.members(ports));
     FoundingTurn first = new FoundingTurn(options, any -> known.get(), () -> false);
     try (ServerSocket other =
         new ServerSocket(ports.get(1), 50, InetAddress.getLoopbackAddress())) {
@@ -78,7 +78,7 @@ class FoundingTurnTest {
 
   @Test
   void shouldFoundAtOnceWithoutOthers() {
-    ClusterOptions options = ClusterOptions.of("n", "c", "127.0.0.1", ports.get(0), List.of());
+    ClusterOptions options = ClusterFixture.options("n", "c", "127.0.0.1", ports.get(0), List.of());
     assertThat(awaitMillis(new FoundingTurn(options, any -> true, () -> false)))
         .isLessThan(FoundingTurn.TURN.toMillis());
   }

@@ -78,13 +78,7 @@ final class HazelcastClusterKeysTest {
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     HazelcastCluster node =
         ClusterFixture.hazelcast(
-            id,
-            "keys-" + ports.get(0),
-            ports.get(nodes.size()),
-            ports,
-            vertx,
-            ClusterFixture.codecs(own),
-            registry);
+            id, "keys-" + ports.get(0), ports.get(nodes.size()), ports, vertx, own, registry);
     node.serve("echo", Future::succeededFuture);
     node.listen("news", body -> heard.add(id + " " + body));
     nodes.add(node);

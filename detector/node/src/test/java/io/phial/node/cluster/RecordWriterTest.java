@@ -24,8 +24,8 @@ final class RecordWriterTest {
   private final RecordWriter writer =
       new RecordWriter(
           queue,
-          ClusterOptions.of("n1", "test", "127.0.0.1", 5701, List.of()),
-          new ClusterSeal("test", ClusterFixture.CODECS, METERS),
+          ClusterFixture.options("n1", "test", "127.0.0.1", 5701, List.of()),
+          new ClusterSeal("test", ClusterFixture.KEYS, METERS),
           METERS,
           this::map,
           threads);

@@ -13,6 +13,7 @@ import io.phial.node.api.EventLine;
 import io.phial.node.api.EventOrigin;
 import io.phial.node.api.Json;
 import io.phial.node.api.VerdictEvent;
+import io.phial.node.cluster.Records;
 import io.phial.node.ingress.ClientDesk.Registration;
 import io.phial.testkit.Fuzz;
 import io.vertx.core.Future;

@@ -1,4 +1,4 @@
-package io.phial.node.runtime;
+package io.phial.node.cluster;
 
 import io.phial.core.placement.View;
 import io.phial.core.placement.ViewCodec;
@@ -8,10 +8,11 @@ import io.phial.core.registry.MalformedRecordException;
 import io.phial.core.wire.MalformedFrameException;
 
 /** Shared values as bytes from other nodes; malformed ones are told as illegal arguments. */
-final class Records {
+public final class Records {
   private Records() {}
 
-  static View decodeView(byte[] bytes) {
+  /** Decodes a view. */
+  public static View decodeView(byte[] bytes) {
     try {
       return ViewCodec.decode(bytes);
     } catch (MalformedFrameException e) {
@@ -19,7 +20,8 @@ final class Records {
     }
   }
 
-  static ClientRecord decode(byte[] bytes) {
+  /** Decodes a client record. */
+  public static ClientRecord decode(byte[] bytes) {
     try {
       return ClientRecordCodec.decode(bytes);
     } catch (MalformedRecordException e) {
