@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /** Sends answers, each once, and turns failures into short sentences. */
 final class Answers {
   private static final Logger LOG = LoggerFactory.getLogger(Answers.class);
-  private static final String JSON = "application/json";
+  static final String JSON = "application/json";
 
   private final Vertx vertx;
   private final HttpMeters meters;
@@ -55,9 +55,7 @@ final class Answers {
     RequestText.parameters(request.query(), Set.of());
     inTime(check.get())
         .otherwise(cause -> new Health(Map.of("answer", sentence(cause))))
-        .onSuccess(
-            health ->
-                send(request, health.isOk() ? 200 : 503, JSON, Buffer.buffer(Json.encode(health))));
+        .onSuccess(health -> json(request, health.isOk() ? 200 : 503, health));
   }
 
   /**
@@ -80,13 +78,17 @@ final class Answers {
       // Whatever body comes with it is not read.
       Ending.afterAnswer(request);
     }
-    send(request, status, JSON, Buffer.buffer(Json.encode(Map.of("error", message))));
+    json(request, status, Map.of("error", message));
   }
 
   /** The node cannot answer; the cause goes to the log only. */
   void failed(HttpServerRequest request, Throwable cause) {
     LOG.debug("no answer path={}", request.path(), cause);
     error(request, 503, sentence(cause));
+  }
+
+  void json(HttpServerRequest request, int status, Object value) {
+    send(request, status, JSON, Buffer.buffer(Json.encode(value)));
   }
 
   void send(HttpServerRequest request, int status, String contentType, Buffer body) {

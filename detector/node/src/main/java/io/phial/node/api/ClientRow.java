@@ -1,7 +1,6 @@
 package io.phial.node.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
@@ -34,27 +33,6 @@ import org.jspecify.annotations.Nullable;
  *     when it said nothing
  * @param payloadAgeMs since it said so; null in lists and when it said nothing
  */
-@JsonPropertyOrder({
-  "id",
-  "verdict",
-  "phi",
-  "transport",
-  "intervalMs",
-  "silenceMs",
-  "beats",
-  "lossRate",
-  "home",
-  "slot",
-  "reason",
-  "suspectInMs",
-  "deadInMs",
-  "partial",
-  "protocol",
-  "profile",
-  "intervalReason",
-  "payload",
-  "payloadAgeMs"
-})
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ClientRow(
     String id,

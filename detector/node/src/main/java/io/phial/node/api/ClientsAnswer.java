@@ -1,6 +1,5 @@
 package io.phial.node.api;
 
-import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import java.util.List;
 
 /**
@@ -10,5 +9,4 @@ import java.util.List;
  * @param partial true when a node that may hold some did not answer
  * @param clients sorted by id
  */
-@JsonPropertyOrder({"total", "partial", "clients"})
 public record ClientsAnswer(long total, boolean partial, List<ClientRow> clients) {}

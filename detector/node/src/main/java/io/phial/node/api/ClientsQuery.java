@@ -1,6 +1,5 @@
 package io.phial.node.api;
 
-import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import io.phial.core.registry.Verdict;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * @param local only those that the asked node itself judges
  * @param prefix only ids that begin with this; empty for all
  */
-@JsonPropertyOrder({"verdict", "limit", "after", "local", "prefix"})
 public record ClientsQuery(
     @Nullable Verdict verdict, int limit, String after, boolean local, String prefix) {
   /** A node of an earlier version sends no prefix. */

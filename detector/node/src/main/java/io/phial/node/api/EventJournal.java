@@ -53,7 +53,6 @@ public final class EventJournal {
   private final @Nullable Kept[] ring;
   private final String life = Long.toString(ThreadLocalRandom.current().nextLong() >>> 16, RADIX);
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-  private final Object lock = new Object();
 
   /** Told before the log was read; they follow what it holds. */
   private final ArrayDeque<VerdictEvent> early = new ArrayDeque<>();
@@ -129,9 +128,9 @@ public final class EventJournal {
    * @param position the first position to read
    * @param missed events between what was seen and there; {@link #UNKNOWN} when nobody can tell
    */
-  record Start(long position, long missed) {
+  public record Start(long position, long missed) {
     /** The id is not known any more, or not from here. */
-    static final long UNKNOWN = -1;
+    public static final long UNKNOWN = -1;
   }
 
   /**
@@ -167,7 +166,7 @@ public final class EventJournal {
 
   /** Takes an event that was decided just now and will be in the log, if all goes well. */
   public void tell(VerdictEvent event) {
-    synchronized (lock) {
+    synchronized (this) {
       if (loaded) {
         keepAwaited(event);
       } else {
@@ -213,7 +212,7 @@ public final class EventJournal {
    * @return false when it says of a node what was said last, or what may be outdated here
    */
   public boolean append(long logPosition, VerdictEvent event, boolean late) {
-    synchronized (lock) {
+    synchronized (this) {
       if (isBehindSight(event) || repeats(event)) {
         return false;
       }
@@ -244,20 +243,18 @@ public final class EventJournal {
    *
    * @return false when it was not, or was found in the log before
    */
-  public boolean place(long logPosition, VerdictEvent event) {
-    synchronized (lock) {
-      Kept told = awaited.remove(originOf(event));
-      if (told == null && event.kind() == VerdictEvent.Kind.NODE) {
-        told = sightOf(event);
-      }
-      if (told == null) {
-        return false;
-      }
-      newest = Mark.of(logPosition, originOf(event));
-      told.entry = newest;
-      told.event = event;
-      return true;
+  public synchronized boolean place(long logPosition, VerdictEvent event) {
+    Kept told = awaited.remove(originOf(event));
+    if (told == null && event.kind() == VerdictEvent.Kind.NODE) {
+      told = sightOf(event);
     }
+    if (told == null) {
+      return false;
+    }
+    newest = Mark.of(logPosition, originOf(event));
+    told.entry = newest;
+    told.event = event;
+    return true;
   }
 
   /** The same change of a node as this one saw it; from now on it has the key of the log. */
@@ -281,23 +278,21 @@ public final class EventJournal {
    * @param missed how many, 1 or more
    */
   public void appendGap(long logPosition, long missed) {
-    synchronized (lock) {
+    synchronized (this) {
       keep(new Kept(complete, new Mark(logPosition + 1, 0), null, missed, false), missed);
     }
     listeners.forEach(Runnable::run);
   }
 
   /** Events that were told and not yet found in the log. */
-  public int awaited() {
-    synchronized (lock) {
-      return awaited.size();
-    }
+  public synchronized int awaited() {
+    return awaited.size();
   }
 
   /** The log was read to its end. After the first time there is something to read here. */
   public void caughtUp(long nowNanos) {
     boolean begins = !loaded;
-    synchronized (lock) {
+    synchronized (this) {
       if (begins) {
         begin();
       }
@@ -342,20 +337,18 @@ public final class EventJournal {
   }
 
   /** The log began anew: no event has its place any more. */
-  public void logBeganAnew() {
-    synchronized (lock) {
-      awaited.clear();
-      for (long at = oldest(); at < count; at++) {
-        Kept kept = kept(at);
-        kept.entry = kept.event == null ? Mark.NONE : new Mark(AWAITED, 0);
-        if (kept.event != null) {
-          await(originOf(kept.event), kept);
-        }
+  public synchronized void logBeganAnew() {
+    awaited.clear();
+    for (long at = oldest(); at < count; at++) {
+      Kept kept = kept(at);
+      kept.entry = kept.event == null ? Mark.NONE : new Mark(AWAITED, 0);
+      if (kept.event != null) {
+        await(originOf(kept.event), kept);
       }
-      newest = Mark.NONE;
-      atLastReading = Mark.NONE;
-      complete = Mark.NONE;
     }
+    newest = Mark.NONE;
+    atLastReading = Mark.NONE;
+    complete = Mark.NONE;
   }
 
   /**
@@ -381,14 +374,12 @@ public final class EventJournal {
   }
 
   /** Where a reader begins that wants only what is new. */
-  public long end() {
-    synchronized (lock) {
-      return loaded ? position : FIRST;
-    }
+  public synchronized long end() {
+    return loaded ? position : FIRST;
   }
 
   /** True when a text has the form of an id, or is "0" for all that is held. */
-  boolean isId(String text) {
+  public boolean isId(String text) {
     return text.equals("0") || ID.matcher(text).matches();
   }
 
@@ -397,7 +388,7 @@ public final class EventJournal {
    *
    * @param lastId what the reader saw last, here or at another node
    */
-  Start after(String lastId) {
+  public Start after(String lastId) {
     Matcher id = ID.matcher(lastId);
     if (!id.matches()) {
       return beyond(lastId.equals("0") ? Mark.NONE : new Mark(-1, 0));
@@ -413,29 +404,27 @@ public final class EventJournal {
   }
 
   /** The first item that a reader may not have seen who has seen the log up to this entry. */
-  private Start beyond(Mark seen) {
-    synchronized (lock) {
-      long start = position;
-      long lowest = AWAITED;
-      boolean isFound = false;
-      for (long at = count - 1; at >= oldest(); at--) {
-        Kept kept = kept(at);
-        isFound |= kept.entry.equals(seen);
-        if (kept.entry.place() > seen.place()) {
-          start = kept.position;
-        }
-        if (kept.event != null) {
-          lowest = Math.min(lowest, kept.entry.place());
-        }
+  private synchronized Start beyond(Mark seen) {
+    long start = position;
+    long lowest = AWAITED;
+    boolean isFound = false;
+    for (long at = count - 1; at >= oldest(); at--) {
+      Kept kept = kept(at);
+      isFound |= kept.entry.equals(seen);
+      if (kept.entry.place() > seen.place()) {
+        start = kept.position;
       }
-      if (isFound || (seen.place() == 0 && lowest == AWAITED)) {
-        return new Start(start, 0);
+      if (kept.event != null) {
+        lowest = Math.min(lowest, kept.entry.place());
       }
-      long missed = lowest - 1 - seen.place();
-      boolean isKnown = seen.place() >= 0 && lowest != AWAITED && missed >= 0;
-      return new Start(
-          count == 0 ? position : kept(oldest()).position, isKnown ? missed : Start.UNKNOWN);
     }
+    if (isFound || (seen.place() == 0 && lowest == AWAITED)) {
+      return new Start(start, 0);
+    }
+    long missed = lowest - 1 - seen.place();
+    boolean isKnown = seen.place() >= 0 && lowest != AWAITED && missed >= 0;
+    return new Start(
+        count == 0 ? position : kept(oldest()).position, isKnown ? missed : Start.UNKNOWN);
   }
 
   /**
@@ -444,39 +433,31 @@ public final class EventJournal {
    * @param from a position
    * @param max items at most
    */
-  public Page read(long from, int max) {
-    synchronized (lock) {
-      if (!loaded) {
-        return new Page(0, List.of(), from);
-      }
-      long begin = Math.min(from, position);
-      long at = firstAtOrAfter(begin);
-      if (at == count) {
-        return new Page(0, List.of(), position);
-      }
-      long missed = kept(at).position - begin;
-      List<Item> items = new ArrayList<>();
-      while (at < count && items.size() < max) {
-        items.add(item(kept(at)));
-        at++;
-      }
-      return new Page(missed, items, at == count ? position : kept(at).position);
+  public synchronized Page read(long from, int max) {
+    if (!loaded) {
+      return new Page(0, List.of(), from);
     }
+    long begin = Math.min(from, position);
+    long at = firstAtOrAfter(begin);
+    if (at == count) {
+      return new Page(0, List.of(), position);
+    }
+    long missed = kept(at).position - begin;
+    List<Item> items = new ArrayList<>();
+    while (at < count && items.size() < max) {
+      items.add(item(kept(at)));
+      at++;
+    }
+    return new Page(missed, items, at == count ? position : kept(at).position);
   }
 
   private Item item(Kept kept) {
     if (kept.event == null) {
       return new Item("", null, kept.missed, false);
     }
-    String id =
-        kept.seen.place()
-            + "-"
-            + HexFormat.of().toHexDigits(kept.seen.check())
-            + "-"
-            + life
-            + "-"
-            + Long.toString(kept.position, RADIX);
-    return new Item(id, kept.event, 0, kept.late);
+    String check = HexFormat.of().toHexDigits(kept.seen.check());
+    String local = life + "-" + Long.toString(kept.position, RADIX);
+    return new Item(kept.seen.place() + "-" + check + "-" + local, kept.event, 0, kept.late);
   }
 
   private long firstAtOrAfter(long wanted) {
@@ -508,11 +489,7 @@ public final class EventJournal {
   }
 
   private Kept kept(long at) {
-    Kept kept = ring[index(at)];
-    if (kept == null) {
-      throw new IllegalStateException("no item: at=" + at + " count=" + count);
-    }
-    return kept;
+    return Objects.requireNonNull(ring[index(at)]);
   }
 
   private int index(long at) {

@@ -3,6 +3,7 @@ package io.phial.node.api;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.util.Locale;
 
 /**
@@ -11,6 +12,8 @@ import java.util.Locale;
  * incarnation, judge, life, number, epoch and partial.
  */
 public final class EventLine {
+  private static final JsonMapper MAPPER = new JsonMapper();
+
   private EventLine() {}
 
   /** One line without its line end; everything that could break a line is escaped. */
@@ -22,7 +25,7 @@ public final class EventLine {
     text(line, "from", event.from());
     text(line, "to", event.to());
     text(line, "reason", event.reason());
-    line.append(",\"phi\":").append(Numbers.rounded(event.phi()));
+    line.append(",\"phi\":").append(event.roundedPhi());
     EventOrigin origin = event.origin();
     if (origin != null) {
       line.append(",\"incarnation\":").append(event.incarnation());
@@ -42,7 +45,7 @@ public final class EventLine {
    */
   public static VerdictEvent decode(String line) {
     try {
-      JsonNode node = Json.MAPPER.readTree(line);
+      JsonNode node = MAPPER.readTree(line);
       return new VerdictEvent(
           node.required("at").longValue(),
           VerdictEvent.Kind.valueOf(text(node, "kind").toUpperCase(Locale.ROOT)),

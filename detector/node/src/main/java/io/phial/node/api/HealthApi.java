@@ -2,17 +2,12 @@ package io.phial.node.api;
 
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionRoom;
+import io.phial.node.sockets.OwnLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
-import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,17 +28,12 @@ public final class HealthApi {
   private static final int LINE_BYTES_MAX = 1024;
   private static final int HEADER_BYTES_MAX = 4096;
   private static final int CONNECTIONS_MAX = 64;
-  private static final int IDLE_SECONDS = 60;
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
 
   private final Vertx vertx;
   private final String bind;
   private final int port;
-  private final Metrics metrics;
-  private final HttpMeters meters;
-  private final Answers answers;
-  private final Router router;
-  private final ConnectionRoom room = new ConnectionRoom(CONNECTIONS_MAX);
-  private @Nullable HttpServer server;
+  private final HttpRoutes routes;
   private @Nullable Context context;
 
   /**
@@ -56,15 +46,10 @@ public final class HealthApi {
     this.vertx = vertx;
     this.bind = bind;
     this.port = port;
-    this.metrics = metrics;
-    this.meters = new HttpMeters(metrics.registry(), "phial.health");
-    this.answers = new Answers(vertx, meters, ANSWER_TIMEOUT);
-    Answers patient = new Answers(vertx, meters, LIVE_TIMEOUT);
-    this.router =
-        new Router()
-            .get("/livez", (request, none) -> patient.health(request, queries::live))
-            .get("/readyz", (request, none) -> answers.health(request, queries::ready))
-            .get("/metrics", (request, none) -> metrics(request));
+    HttpMeters meters = new HttpMeters(metrics.registry(), "phial.health");
+    Answers answers = new Answers(vertx, meters, ANSWER_TIMEOUT);
+    this.routes = new HttpRoutes(vertx, meters, answers, new ConnectionRoom(CONNECTIONS_MAX));
+    routes.addMonitoring(queries, metrics, LIVE_TIMEOUT);
   }
 
   /** Listens. Call once. */
@@ -72,72 +57,13 @@ public final class HealthApi {
     if (port == 0) {
       return Future.succeededFuture();
     }
-    Context own = vertx.getOrCreateContext();
-    context = own;
-    Promise<Void> listening = Promise.promise();
-    own.runOnContext(
-        nothing -> {
-          HttpServer created = vertx.createHttpServer(options());
-          server = created;
-          created
-              .requestHandler(this::handle)
-              .connectionHandler(connection -> meters.connected(connection, room))
-              .exceptionHandler(cause -> meters.broken())
-              .listen(port, bind)
-              .<Void>mapEmpty()
-              .onComplete(listening);
-        });
-    return listening.future();
+    HttpServerOptions options = HttpRoutes.options(LINE_BYTES_MAX, HEADER_BYTES_MAX, IDLE_TIMEOUT);
+    context = vertx.getOrCreateContext();
+    return OwnLoop.call(context, () -> routes.server(options).listen(port, bind).mapEmpty());
   }
 
   /** Closes the port. */
   public Future<Void> stop() {
-    Context own = context;
-    if (own == null) {
-      return Future.succeededFuture();
-    }
-    Promise<Void> stopped = Promise.promise();
-    own.runOnContext(
-        nothing -> {
-          HttpServer listening = server;
-          if (listening == null) {
-            stopped.complete();
-          } else {
-            listening.shutdown(Duration.ofMillis(200)).onComplete(stopped);
-          }
-        });
-    return stopped.future();
-  }
-
-  private static HttpServerOptions options() {
-    return new HttpServerOptions()
-        .setMaxInitialLineLength(LINE_BYTES_MAX)
-        .setMaxHeaderSize(HEADER_BYTES_MAX)
-        .setIdleTimeout(IDLE_SECONDS)
-        .setIdleTimeoutUnit(TimeUnit.SECONDS)
-        .setCompressionSupported(false)
-        .setHttp2ClearTextEnabled(false)
-        .setReuseAddress(true);
-  }
-
-  private void handle(HttpServerRequest request) {
-    room.asked(request.connection());
-    try {
-      Router.Match match = router.match(request.method(), request.path());
-      meters.asked(match.name());
-      match.action().answer(request, match.variable());
-    } catch (RequestException e) {
-      answers.error(request, e.status(), e.getMessage());
-    } catch (RuntimeException e) {
-      answers.failed(request, e);
-    }
-  }
-
-  private void metrics(HttpServerRequest request) {
-    RequestText.parameters(request.query(), Set.of());
-    answers.later(
-        request,
-        vertx.executeBlocking(metrics::scrape, false),
-        text -> answers.send(request, 200, Metrics.CONTENT_TYPE, Buffer.buffer(text)));
+    return OwnLoop.callIfStarted(context, () -> routes.shutdown(Duration.ofMillis(200)));
   }
 }

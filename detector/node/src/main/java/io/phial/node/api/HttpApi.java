@@ -5,10 +5,10 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Protocols;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionRoom;
+import io.phial.node.sockets.OwnLoop;
 import io.phial.node.sockets.Sockets;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServer;
@@ -21,8 +21,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -45,19 +43,15 @@ public final class HttpApi {
 
   private static final Set<String> CLIENTS_PARAMETERS =
       new LinkedHashSet<>(List.of("verdict", "limit", "after", "local", "prefix"));
-  private static final String JSON = "application/json";
 
   private final Vertx vertx;
   private final String bind;
   private final NodeConfig.Http http;
   private final NodeQueries queries;
-  private final Metrics metrics;
   private final HttpMeters meters;
   private final EventStreams events;
   private final Answers answers;
-  private final Router router;
-  private Predicate<HttpServerRequest> others = request -> false;
-  private final List<HttpServer> servers = new CopyOnWriteArrayList<>();
+  private final HttpRoutes routes;
   private Sockets sockets = Sockets.plain();
   private final ConnectionRoom room;
   private volatile int tlsPort;
@@ -80,21 +74,17 @@ public final class HttpApi {
     this.bind = bind;
     this.http = http;
     this.queries = queries;
-    this.metrics = metrics;
     this.meters = new HttpMeters(metrics.registry(), "phial.http");
     this.room = new ConnectionRoom(http.connectionsMax());
     this.events = new EventStreams(vertx, http, journal, metrics.registry());
     this.answers = new Answers(vertx, meters, http.queryTimeout());
-    this.router =
-        new Router()
-            .get("/v1/nodes", (request, none) -> nodes(request))
-            .get("/v1/view", (request, none) -> view(request))
-            .get("/v1/clients", (request, none) -> clients(request))
-            .get("/v1/clients/{id}", this::client)
-            .get("/v1/events", (request, none) -> events(request))
-            .get("/livez", (request, none) -> answers.health(request, queries::live))
-            .get("/readyz", (request, none) -> answers.health(request, queries::ready))
-            .get("/metrics", (request, none) -> metrics(request));
+    this.routes = new HttpRoutes(vertx, meters, answers, room);
+    routes.get("/v1/nodes", this::nodes);
+    routes.get("/v1/view", this::view);
+    routes.get("/v1/clients", this::clients);
+    routes.get("/v1/clients/{}", this::client);
+    routes.get("/v1/events", this::events);
+    routes.addMonitoring(queries, metrics, http.queryTimeout());
   }
 
   /**
@@ -103,7 +93,7 @@ public final class HttpApi {
    * @param taker true when it takes the request, and then answers it; called on the API's loop
    */
   public void others(Predicate<HttpServerRequest> taker) {
-    others = taker;
+    routes.others(taker);
   }
 
   /** Sets how connections are listened for; call before the start. Needed for TLS. */
@@ -118,29 +108,18 @@ public final class HttpApi {
 
   /** Listens; completes with the plain port. Call once. */
   public Future<Integer> start() {
-    Context own = vertx.getOrCreateContext();
-    context = own;
-    Promise<Integer> listening = Promise.promise();
-    own.runOnContext(
-        nothing -> {
-          Future<Integer> plain =
-              listen(options(), http.port())
-                  .onSuccess(bound -> events.start())
-                  .map(HttpServer::actualPort);
-          plain.compose(bound -> secure().map(bound)).onComplete(listening);
-        });
-    return listening.future();
+    context = vertx.getOrCreateContext();
+    return OwnLoop.call(context, this::open);
+  }
+
+  private Future<Integer> open() {
+    return listen(options(), http.port())
+        .onSuccess(plain -> events.start())
+        .compose(plain -> secure().map(plain.actualPort()));
   }
 
   private Future<HttpServer> listen(HttpServerOptions options, int wanted) {
-    HttpServer created = vertx.createHttpServer(options);
-    servers.add(created);
-    return created
-        .requestHandler(this::handle)
-        .invalidRequestHandler(this::handleInvalid)
-        .connectionHandler(connection -> meters.connected(connection, room))
-        .exceptionHandler(cause -> meters.broken())
-        .listen(wanted, bind);
+    return routes.server(options).invalidRequestHandler(this::handleInvalid).listen(wanted, bind);
   }
 
   private Future<Void> secure() {
@@ -158,46 +137,16 @@ public final class HttpApi {
 
   /** Ends the event streams, lets answers under way finish for a moment, and closes. */
   public Future<Void> stop() {
-    Context own = context;
-    if (own == null) {
-      return Future.succeededFuture();
-    }
-    Promise<Void> stopped = Promise.promise();
-    own.runOnContext(
-        nothing -> {
-          events.stop();
-          List<Future<Void>> closing =
-              servers.stream().map(server -> server.shutdown(Duration.ofSeconds(1))).toList();
-          Future.join(closing).<Void>mapEmpty().onComplete(stopped);
-        });
-    return stopped.future();
+    return OwnLoop.callIfStarted(context, this::close);
+  }
+
+  private Future<Void> close() {
+    events.stop();
+    return routes.shutdown(Duration.ofSeconds(1));
   }
 
   private HttpServerOptions options() {
-    return new HttpServerOptions()
-        .setMaxInitialLineLength(LINE_BYTES_MAX)
-        .setMaxHeaderSize(HEADER_BYTES_MAX)
-        .setIdleTimeout((int) http.idleTimeout().toMillis())
-        .setIdleTimeoutUnit(TimeUnit.MILLISECONDS)
-        .setCompressionSupported(false)
-        .setHttp2ClearTextEnabled(false)
-        .setReuseAddress(true);
-  }
-
-  private void handle(HttpServerRequest request) {
-    room.asked(request.connection());
-    try {
-      if (others.test(request)) {
-        return;
-      }
-      Router.Match match = router.match(request.method(), request.path());
-      meters.asked(match.name());
-      match.action().answer(request, match.variable());
-    } catch (RequestException e) {
-      answers.error(request, e.status(), e.getMessage());
-    } catch (RuntimeException e) {
-      answers.failed(request, e);
-    }
+    return HttpRoutes.options(LINE_BYTES_MAX, HEADER_BYTES_MAX, http.idleTimeout());
   }
 
   private void handleInvalid(HttpServerRequest request) {
@@ -207,15 +156,12 @@ public final class HttpApi {
 
   private void nodes(HttpServerRequest request) {
     RequestText.parameters(request.query(), Set.of());
-    answers.later(
-        request,
-        queries.nodes(),
-        found -> answers.send(request, 200, JSON, Buffer.buffer(Json.encode(found))));
+    answers.later(request, queries.nodes(), found -> answers.json(request, 200, found));
   }
 
   private void view(HttpServerRequest request) {
     RequestText.parameters(request.query(), Set.of());
-    answers.send(request, 200, JSON, Buffer.buffer(Json.encode(queries.view())));
+    answers.json(request, 200, queries.view());
   }
 
   private void clients(HttpServerRequest request) {
@@ -235,7 +181,7 @@ public final class HttpApi {
     answers.later(
         request,
         queries.clients(query).compose(this::clientsJson),
-        json -> answers.send(request, 200, JSON, json));
+        json -> answers.send(request, 200, Answers.JSON, json));
   }
 
   private Future<Buffer> clientsJson(ClientsAnswer answer) {
@@ -250,7 +196,8 @@ public final class HttpApi {
     return Buffer.buffer(Json.encode(new ClientsAnswer(answer.total(), answer.partial(), rows)));
   }
 
-  private void client(HttpServerRequest request, String segment) {
+  private void client(HttpServerRequest request) {
+    String segment = request.path().substring(request.path().lastIndexOf('/') + 1);
     Map<String, String> parameters = RequestText.parameters(request.query(), Set.of("local"));
     String id = RequestText.clientId(segment);
     boolean isLocal = RequestText.truth("local", parameters.get("local"));
@@ -259,7 +206,7 @@ public final class HttpApi {
         queries.client(id, isLocal),
         found ->
             found.ifPresentOrElse(
-                row -> answers.send(request, 200, JSON, Buffer.buffer(Json.encode(row))),
+                row -> answers.json(request, 200, row),
                 () -> answers.error(request, 404, "no client " + id)));
   }
 
@@ -269,14 +216,6 @@ public final class HttpApi {
       // A stream for which this is false is only the first to go when there are too many.
       room.hold(request.connection());
     }
-  }
-
-  private void metrics(HttpServerRequest request) {
-    RequestText.parameters(request.query(), Set.of());
-    answers.later(
-        request,
-        vertx.executeBlocking(metrics::scrape, false),
-        text -> answers.send(request, 200, Metrics.CONTENT_TYPE, Buffer.buffer(text)));
   }
 
   private static @Nullable Verdict verdict(@Nullable String text) {

@@ -1,6 +1,5 @@
 package io.phial.node.api;
 
-import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import io.phial.core.member.Member;
 import io.phial.core.wire.NodeInfo;
 
@@ -19,19 +18,6 @@ import io.phial.core.wire.NodeInfo;
  * @param endpoints where it is reached
  * @param reason one sentence that explains the state
  */
-@JsonPropertyOrder({
-  "id",
-  "zone",
-  "state",
-  "incarnation",
-  "phi",
-  "silenceMs",
-  "roundTripMs",
-  "observed",
-  "slots",
-  "endpoints",
-  "reason"
-})
 public record NodeRow(
     String id,
     String zone,
@@ -46,7 +32,6 @@ public record NodeRow(
     String reason) {
 
   /** Where a node is reached, each as host:port. */
-  @JsonPropertyOrder({"gossip", "tcp", "udp", "http"})
   public record Endpoints(String gossip, String tcp, String udp, String http) {
     static Endpoints of(NodeInfo node) {
       return new Endpoints(

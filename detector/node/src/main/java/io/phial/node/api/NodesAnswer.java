@@ -1,6 +1,5 @@
 package io.phial.node.api;
 
-import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import java.util.List;
 
 /**
@@ -12,6 +11,5 @@ import java.util.List;
  * @param problems settings that differ between the answering node and others, one sentence each
  * @param nodes sorted by id, the answering one included
  */
-@JsonPropertyOrder({"self", "epoch", "usable", "problems", "nodes"})
 public record NodesAnswer(
     String self, long epoch, boolean usable, List<String> problems, List<NodeRow> nodes) {}

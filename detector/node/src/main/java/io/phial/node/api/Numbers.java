@@ -2,21 +2,14 @@ package io.phial.node.api;
 
 /** Numbers as the API shows them. */
 final class Numbers {
-  /** Beyond any threshold, and still exact to three decimals. */
-  static final double PHI_MAX = 1e9;
 
   private static final double NANOS_PER_MILLI = 1e6;
 
   private Numbers() {}
 
-  /** A number that JSON can hold: not NaN, not infinite, not negative. */
-  static double finite(double phi) {
-    return phi >= 0 ? Math.min(phi, PHI_MAX) : 0;
-  }
-
-  /** Rounded to three decimals. */
+  /** Rounded to three decimals; never NaN, infinite or negative, so that JSON can hold it. */
   static double rounded(double value) {
-    return Math.rint(finite(value) * 1000) / 1000;
+    return value >= 0 ? Math.rint(Math.min(value, VerdictEvent.PHI_MAX) * 1000) / 1000 : 0;
   }
 
   /** Whole milliseconds; negative stays negative, so that "never" does not become "now". */

@@ -19,7 +19,7 @@ public final class TransitionLog {
         .addKeyValue("from", event.from())
         .addKeyValue("to", event.to())
         .addKeyValue("reason", event.reason())
-        .addKeyValue("phi", Numbers.rounded(event.phi()))
+        .addKeyValue("phi", event.roundedPhi())
         .addKeyValue("incarnation", event.incarnation())
         .log("{} verdict", event.kind().word());
   }

@@ -2,6 +2,7 @@ package io.phial.node.api;
 
 import io.phial.core.member.MemberEvent;
 import io.phial.core.registry.VerdictChange;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,28 +31,25 @@ public record VerdictEvent(
   /** The word for what was not seen before. */
   public static final String UNKNOWN = "UNKNOWN";
 
+  /** Beyond any threshold, and still exact to three decimals. */
+  public static final double PHI_MAX = 1e9;
+
   /** What a subject is. */
   public enum Kind {
     /** A member of the cluster. */
-    NODE("node"),
+    NODE,
     /** Something that beats. */
-    CLIENT("client");
-
-    private final String word;
-
-    Kind(String word) {
-      this.word = word;
-    }
+    CLIENT;
 
     /** As it is written in an event line. */
     public String word() {
-      return word;
+      return name().toLowerCase(Locale.ROOT);
     }
   }
 
   /** Keeps phi a number that JSON can hold. */
   public VerdictEvent {
-    phi = Numbers.finite(phi);
+    phi = phi >= 0 ? Math.min(phi, PHI_MAX) : 0;
   }
 
   /** An event without an origin. */
@@ -65,6 +63,11 @@ public record VerdictEvent(
       double phi,
       long incarnation) {
     this(atEpochMillis, kind, id, from, to, reason, phi, incarnation, null);
+  }
+
+  /** Phi to three decimals, as lines show it. */
+  double roundedPhi() {
+    return Math.rint(phi * 1000) / 1000;
   }
 
   /** The same with its origin. */

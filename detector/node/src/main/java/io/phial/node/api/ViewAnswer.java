@@ -1,6 +1,5 @@
 package io.phial.node.api;
 
-import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import java.util.List;
 
 /**
@@ -11,5 +10,4 @@ import java.util.List;
  * @param nodes the ids of the nodes in the view, sorted
  * @param owners for each slot the place of its owner in {@code nodes}; empty before the first view
  */
-@JsonPropertyOrder({"epoch", "partial", "nodes", "owners"})
 public record ViewAnswer(long epoch, boolean partial, List<String> nodes, List<Integer> owners) {}

@@ -11,6 +11,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -179,20 +180,14 @@ public final class Webhook {
   }
 
   private static String body(EventJournal.Page page, long lost) {
-    StringBuilder body = new StringBuilder("{\"missed\":");
-    body.append(lost == EventJournal.Start.UNKNOWN ? "null" : String.valueOf(lost));
-    body.append(",\"events\":[");
-    String separator = "";
+    String count = lost == EventJournal.Start.UNKNOWN ? "null" : String.valueOf(lost);
+    StringJoiner body = new StringJoiner(",", "{\"missed\":" + count + ",\"events\":[", "]}");
     for (EventJournal.Item item : page.items()) {
-      VerdictEvent event = item.event();
-      if (event != null) {
-        String line = EventLine.encode(event);
-        body.append(separator).append("{\"place\":\"").append(item.id()).append("\",");
-        body.append(line, 1, line.length());
-        separator = ",";
+      if (item.event() != null) {
+        body.add("{\"place\":\"" + item.id() + "\"," + EventLine.encode(item.event()).substring(1));
       }
     }
-    return body.append("]}").toString();
+    return body.toString();
   }
 
   private Future<Void> post(Buffer body) {

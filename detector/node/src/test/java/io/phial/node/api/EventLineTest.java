@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberState;
 import io.phial.core.registry.Evidence;
@@ -45,7 +46,7 @@ class EventLineTest {
     VerdictEvent event =
         new VerdictEvent(1, VerdictEvent.Kind.CLIENT, id, "UNKNOWN", "ALIVE", reason, 1.5, 0);
     String line = EventLine.encode(event);
-    JsonNode json = Json.MAPPER.readTree(line);
+    JsonNode json = new JsonMapper().readTree(line);
 
     assertThat(line).doesNotContain("\n", "\r");
     assertThat(json.path("reason").textValue()).isEqualTo(reason);

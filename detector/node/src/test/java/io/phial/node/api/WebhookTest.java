@@ -3,6 +3,7 @@ package io.phial.node.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
@@ -151,7 +152,7 @@ class WebhookTest {
   private List<Long> received() throws Exception {
     List<Long> times = new ArrayList<>();
     for (String body : bodies) {
-      for (JsonNode event : Json.MAPPER.readTree(body).path("events")) {
+      for (JsonNode event : new JsonMapper().readTree(body).path("events")) {
         times.add(event.path("at").longValue());
       }
     }
@@ -225,7 +226,7 @@ class WebhookTest {
     }
     mine = second;
     until(() -> count("phial.webhooks.events.delivered") == 9);
-    assertThat(Json.MAPPER.readTree(bodies.get(1)).path("missed").longValue()).isEqualTo(4);
+    assertThat(new JsonMapper().readTree(bodies.get(1)).path("missed").longValue()).isEqualTo(4);
     assertThat(received()).startsWith(1L, 6L).endsWith(13L);
     assertThat(count("phial.webhooks.events.missed")).isEqualTo(4);
   }
