@@ -49,9 +49,7 @@ public interface ClientDesk {
      *
      * @param payload within the bound that is configured; not changed afterwards
      */
-    default void beat(byte[] payload) {
-      beat();
-    }
+    void beat(byte[] payload);
 
     /**
      * It beat and announced that nothing will be heard of it for a while, which is no reason for a
@@ -66,9 +64,7 @@ public interface ClientDesk {
      *
      * @param intervalMillis above 0
      */
-    default void keeps(int intervalMillis) {
-      beat();
-    }
+    void keeps(int intervalMillis);
 
     /** Its connection ended without a goodbye. */
     void closed();
@@ -77,9 +73,7 @@ public interface ClientDesk {
      * Its connection ended because it was told to go elsewhere: no verdict for that, but it is
      * judged by its silence here until another node hears of it.
      */
-    default void moving() {
-      closed();
-    }
+    void moving();
 
     /** It said goodbye. */
     void goodbye();
@@ -204,9 +198,7 @@ public interface ClientDesk {
    * @return host:port of the plain TCP port of the owner of its slot, or null when that is this
    *     node or not known
    */
-  default @Nullable String elsewhere(String id) {
-    return null;
-  }
+  @Nullable String elsewhere(String id);
 
   /**
    * Gives a client the zone that it names, and its profile: the one that it names, or else the one
@@ -215,9 +207,7 @@ public interface ClientDesk {
    * @param mayChoose true when the client can be told another interval than it declares
    * @return the client with the number of its profile and the interval to keep
    */
-  default ClientSpec profiled(ClientSpec spec, Usage usage, boolean mayChoose) {
-    return spec;
-  }
+  ClientSpec profiled(ClientSpec spec, Usage usage, boolean mayChoose);
 
   /** The longest interval that clients of its profile keep, in nanoseconds; 0 without a profile. */
   default long longestIntervalNanos(ClientSpec spec) {
@@ -230,9 +220,7 @@ public interface ClientDesk {
   }
 
   /** When the first beat of a client is due, in milliseconds from now: spreads them evenly. */
-  default int firstBeatMillis(int intervalMillis) {
-    return 0;
-  }
+  int firstBeatMillis(int intervalMillis);
 
   /** The interval that a client of this declared interval is told to keep, in milliseconds. */
   int intervalMillis(long declaredNanos);

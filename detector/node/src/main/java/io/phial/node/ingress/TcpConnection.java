@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  * makes it an anonymous client when its chunk is read, so a chunk that goes on to name the client
  * never makes an anonymous one.
  */
-final class TcpConnection extends BareConnection
-    implements LineSink, Rounds.Movable, ClientDesk.Listener {
+final class TcpConnection extends ClientConnection implements LineSink, Rounds.Movable {
   // A client that was sent elsewhere goes within this time; a later end of the connection has
   // another reason.
   private static final long MOVING_NANOS_MAX = 10_000_000_000L;
@@ -31,7 +30,6 @@ final class TcpConnection extends BareConnection
   private final TcpIngress ingress;
   // Only in the middle of a message, and of a stream that has not beaten or made errors.
   private @Nullable LineParser parser;
-  private @Nullable Connected client;
   private @Nullable ClientSpec spec;
   private Usage usage = Usage.NONE;
   // Only while there is something to say: most connections are silent most of the time.
@@ -59,7 +57,8 @@ final class TcpConnection extends BareConnection
     this.dueNanos = nowNanos + idleNanosMax();
   }
 
-  private IngressCounters counters() {
+  @Override
+  protected IngressCounters counters() {
     return ingress.counters();
   }
 
@@ -98,24 +97,21 @@ final class TcpConnection extends BareConnection
   }
 
   private void passBeatOn(long nowNanos) {
-    Connected known = client;
-    if (known == null) {
+    if (client == null) {
       identify(new BeatLine("", 0, 0), nowNanos);
     } else if (nowNanos - beatNanos < ingress.options().beatGapNanosMin()) {
       counters().coalesced.increment();
     } else {
       beatNanos = nowNanos;
-      known.beat();
+      client.beat();
     }
   }
 
   private void say(String text) {
-    StringBuilder words = answer;
-    if (words == null) {
-      words = new StringBuilder();
-      answer = words;
+    if (answer == null) {
+      answer = new StringBuilder();
     }
-    words.append(text);
+    answer.append(text);
   }
 
   private void send(boolean goesOn) {
@@ -184,11 +180,10 @@ final class TcpConnection extends BareConnection
       beaten = true;
     }
     watch();
-    Connected known = client;
-    if (known != null && !line.payload().isEmpty()) {
-      known.payload(line.payload());
+    if (client != null && !line.payload().isEmpty()) {
+      client.payload(line.payload());
     }
-    if (known != null && line.silenceMillis() > 0) {
+    if (client != null && line.silenceMillis() > 0) {
       beaten = false;
       beatNanos = heardNanos;
       silent = true;
@@ -196,15 +191,14 @@ final class TcpConnection extends BareConnection
         // Nor is it asked meanwhile whether it is there: its answer would end the silence.
         dueNanos += line.silenceMillis() * 1_000_000L;
       }
-      known.silent(line.silenceMillis());
+      client.silent(line.silenceMillis());
     }
   }
 
   /** Tells it what it is judged by from now on, unless it just said so and kept it before. */
   private void nameInterval(BeatLine line, @Nullable ClientSpec before) {
-    ClientSpec current = spec;
-    if (current != null && current.terms().follows() && current.intervalNanos() > 0) {
-      long nanos = current.intervalNanos();
+    if (spec != null && spec.terms().follows() && spec.intervalNanos() > 0) {
+      long nanos = spec.intervalNanos();
       if (nanos != Declared.nanos(line) || (before != null && nanos != before.intervalNanos())) {
         say(IntervalLine.encode((int) (nanos / 1_000_000)) + "\n");
       }
@@ -232,17 +226,15 @@ final class TcpConnection extends BareConnection
 
   /** False when it has declared something else since; what it was told meanwhile is no matter. */
   private boolean isLatest(ClientSpec registered) {
-    ClientSpec current = spec;
-    return current != null
-        && current.equals(registered.withProfile(registered.profile(), current.intervalNanos()));
+    return spec != null
+        && spec.equals(registered.withProfile(registered.profile(), spec.intervalNanos()));
   }
 
   // The owner of its slot judges it best: nobody has to be asked when its connection ends. Not
   // inside TLS, since only the owner's plain port is known here.
   private void nameOwner() {
-    ClientSpec current = spec;
-    if (canMove && movedNanos == null && current != null && !current.anonymous() && !isSsl()) {
-      String owner = ingress.desk().elsewhere(current.id());
+    if (canMove && movedNanos == null && spec != null && !spec.anonymous() && !isSsl()) {
+      String owner = ingress.desk().elsewhere(spec.id());
       if (owner != null) {
         sendElsewhere(owner);
       }
@@ -272,9 +264,8 @@ final class TcpConnection extends BareConnection
 
   // Also when it declares a shorter interval, or ends a silence early: it relies on being asked.
   private void watch() {
-    ClientSpec current = spec;
-    if (canPing && current != null && current.intervalNanos() > 0) {
-      long next = heardNanos + (watched ? current.intervalNanos() : firstNanos(current));
+    if (canPing && spec != null && spec.intervalNanos() > 0) {
+      long next = heardNanos + (watched ? spec.intervalNanos() : firstNanos(spec));
       if (!watched || next - dueNanos < 0) {
         watched = true;
         dueNanos = next;
@@ -309,17 +300,16 @@ final class TcpConnection extends BareConnection
 
   @Override
   public void onDue(long nowNanos) {
-    ClientSpec current = spec;
     if (nowNanos - heardNanos >= idleNanosMax()) {
       counters().connectionsExpelled.increment();
       close();
       return;
     }
-    if (!watched || current == null) {
+    if (!watched || spec == null) {
       dueNanos = heardNanos + idleNanosMax();
       return;
     }
-    long intervalNanos = current.intervalNanos();
+    long intervalNanos = spec.intervalNanos();
     dueNanos = nowNanos + intervalNanos;
     // Who beats by itself need not be asked.
     if (nowNanos - heardNanos > intervalNanos / 2) {
@@ -346,10 +336,8 @@ final class TcpConnection extends BareConnection
     if (id.isEmpty()) {
       id = current == null ? anonymousId() : current.id();
     }
-    Connected before = client;
-    if (before != null && current != null && !current.id().equals(id)) {
-      client = null;
-      before.dropped();
+    if (current != null && !current.id().equals(id)) {
+      release(Connected::dropped);
     }
     long intervalNanos = Declared.nanos(line);
     long incarnation = line.incarnation();
@@ -403,22 +391,14 @@ final class TcpConnection extends BareConnection
   public void onGoodbye() {
     counters().goodbyes.increment();
     beaten = false;
-    Connected leaving = client;
-    client = null;
-    if (leaving != null) {
-      leaving.goodbye();
-    }
+    release(Connected::goodbye);
   }
 
   @Override
   public void onGone(String how) {
     counters().gone.increment();
     beaten = false;
-    Connected ended = client;
-    client = null;
-    if (ended != null) {
-      ended.gone(how);
-    }
+    release(last -> last.gone(how));
   }
 
   @Override
@@ -441,11 +421,7 @@ final class TcpConnection extends BareConnection
 
   /** Ends the connection because the ingress stops. */
   void drop() {
-    Connected dropped = client;
-    client = null;
-    if (dropped != null) {
-      guarded(dropped::dropped);
-    }
+    releaseQuietly(Connected::dropped);
     close();
   }
 
@@ -455,33 +431,15 @@ final class TcpConnection extends BareConnection
     onEnd();
   }
 
-  @Override
-  protected void onUnsent() {
-    counters().unsent.increment();
-  }
-
   private void onEnd() {
     ended = true;
-    Connected gone = client;
-    client = null;
-    if (gone != null) {
-      // Who goes where it was sent has not gone away; silence tells if it never arrives.
-      Long since = movedNanos;
-      boolean moving = since != null && System.nanoTime() - since < MOVING_NANOS_MAX;
-      guarded(moving ? gone::moving : gone::closed);
-    }
+    // Who goes where it was sent has not gone away; silence tells if it never arrives.
+    boolean moving = movedNanos != null && System.nanoTime() - movedNanos < MOVING_NANOS_MAX;
+    releaseQuietly(moving ? Connected::moving : Connected::closed);
   }
 
   private void close() {
     onEnd();
     closeInOrder();
-  }
-
-  private void guarded(Runnable call) {
-    try {
-      call.run();
-    } catch (RuntimeException e) {
-      counters().defect(e);
-    }
   }
 }

@@ -9,7 +9,6 @@ import io.phial.node.sockets.OwnLoop;
 import io.phial.node.sockets.Sockets;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -73,11 +72,8 @@ public final class TcpIngress {
 
   /** Binds the port; on an event loop of its own. Call once. */
   public Future<Void> start() {
-    Context own = OwnLoop.of(vertx);
-    context = own;
-    Promise<Void> started = Promise.promise();
-    own.runOnContext(unused -> listen().onComplete(started));
-    return started.future();
+    context = OwnLoop.of(vertx);
+    return OwnLoop.call(context, this::listen);
   }
 
   /** The bound port, 0 before the start. */
@@ -112,13 +108,7 @@ public final class TcpIngress {
    * Closes the ports and all connections. Nobody gets a verdict for that: the clients are dropped.
    */
   public Future<Void> stop() {
-    Context own = context;
-    if (own == null) {
-      return Future.succeededFuture();
-    }
-    Promise<Void> stopped = Promise.promise();
-    own.runOnContext(unused -> close().onComplete(stopped));
-    return stopped.future();
+    return OwnLoop.callIfStarted(context, this::close);
   }
 
   private Future<Void> listen() {

@@ -101,13 +101,10 @@ public final class HttpBeats {
         request,
         payload -> {
           Owner owner = desk.ownerOf(id);
-          if (owner instanceof Owner.Here) {
-            ClientSpec profiled = goodbye ? spec : profiled(spec, usage);
-            if (goodbye) {
-              goodbyeHere(request, profiled.id());
-            } else {
-              beatHere(request, profiled, payload, silenceMillis);
-            }
+          if (owner instanceof Owner.Here && goodbye) {
+            goodbyeHere(request, id);
+          } else if (owner instanceof Owner.Here) {
+            beatHere(request, profiled(spec, usage), payload, silenceMillis);
           } else if (owner instanceof Owner.There there) {
             pass(request, there, payload);
           } else {

@@ -12,7 +12,6 @@ import io.phial.node.ingress.grpc.HealthClient;
 import io.phial.node.sockets.OwnLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
@@ -73,33 +72,26 @@ public final class Prober {
 
   /** Begins to probe; on an event loop of its own. Call once. */
   public Future<Void> start() {
-    Context own = OwnLoop.of(vertx);
-    context = own;
-    Promise<Void> started = Promise.promise();
-    own.runOnContext(
-        nothing -> {
-          long nowNanos = System.nanoTime();
-          config.targets().forEach(target -> rounds.add(new Turn(target, nowNanos)));
-          timer = vertx.setPeriodic(Rounds.TICK_MILLIS, id -> rounds.turn(System.nanoTime()));
-          started.complete();
-        });
-    return started.future();
+    context = OwnLoop.of(vertx);
+    return OwnLoop.call(context, this::schedule);
+  }
+
+  private Future<Void> schedule() {
+    long nowNanos = System.nanoTime();
+    config.targets().forEach(target -> rounds.add(new Turn(target, nowNanos)));
+    timer = vertx.setPeriodic(Rounds.TICK_MILLIS, id -> rounds.turn(System.nanoTime()));
+    return Future.succeededFuture();
   }
 
   /** Probes no more; those under way end by their time-outs. */
   public Future<Void> stop() {
-    Context own = context;
-    if (own == null) {
-      return Future.succeededFuture();
-    }
-    Promise<Void> done = Promise.promise();
-    own.runOnContext(
-        nothing -> {
-          stopped = true;
-          vertx.cancelTimer(timer);
-          done.complete();
-        });
-    return done.future();
+    return OwnLoop.callIfStarted(context, this::cancel);
+  }
+
+  private Future<Void> cancel() {
+    stopped = true;
+    vertx.cancelTimer(timer);
+    return Future.succeededFuture();
   }
 
   private void probe(ProbeTarget target) {

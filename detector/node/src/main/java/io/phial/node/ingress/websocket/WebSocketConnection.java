@@ -14,8 +14,8 @@ import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
 import io.phial.core.registry.ClientSpec;
-import io.phial.node.ingress.BareConnection;
 import io.phial.node.ingress.BeatText;
+import io.phial.node.ingress.ClientConnection;
 import io.phial.node.ingress.ClientDesk;
 import io.phial.node.ingress.ClientDesk.Connected;
 import io.phial.node.ingress.ClientDesk.Registration.Refused;
@@ -28,7 +28,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One client's WebSocket; belongs to its event loop. */
-final class WebSocketConnection extends BareConnection implements ClientDesk.Listener, Rounds.Item {
+final class WebSocketConnection extends ClientConnection implements Rounds.Item {
   private static final int NORMAL = 1000;
   private static final int GOING_AWAY = 1001;
   private static final int NOT_TEXT = 1007;
@@ -44,7 +44,6 @@ final class WebSocketConnection extends BareConnection implements ClientDesk.Lis
 
   private final WebSocketIngress ingress;
   private final Claim claim;
-  private @Nullable Connected client;
   private long intervalNanos;
   private long dueNanos;
   private long heardNanos;
@@ -86,7 +85,8 @@ final class WebSocketConnection extends BareConnection implements ClientDesk.Lis
     dueNanos = nowNanos + desk.firstBeatMillis(intervalMillis) * 1_000_000L;
   }
 
-  private IngressCounters counters() {
+  @Override
+  protected IngressCounters counters() {
     return ingress.counters();
   }
 
@@ -163,9 +163,8 @@ final class WebSocketConnection extends BareConnection implements ClientDesk.Lis
       beatNanos = heardNanos;
       // No ping before it is over: a browser would answer, and that would end it.
       silentNanos = heardNanos + millis * 1_000_000L;
-      Connected known = client;
-      if (known != null) {
-        known.silent(millis);
+      if (client != null) {
+        client.silent(millis);
       }
       answer("ACK");
     } catch (BeatText.Unreadable e) {
@@ -196,18 +195,17 @@ final class WebSocketConnection extends BareConnection implements ClientDesk.Lis
     heardNanos = nowNanos;
     silentNanos = nowNanos;
     counters().beats.increment();
-    Connected known = client;
-    if (known == null) {
+    if (client == null) {
       return;
     }
     if (payload != null) {
       beatNanos = nowNanos;
-      known.beat(payload);
+      client.beat(payload);
     } else if (nowNanos - beatNanos < ingress.options().beatGapNanosMin()) {
       counters().coalesced.increment();
     } else {
       beatNanos = nowNanos;
-      known.beat();
+      client.beat();
     }
   }
 
@@ -334,11 +332,7 @@ final class WebSocketConnection extends BareConnection implements ClientDesk.Lis
   /** The node leaves: its client shall go elsewhere, without a verdict; others come in turn. */
   void leave(Elsewhere others, int turn) {
     List<String> choice = others.of(isSsl(), turn);
-    Connected dropped = client;
-    client = null;
-    if (dropped != null) {
-      guarded(dropped::dropped);
-    }
+    releaseQuietly(Connected::dropped);
     close(GOING_AWAY, use(choice));
   }
 
@@ -355,28 +349,17 @@ final class WebSocketConnection extends BareConnection implements ClientDesk.Lis
   }
 
   @Override
-  protected void onUnsent() {
-    counters().unsent.increment();
-  }
-
-  @Override
   protected void onClosed() {
     ended = true;
     counters().connectionsClosed.increment();
     ingress.ended(this);
-    Connected gone = client;
-    client = null;
-    if (gone != null) {
-      guarded(gone::closed);
-    }
+    releaseQuietly(Connected::closed);
   }
 
   private void goodbye() {
-    Connected leaving = client;
-    client = null;
-    if (leaving != null) {
+    if (client != null) {
       counters().goodbyes.increment();
-      leaving.goodbye();
+      release(Connected::goodbye);
     }
   }
 
@@ -387,14 +370,6 @@ final class WebSocketConnection extends BareConnection implements ClientDesk.Lis
           reason.length() > REASON_BYTES_MAX ? reason.substring(0, REASON_BYTES_MAX) : reason;
       write(new CloseWebSocketFrame(code, fitting));
       closeSoon();
-    }
-  }
-
-  private void guarded(Runnable call) {
-    try {
-      call.run();
-    } catch (RuntimeException e) {
-      counters().defect(e);
     }
   }
 }

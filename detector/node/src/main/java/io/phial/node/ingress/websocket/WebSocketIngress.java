@@ -23,7 +23,6 @@ import io.phial.node.sockets.OwnLoop;
 import io.phial.node.sockets.Sockets;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,6 +35,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,11 +118,8 @@ public final class WebSocketIngress {
 
   /** Opens the port; on an event loop of its own. Call once. */
   public Future<Void> start() {
-    Context own = OwnLoop.of(vertx);
-    context = own;
-    Promise<Void> started = Promise.promise();
-    own.runOnContext(unused -> listen().onComplete(started));
-    return started.future();
+    context = OwnLoop.of(vertx);
+    return OwnLoop.call(context, () -> ports.open(options.port(), tlsPortWanted));
   }
 
   /** The bound port, 0 before the start and when there is none. */
@@ -142,17 +139,7 @@ public final class WebSocketIngress {
    * @param others where else to go
    */
   public Future<Void> stop(Elsewhere others) {
-    Context own = context;
-    if (own == null) {
-      return Future.succeededFuture();
-    }
-    Promise<Void> stopped = Promise.promise();
-    own.runOnContext(unused -> close(others).onComplete(stopped));
-    return stopped.future();
-  }
-
-  private Future<Void> listen() {
-    return ports.open(options.port(), tlsPortWanted);
+    return OwnLoop.callIfStarted(context, () -> close(others));
   }
 
   private Future<Void> close(Elsewhere others) {
@@ -163,8 +150,7 @@ public final class WebSocketIngress {
       connection.leave(others, turn++);
     }
     return vertx
-        .timer(
-            connections.size() == 0 ? 1 : STOP_MILLIS, java.util.concurrent.TimeUnit.MILLISECONDS)
+        .timer(connections.size() == 0 ? 1 : STOP_MILLIS, TimeUnit.MILLISECONDS)
         .compose(done -> closePorts());
   }
 
@@ -248,15 +234,10 @@ public final class WebSocketIngress {
       throw new BeatText.Unreadable("count must be any or messages");
     }
     ClientSpec declared = BeatText.spec(id, Transport.TCP, parameters);
-    long interval = declared.intervalNanos();
+    long interval =
+        declared.intervalNanos() > 0 ? declared.intervalNanos() : options.intervalNanos();
     ClientSpec spec =
-        new ClientSpec(
-            id,
-            0,
-            declared.incarnation(),
-            Transport.TCP,
-            interval > 0 ? interval : options.intervalNanos(),
-            anonymous);
+        new ClientSpec(id, 0, declared.incarnation(), Transport.TCP, interval, anonymous);
     // The node pings, so it may choose; but a page's own messages follow the page's clock.
     boolean messagesOnly = count.equals("messages");
     Usage usage = BeatText.usage(parameters);
