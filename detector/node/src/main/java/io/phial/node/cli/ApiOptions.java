@@ -31,9 +31,8 @@ final class ApiOptions {
   @Option(
       names = "--api",
       paramLabel = "URL",
-      defaultValue = "http://127.0.0.1:8080",
       description = "A node's HTTP API (default: ${DEFAULT-VALUE}).")
-  private String api = "";
+  private String api = "http://127.0.0.1:8080";
 
   @Option(names = "--json", description = "Print JSON.")
   private boolean isJson;

@@ -41,21 +41,18 @@ final class BeatCommand implements Callable<Integer> {
   @Option(
       names = "--transport",
       paramLabel = "udp|tcp",
-      defaultValue = "udp",
       description = "How beats travel (default: ${DEFAULT-VALUE}).")
-  private String transport = "";
+  private String transport = "udp";
 
   @Option(
       names = "--interval",
       paramLabel = "DURATION",
-      defaultValue = "1s",
       description = "Promised time between beats (default: ${DEFAULT-VALUE}).")
-  private String interval = "";
+  private String interval = "1s";
 
   @Option(
       names = "--count",
       paramLabel = "N",
-      defaultValue = "0",
       description = "Stop after this many beats; 0 for never (default: ${DEFAULT-VALUE}).")
   private long count;
 
@@ -76,11 +73,9 @@ final class BeatCommand implements Callable<Integer> {
     try {
       boolean isDone = await(client, every);
       Standing standing = client.standing();
-      spec.commandLine()
-          .getOut()
-          .printf(
-              Locale.ROOT, "beats %d acknowledged %d%n", standing.beats(), standing.acknowledged());
-      spec.commandLine().getOut().flush();
+      PrintWriter out = spec.commandLine().getOut();
+      out.println("beats " + standing.beats() + " acknowledged " + standing.acknowledged());
+      out.flush();
       return isDone ? Main.OK : Main.FAILED;
     } finally {
       client.close();

@@ -35,9 +35,8 @@ final class ClientsCommand implements Callable<Integer> {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      defaultValue = "1000",
       description = "At most this many (default: ${DEFAULT-VALUE}).")
-  private int limit;
+  private int limit = 1000;
 
   @Option(names = "--local", description = "Only those that the asked node itself judges.")
   private boolean isLocal;

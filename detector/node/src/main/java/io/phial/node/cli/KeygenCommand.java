@@ -37,9 +37,8 @@ final class KeygenCommand implements Callable<Integer> {
   @Option(
       names = "--bits",
       paramLabel = "BITS",
-      defaultValue = "256",
       description = "128 or 256 (default ${DEFAULT-VALUE}).")
-  private int bits;
+  private int bits = 256;
 
   @Option(
       names = "--key-id",

@@ -1,12 +1,15 @@
 package io.phial.node.cli;
 
+import io.phial.node.api.RunningNode;
 import io.phial.node.config.ConfigException;
+import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Version;
 import io.phial.node.runtime.PhialNode;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.util.Map;
+import java.util.function.Function;
 import picocli.CommandLine;
 
 /** The {@code phial} command. */
@@ -32,7 +35,7 @@ public final class Main {
   }
 
   /** The same with another way to make nodes. */
-  static void main(String[] args, NodeFactory factory) {
+  static void main(String[] args, Function<NodeConfig, RunningNode> factory) {
     widenCommonPool();
     forgetNamesSoon();
     lookAtSocketsOften();
@@ -47,10 +50,8 @@ public final class Main {
    * threads avoid it. Must run before anything touches the pool; a choice of the user's wins.
    */
   static void widenCommonPool() {
-    if (System.getProperty(PARALLELISM) == null) {
-      int threads = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
-      System.setProperty(PARALLELISM, Integer.toString(threads));
-    }
+    int threads = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
+    System.getProperties().putIfAbsent(PARALLELISM, Integer.toString(threads));
   }
 
   /**
@@ -72,9 +73,7 @@ public final class Main {
    * wins.
    */
   static void lookAtSocketsOften() {
-    if (System.getProperty(TASKS_MILLIS) == null) {
-      System.setProperty(TASKS_MILLIS, "100");
-    }
+    System.getProperties().putIfAbsent(TASKS_MILLIS, "100");
   }
 
   /** Runs a command in this process. */
@@ -83,7 +82,7 @@ public final class Main {
       PrintWriter out,
       PrintWriter err,
       Map<String, String> environment,
-      NodeFactory factory) {
+      Function<NodeConfig, RunningNode> factory) {
     CommandLine line =
         new CommandLine(new PhialCommand())
             .addSubcommand(new NodeCommand(environment, factory, StopSignals.ofProcess()))
@@ -106,7 +105,8 @@ public final class Main {
   }
 
   private static void describe(CommandLine command) {
-    command.getCommandSpec().mixinStandardHelpOptions(true).versionProvider(new Versions());
+    String version = "phial " + Version.text() + " (Java " + Runtime.version().feature() + ")";
+    command.getCommandSpec().mixinStandardHelpOptions(true).version(version);
   }
 
   private static int failed(Exception cause, CommandLine line, CommandLine.ParseResult parsed) {
@@ -114,7 +114,7 @@ public final class Main {
       refused.problems().forEach(line.getErr()::println);
       return MISUSED;
     }
-    line.getErr().println(message(cause));
+    line.getErr().println(cause.getMessage() == null ? cause.toString() : cause.getMessage());
     return FAILED;
   }
 
@@ -123,9 +123,5 @@ public final class Main {
     line.getErr().println(cause.getMessage());
     line.getErr().println("See '" + line.getCommandSpec().qualifiedName() + " --help'.");
     return MISUSED;
-  }
-
-  private static String message(Throwable cause) {
-    return cause.getMessage() == null ? cause.toString() : cause.getMessage();
   }
 }

@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
@@ -36,13 +37,16 @@ final class NodeCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(NodeCommand.class);
 
   private final Map<String, String> environment;
-  private final NodeFactory factory;
+  private final Function<NodeConfig, RunningNode> factory;
   private final StopSignals signals;
 
   @Mixin private ConfigFlags flags = new ConfigFlags();
   @Spec private CommandSpec spec;
 
-  NodeCommand(Map<String, String> environment, NodeFactory factory, StopSignals signals) {
+  NodeCommand(
+      Map<String, String> environment,
+      Function<NodeConfig, RunningNode> factory,
+      StopSignals signals) {
     this.environment = environment;
     this.factory = factory;
     this.signals = signals;
@@ -71,7 +75,7 @@ final class NodeCommand implements Callable<Integer> {
   private int run(NodeConfig config, Logging logging) throws InterruptedException {
     RunningNode node;
     try {
-      node = factory.create(config);
+      node = factory.apply(config);
     } catch (RuntimeException e) {
       LOG.error("node cannot be made", e);
       return Main.FAILED;

@@ -39,7 +39,6 @@ final class PlanCommand implements Callable<Integer> {
   @Option(
       names = "--loss",
       paramLabel = "SHARE",
-      defaultValue = "0",
       description = "Share of lost datagrams, as 1%% or 0.01; 0 to 50%% (default 0).")
   private String loss = "0";
 

@@ -26,7 +26,6 @@ final class WatchCommand implements Callable<Integer> {
   @Option(
       names = "--count",
       paramLabel = "N",
-      defaultValue = "0",
       description = "Stop after this many changes; 0 for never (default: ${DEFAULT-VALUE}).")
   private long count;
 
@@ -71,7 +70,8 @@ final class WatchCommand implements Callable<Integer> {
         note("connected again");
       }
       String event = "";
-      for (String line = next(lines); line != null && !isDone(); line = next(lines)) {
+      String line;
+      while (!isDone() && (line = lines.readLine()) != null) {
         if (line.startsWith("event: ")) {
           event = line.substring(7);
         } else if (line.startsWith("id: ")) {
@@ -81,10 +81,6 @@ final class WatchCommand implements Callable<Integer> {
         }
       }
     }
-  }
-
-  private @Nullable String next(BufferedReader lines) throws IOException {
-    return isDone() ? null : lines.readLine();
   }
 
   private void data(String event, String data) {

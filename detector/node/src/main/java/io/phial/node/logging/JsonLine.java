@@ -7,8 +7,6 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.event.KeyValuePair;
 
 /**
@@ -28,7 +26,9 @@ final class JsonLine implements Line {
       json.writeStringField("logger", Line.shortName(event.getLoggerName()));
       json.writeStringField("thread", event.getThreadName());
       json.writeStringField("message", event.getFormattedMessage());
-      pairs(event.getKeyValuePairs(), json);
+      for (KeyValuePair pair : Line.pairs(event)) {
+        write(pair, json);
+      }
       if (event.getThrowableProxy() != null) {
         json.writeStringField("stack", ThrowableProxyUtil.asString(event.getThrowableProxy()));
       }
@@ -39,19 +39,13 @@ final class JsonLine implements Line {
     return line.append('\n').toString();
   }
 
-  private static void pairs(@Nullable List<KeyValuePair> pairs, JsonGenerator json)
-      throws IOException {
-    if (pairs == null) {
-      return;
-    }
-    for (KeyValuePair pair : pairs) {
-      if (pair.value instanceof Long || pair.value instanceof Integer) {
-        json.writeNumberField(pair.key, ((Number) pair.value).longValue());
-      } else if (pair.value instanceof Double number && Double.isFinite(number)) {
-        json.writeNumberField(pair.key, number);
-      } else {
-        json.writeStringField(pair.key, String.valueOf(pair.value));
-      }
+  private static void write(KeyValuePair pair, JsonGenerator json) throws IOException {
+    if (pair.value instanceof Long || pair.value instanceof Integer) {
+      json.writeNumberField(pair.key, ((Number) pair.value).longValue());
+    } else if (pair.value instanceof Double number && Double.isFinite(number)) {
+      json.writeNumberField(pair.key, number);
+    } else {
+      json.writeStringField(pair.key, String.valueOf(pair.value));
     }
   }
 }

@@ -13,7 +13,6 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Hands lines to a thread that writes them, because stderr may be a full pipe and an event loop
@@ -29,7 +28,7 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   private final AtomicLong dropped = new AtomicLong();
   private final Line line;
   private final OutputStream out;
-  private @Nullable Thread writer;
+  private final Thread writer = new Thread(this::write, "phial-log");
   private long droppedTold;
 
   QueueAppender(Line line, OutputStream out) {
@@ -40,10 +39,8 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   @Override
   public void start() {
     super.start();
-    Thread thread = new Thread(this::write, "phial-log");
-    thread.setDaemon(true);
-    thread.start();
-    writer = thread;
+    writer.setDaemon(true);
+    writer.start();
   }
 
   @Override
@@ -60,10 +57,7 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   @Override
   public void stop() {
     super.stop();
-    Thread thread = writer;
-    if (thread != null) {
-      thread.interrupt();
-    }
+    writer.interrupt();
   }
 
   long dropped() {

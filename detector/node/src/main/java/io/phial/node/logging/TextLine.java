@@ -4,7 +4,6 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.List;
 import org.slf4j.event.KeyValuePair;
 
 /**
@@ -22,12 +21,9 @@ final class TextLine implements Line {
     line.append("%-5s".formatted(event.getLevel())).append(' ');
     line.append(Line.shortName(event.getLoggerName())).append(' ');
     escape(event.getFormattedMessage(), line);
-    List<KeyValuePair> pairs = event.getKeyValuePairs();
-    if (pairs != null) {
-      for (KeyValuePair pair : pairs) {
-        line.append(' ').append(pair.key).append('=');
-        value(String.valueOf(pair.value), line);
-      }
+    for (KeyValuePair pair : Line.pairs(event)) {
+      line.append(' ').append(pair.key).append('=');
+      value(String.valueOf(pair.value), line);
     }
     line.append('\n');
     if (event.getThrowableProxy() != null) {
