@@ -44,7 +44,7 @@
     <jctools.version>4.0.7</jctools.version>
     <jackson.version>2.22.4</jackson.version>
     <picocli.version>4.7.7</picocli.version>
-    <smallrye-config.version>3.17.2</smallrye-config.version>
+    <snakeyaml.version>2.0</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <micrometer.version>1.17.0</micrometer.version>
     <slf4j.version>2.0.18</slf4j.version>
@@ -160,11 +160,6 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <dependency>
-        <groupId>org.jboss.logging</groupId>
-        <artifactId>jboss-logging</artifactId>
-        <version>3.6.3.Final</version>
-      </dependency>
       <!-- The parts of grpc-java disagree about both. The node ships this protobuf, too. -->
       <dependency>
         <groupId>com.google.code.gson</groupId>
@@ -197,14 +192,9 @@
         <version>${picocli.version}</version>
       </dependency>
       <dependency>
-        <groupId>io.smallrye.config</groupId>
-        <artifactId>smallrye-config</artifactId>
-        <version>${smallrye-config.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.smallrye.config</groupId>
-        <artifactId>smallrye-config-source-yaml</artifactId>
-        <version>${smallrye-config.version}</version>
+        <groupId>org.yaml</groupId>
+        <artifactId>snakeyaml</artifactId>
+        <version>${snakeyaml.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

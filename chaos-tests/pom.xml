@@ -41,7 +41,7 @@
       <groupId>io.kubernetes</groupId>
       <artifactId>client-java-api</artifactId>
       <exclusions>
-        <!-- Others here bring another version of each. -->
+        <!-- Not needed, or others here bring another version. -->
         <exclusion>
           <groupId>org.apache.commons</groupId>
           <artifactId>commons-lang3</artifactId>

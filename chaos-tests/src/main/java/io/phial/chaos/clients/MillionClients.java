@@ -52,8 +52,7 @@ final class MillionClients {
           "log.level=warn",
           // Slots do not fall evenly on event loops, and each has its share of the most.
           "clients.max=1100000",
-          "clients.registrations-per-second-max=20000",
-          "clients.tenant-per-second-max=20000");
+          "clients.registrations-per-second-max=20000");
 
   private final long seed;
 

@@ -39,7 +39,7 @@ final class EventStreams {
             .register(registry);
     this.refused =
         Counter.builder("phial.http.event.readers.refused")
-            .description("Readers of the event stream beyond http.event-readers-max.")
+            .description("Readers of the event stream beyond the limit.")
             .register(registry);
     Gauge.builder("phial.http.event.readers", readers, Set::size)
         .description("Readers of the event stream.")

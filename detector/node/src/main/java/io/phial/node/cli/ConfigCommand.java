@@ -5,8 +5,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.Setting;
+import io.phial.node.config.SettingsReference;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -25,6 +30,12 @@ final class ConfigCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print one JSON object.")
   private boolean isJson;
 
+  @Option(
+      names = "--update-reference",
+      paramLabel = "FILE",
+      description = "Only regenerate the tables in FILE, which is docs/configuration.md.")
+  private @Nullable Path reference;
+
   @Spec private CommandSpec spec;
 
   ConfigCommand(Map<String, String> environment) {
@@ -32,7 +43,11 @@ final class ConfigCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws ConfigException {
+  public Integer call() throws ConfigException, IOException {
+    if (reference != null) {
+      Files.writeString(reference, SettingsReference.update(Files.readString(reference)));
+      return Main.OK;
+    }
     ConfigLoader.Loaded loaded = flags.load(environment);
     loaded.warnings().forEach(warning -> spec.commandLine().getErr().println("WARN " + warning));
     spec.commandLine().getOut().print(isJson ? json(loaded) : table(loaded));

@@ -1,17 +1,13 @@
 package io.phial.node.config;
 
-import io.smallrye.config.ConfigValue;
-import io.smallrye.config.SmallRyeConfig;
-import io.smallrye.config.SmallRyeConfigBuilder;
-import io.smallrye.config.common.MapBackedConfigSource;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,14 +17,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfigLoader {
   private static final String DEFAULT = "default";
-  private static final String ENVIRONMENT = "environment";
   private static final String FLAG = "flag";
-  private static final int SUGGESTION_DISTANCE_MAX = 3;
+
+  /**
+   * The agent's variables, and those that Kubernetes injects for a service named phial-something.
+   */
+  private static final Pattern FOREIGN_VARIABLE =
+      Pattern.compile(
+          "PHIAL_AGENT_.*|.*_SERVICE_(HOST|PORT(_.+)?)|.*_PORT_[0-9]+_(TCP|UDP|SCTP)(_.+)?");
 
   private final List<String> problems = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
-  private List<Option<?>> options = Options.all();
-  private Map<String, Option<?>> ofProfiles = Map.of();
+  private final Map<String, Setting> given = new HashMap<>();
 
   private ConfigLoader() {}
 
@@ -55,37 +55,19 @@ public final class ConfigLoader {
     return new ConfigLoader().run(file, environment, flags);
   }
 
-  /** A source whose name is shown to people as it is. */
-  private static final class Source extends MapBackedConfigSource {
-    Source(Map<String, String> values, String name, int ordinal) {
-      super(name, values, ordinal);
-    }
-  }
-
   private Loaded run(
       @Nullable Path file, Map<String, String> environment, Map<String, String> flags)
       throws ConfigException {
-    Map<String, String> inFile = fileValues(file);
+    Map<String, String> inFile = file == null ? Map.of() : YamlFile.read(file, problems);
     List<String> profiles = profiles(inFile, environment, flags);
-    options = Options.with(profiles);
-    ofProfiles = ProfileOptions.byEnvironmentName(profiles);
-    requireListed(profiles, inFile);
-    requireListed(profiles, flags);
-    SmallRyeConfig config =
-        new SmallRyeConfigBuilder()
-            .withSources(
-                new Source(defaults(), DEFAULT, 100),
-                new Source(inFile, "file " + file, 200),
-                new Source(environmentValues(environment), ENVIRONMENT, 300),
-                new Source(flagValues(flags), FLAG, 400))
-            .build();
+    List<Option<?>> options = Options.with(profiles);
+    inFile.forEach((name, text) -> put(name, text, "file " + file));
+    new TreeMap<>(environment).forEach((name, text) -> putVariable(options, name, text));
+    flags.forEach(this::putFlag);
+    requireListed(profiles);
     Map<String, Object> values = new HashMap<>();
     List<Setting> settings = new ArrayList<>();
-    for (Option<?> option : options) {
-      ConfigValue found = config.getConfigValue(option.name());
-      read(option, found, values);
-      settings.add(setting(option, found));
-    }
+    options.forEach(option -> settings.add(parse(option, values)));
     ConfigRules rules = new ConfigRules(values, problems, warnings);
     if (problems.isEmpty()) {
       rules.check();
@@ -115,126 +97,65 @@ public final class ConfigLoader {
     }
   }
 
-  private void requireListed(List<String> profiles, Map<String, String> values) {
-    values.keySet().stream()
+  private void requireListed(List<String> profiles) {
+    given.keySet().stream()
         .map(ProfileOptions::profileOf)
-        .filter(ProfileOptions::isCustom)
-        .filter(profile -> !profiles.contains(profile))
+        .filter(name -> ProfileOptions.isCustom(name) && !profiles.contains(name))
         .distinct()
-        .forEach(
-            profile ->
-                problems.add(
-                    ProfileOptions.LIST
-                        + " must name "
-                        + profile
-                        + ", which "
-                        + ProfileOptions.PREFIX
-                        + profile
-                        + " sets up"));
+        .map(
+            name -> "profiles.custom must name %s, which profiles.%s sets up".formatted(name, name))
+        .forEach(problems::add);
   }
 
-  private Map<String, String> defaults() {
-    Map<String, String> values = new HashMap<>();
-    for (Option<?> option : options) {
-      values.put(option.name(), option.defaultText());
+  private void put(String name, String text, String source) {
+    given.put(name, new Setting(name, text.strip(), source));
+  }
+
+  private void putVariable(List<Option<?>> options, String name, String text) {
+    if (!name.startsWith(Options.ENVIRONMENT_PREFIX)) {
+      return;
     }
-    return values;
-  }
-
-  private Map<String, String> fileValues(@Nullable Path file) {
-    return file == null ? Map.of() : YamlFile.read(file, problems);
-  }
-
-  private Map<String, String> environmentValues(Map<String, String> environment) {
-    Map<String, String> values = new LinkedHashMap<>();
-    for (Map.Entry<String, String> entry : new TreeMap<>(environment).entrySet()) {
-      String name = entry.getKey();
-      if (name.startsWith(Options.ENVIRONMENT_PREFIX)) {
-        Options.byEnvironmentName(name)
-            .or(() -> Optional.ofNullable(ofProfiles.get(name)))
-            .ifPresentOrElse(
-                option -> environmentValue(option, entry.getValue().strip(), values),
-                () -> warnOfLikelyTypo(name));
+    Optional<Option<?>> option =
+        options.stream().filter(known -> known.environmentName().equals(name)).findFirst();
+    // For a service named phial-http, Kubernetes sets PHIAL_HTTP_PORT=tcp://10.0.0.1:8080.
+    if (name.endsWith("_PORT") && text.matches("(tcp|udp|sctp)://.*")) {
+      if (option.isPresent()) {
+        warnings.add(name + " is ignored: it looks like a Kubernetes service link (" + text + ")");
       }
-    }
-    return values;
-  }
-
-  /**
-   * Kubernetes gives each container variables for each service; for one named "phial-http" that is
-   * {@code PHIAL_HTTP_PORT=tcp://10.0.0.1:8080}, which nobody meant as a setting.
-   */
-  private void environmentValue(Option<?> option, String value, Map<String, String> values) {
-    if (value.startsWith("tcp://") || value.startsWith("udp://")) {
-      warnings.add(
-          option.environmentName()
-              + " is ignored: it looks like a service link of Kubernetes ("
-              + value
-              + ")");
-    } else {
-      values.put(option.name(), value);
+    } else if (option.isPresent()) {
+      put(option.get().name(), text, "environment " + name);
+    } else if (!FOREIGN_VARIABLE.matcher(name).matches()) {
+      problems.add(name + " is not a setting" + Options.advice(name, Option::environmentName));
     }
   }
 
-  /** Unknown names of the environment are not refused: others may own the prefix. */
-  private void warnOfLikelyTypo(String name) {
-    Options.all().stream()
-        .map(Option::environmentName)
-        .filter(known -> Spelling.distance(known, name) <= SUGGESTION_DISTANCE_MAX)
-        .findFirst()
-        .ifPresent(known -> warnings.add(name + " is not a setting; did you mean " + known + "?"));
-  }
-
-  private Map<String, String> flagValues(Map<String, String> flags) {
-    Map<String, String> values = new LinkedHashMap<>();
-    flags.forEach(
-        (name, value) -> {
-          Option<?> option = Options.byName(name).orElse(null);
-          if (option == null) {
-            problems.add(
-                "unknown option " + name + "; did you mean " + Options.nearest(name) + "?");
-          } else if (option.isSecret()) {
-            problems.add(
-                name
-                    + " must be given by a file or the environment, was given as a flag"
-                    + " (every user of this machine can read flags)");
-          } else {
-            values.put(name, value.strip());
-          }
-        });
-    return values;
-  }
-
-  private void read(Option<?> option, ConfigValue found, Map<String, Object> values) {
-    String text = text(found);
-    try {
-      values.put(option.name(), option.kind().parse(text));
-    } catch (IllegalArgumentException e) {
-      String wrong = e instanceof WrongPartException list ? list.part() : text;
-      String shown = option.isSecret() ? Secret.MASK : wrong;
+  private void putFlag(String name, String text) {
+    Optional<Option<?>> option = Options.byName(name);
+    if (option.isEmpty()) {
+      problems.add("unknown option " + name + Options.advice(name, Option::name));
+    } else if (option.get().isSecret()) {
       problems.add(
-          new Violation(option.name(), option.bound(), shown).message() + from(option, found));
+          name
+              + " must be given by a file or the environment, was given as a flag"
+              + " (every user of this machine can read flags)");
+    } else {
+      put(name, text, FLAG);
     }
   }
 
-  private static Setting setting(Option<?> option, ConfigValue found) {
-    String text = text(found);
-    String shown = option.isSecret() && !text.isEmpty() ? Secret.MASK : text;
-    return new Setting(option.name(), shown, source(option, found));
-  }
-
-  private static String source(Option<?> option, ConfigValue found) {
-    String name = String.valueOf(found.getConfigSourceName());
-    return name.equals(ENVIRONMENT) ? ENVIRONMENT + " " + option.environmentName() : name;
-  }
-
-  private static String from(Option<?> option, ConfigValue found) {
-    String source = source(option, found);
-    return source.equals(FLAG) || source.equals(DEFAULT) ? "" : " (" + source + ")";
-  }
-
-  private static String text(ConfigValue found) {
-    String value = found.getValue();
-    return value == null ? "" : value;
+  /** Adds the option's value, or a problem. Returns the setting as it may be shown. */
+  private Setting parse(Option<?> option, Map<String, Object> values) {
+    String name = option.name();
+    Setting found = given.getOrDefault(name, new Setting(name, option.defaultText(), DEFAULT));
+    String source = found.source();
+    String shown = option.isSecret() && !found.value().isEmpty() ? Secret.MASK : found.value();
+    try {
+      values.put(name, option.kind().parse(found.value()));
+    } catch (IllegalArgumentException e) {
+      String wrong = e instanceof WrongPartException list ? list.part() : shown;
+      String from = source.equals(FLAG) || source.equals(DEFAULT) ? "" : " (" + source + ")";
+      problems.add(new Violation(name, option.bound(), wrong).message() + from);
+    }
+    return new Setting(name, shown, source);
   }
 }

@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.core.registry.Profile;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import java.io.IOException;
@@ -19,9 +20,6 @@ import org.jspecify.annotations.Nullable;
 final class ConfigRules {
   private static final int SECRET_FILE_BYTES_MAX = 4096;
   private static final int CLIENT_SECRETS_MAX = 4;
-
-  /** Deadlines of members fire within a tick; a coarser one would be felt in every interval. */
-  private static final int TICKS_PER_INTERVAL_MIN = 4;
 
   private final Map<String, Object> values;
   private final List<String> problems;
@@ -46,19 +44,9 @@ final class ConfigRules {
     checkPorts();
     checkJoin();
     checkTls();
-    atLeast(Options.HTTP_IDLE_TIMEOUT, Options.HTTP_EVENT_KEEP_ALIVE);
-    atLeast(Options.MEMBER_UNREACHABLE_PHI, Options.MEMBER_SUSPECT_PHI);
     atLeast(Options.MEMBER_STABILITY, Options.MEMBER_INTERVAL);
-    Duration interval = of(Options.MEMBER_INTERVAL);
-    if (interval.compareTo(of(Options.MEMBER_TICK).multipliedBy(TICKS_PER_INTERVAL_MIN)) < 0) {
-      violated(
-          Options.MEMBER_TICK,
-          "at most a quarter of member.interval (%s)".formatted(Durations.format(interval)));
-    }
     atLeast(Options.CLIENTS_DEAD_PHI, Options.CLIENTS_SUSPECT_PHI);
     profileNames().forEach(this::checkProfile);
-    atLeast(Options.CLIENTS_STALL, Options.CLIENTS_TICK);
-    atLeast(Options.CLIENTS_INTERVAL_MAX, Options.CLIENTS_INTERVAL_MIN);
     if (of(Options.CLIENTS_SECRET).length > 0 && !of(Options.CLIENTS_SECRET_FILE).isEmpty()) {
       violated(Options.CLIENTS_SECRET_FILE, "empty when clients.secret is given");
     }
@@ -107,13 +95,12 @@ final class ConfigRules {
   }
 
   private void checkProfile(String name) {
-    ProfileOptions.Reader profile = new ProfileOptions.Reader(name, values::get);
+    Option<Duration> shortest = ProfileOptions.option(name, ProfileOptions.INTERVAL_MIN);
+    atLeast(ProfileOptions.option(name, ProfileOptions.INTERVAL_MAX), shortest);
     atLeast(
-        profile.option(ProfileOptions.INTERVAL_MAX), profile.option(ProfileOptions.INTERVAL_MIN));
-    atLeast(profile.option(ProfileOptions.DEAD_PHI), profile.option(ProfileOptions.SUSPECT_PHI));
-    atLeast(
-        profile.option(ProfileOptions.DETECTION_TARGET),
-        profile.option(ProfileOptions.INTERVAL_MIN));
+        ProfileOptions.option(name, ProfileOptions.DEAD_PHI),
+        ProfileOptions.option(name, ProfileOptions.SUSPECT_PHI));
+    atLeast(ProfileOptions.option(name, ProfileOptions.DETECTION_TARGET), shortest);
   }
 
   private boolean hasKeys() {
@@ -209,35 +196,29 @@ final class ConfigRules {
             of(Options.CLUSTER_NAME),
             join(),
             view(),
-            of(Options.CLUSTER_OPERATION_TIMEOUT),
-            of(Options.CLUSTER_START_TIMEOUT),
-            of(Options.CLUSTER_CHECKPOINT),
-            of(Options.CLUSTER_TAKEOVER_SPREAD)),
+            Limits.operationTimeout(of(Options.MEMBER_STABILITY)),
+            of(Options.CLUSTER_CHECKPOINT)),
         gossip(),
         new NodeConfig.Hazelcast(of(Options.HAZELCAST_PORT), of(Options.HAZELCAST_BUS_PORT)),
-        new NodeConfig.Tcp(
-            of(Options.TCP_PORT),
-            of(Options.TCP_TLS_PORT),
-            of(Options.TCP_CONNECTIONS_MAX),
-            of(Options.TCP_FIRST_BEAT_TIMEOUT)),
+        new NodeConfig.Tcp(of(Options.TCP_PORT), of(Options.TCP_TLS_PORT)),
         new NodeConfig.Udp(
             of(Options.UDP_PORT),
-            of(Options.UDP_REGISTRATIONS_MAX),
-            of(Options.UDP_WAITING_MAX),
-            of(Options.UDP_RECEIVE_BUFFER)),
+            Limits.admissionsPerSecond(of(Options.CLIENTS_REGISTRATIONS_MAX))),
         http(),
         new NodeConfig.Health(of(Options.HEALTH_PORT)),
         protocols(),
         members(),
         clients(),
         new NodeConfig.Log(
-            of(Options.LOG_FORMAT), of(Options.LOG_LEVEL), of(Options.LOG_LIBRARIES_LEVEL)),
-        new NodeConfig.Events(of(Options.EVENTS_CAPACITY), of(Options.EVENTS_QUEUE_MAX)),
+            of(Options.LOG_FORMAT),
+            of(Options.LOG_LEVEL),
+            of(Options.LOG_LEVEL) == LogLevel.TRACE ? LogLevel.INFO : LogLevel.WARN),
+        new NodeConfig.Events(of(Options.EVENTS_CAPACITY)),
         new NodeConfig.Webhooks(
             of(Options.WEBHOOKS_URLS),
             webhookSecret(),
-            of(Options.WEBHOOKS_TIMEOUT),
-            of(Options.WEBHOOKS_PAUSE_MAX)),
+            Limits.WEBHOOK_TIMEOUT,
+            Limits.WEBHOOK_PAUSE_MAX),
         of(Options.EVENTS_PRINT));
   }
 
@@ -279,10 +260,8 @@ final class ConfigRules {
         of(Options.GOSSIP_SEAL),
         keys(),
         of(Options.GOSSIP_KEYS_FILE),
-        of(Options.GOSSIP_KEYS_RELOAD),
-        of(Options.GOSSIP_BYTES_MAX),
-        of(Options.GOSSIP_CONNECTIONS_MAX),
-        of(Options.GOSSIP_IDLE_TIMEOUT));
+        Limits.KEYS_RELOAD,
+        Limits.IDLE_TIMEOUT);
   }
 
   private @Nullable KeyRing keys() {
@@ -347,53 +326,33 @@ final class ConfigRules {
     return new NodeConfig.Http(
         of(Options.HTTP_PORT),
         of(Options.HTTP_TLS_PORT),
-        of(Options.HTTP_CONNECTIONS_MAX),
-        of(Options.HTTP_IDLE_TIMEOUT),
-        of(Options.HTTP_FORWARDS_MAX),
+        Limits.HTTP_CONNECTIONS,
+        Limits.httpIdleTimeout(of(Options.HTTP_EVENT_KEEP_ALIVE)),
+        Limits.HTTP_CONNECTIONS,
         of(Options.HTTP_QUERY_TIMEOUT),
-        of(Options.HTTP_READERS_MAX),
+        Limits.EVENT_READERS,
         of(Options.HTTP_EVENT_KEEP_ALIVE));
   }
 
   private Protocols protocols() {
     return new Protocols(
         new Protocols.Payloads(
-            of(Options.CLIENTS_PAYLOAD_BYTES_MAX), of(Options.CLIENTS_PAYLOADS_MAX)),
-        new Protocols.Sockets(
-            of(Options.SOCKETS_HANDSHAKE_TIMEOUT),
-            of(Options.SOCKETS_KEEP_ALIVE_IDLE),
-            of(Options.SOCKETS_KEEP_ALIVE_INTERVAL),
-            of(Options.SOCKETS_KEEP_ALIVE_COUNT),
-            of(Options.SOCKETS_USER_TIMEOUT),
-            of(Options.TLS_CERT),
-            of(Options.TLS_KEY),
-            of(Options.TLS_RELOAD)),
-        new Protocols.WebSocket(
-            of(Options.WEBSOCKET_PORT),
-            of(Options.WEBSOCKET_TLS_PORT),
-            of(Options.WEBSOCKET_CONNECTIONS_MAX),
-            of(Options.WEBSOCKET_INTERVAL)),
-        new Protocols.Mqtt(
-            of(Options.MQTT_PORT),
-            of(Options.MQTT_TLS_PORT),
-            of(Options.MQTT_CONNECTIONS_MAX),
-            of(Options.MQTT_KEEP_ALIVE_MAX),
-            of(Options.MQTT_MESSAGE_BYTES_MAX),
-            of(Options.MQTT_SUBSCRIPTIONS_MAX),
-            of(Options.MQTT_SUBSCRIBERS_MAX),
-            of(Options.MQTT_RETAINED_MAX)),
-        new Protocols.Grpc(
-            of(Options.GRPC_PORT), of(Options.GRPC_CONNECTIONS_MAX), of(Options.GRPC_WATCHES_MAX)),
-        new Protocols.Probes(of(Options.PROBE_TARGETS), of(Options.PROBE_CONCURRENCY_MAX)));
+            profiles().stream()
+                .mapToInt(Profile::payloadBytesMax)
+                .reduce(Limits.PAYLOAD_BYTES, Math::max)),
+        new Protocols.Sockets(of(Options.TLS_CERT), of(Options.TLS_KEY), Limits.TLS_RELOAD),
+        new Protocols.WebSocket(of(Options.WEBSOCKET_PORT), of(Options.WEBSOCKET_TLS_PORT)),
+        new Protocols.Mqtt(of(Options.MQTT_PORT), of(Options.MQTT_TLS_PORT)),
+        new Protocols.Grpc(of(Options.GRPC_PORT)),
+        new Protocols.Probes(
+            of(Options.PROBE_TARGETS), Limits.concurrentProbes(of(Options.PROBE_TARGETS).size())));
   }
 
   private NodeConfig.Members members() {
     return new NodeConfig.Members(
-        of(Options.MEMBER_TICK),
         of(Options.MEMBER_INTERVAL),
         of(Options.MEMBER_OBSERVERS),
         of(Options.MEMBER_SUSPECT_PHI),
-        of(Options.MEMBER_UNREACHABLE_PHI),
         of(Options.MEMBER_STABILITY));
   }
 
@@ -401,29 +360,25 @@ final class ConfigRules {
     List<Secret> secrets = secrets();
     return new NodeConfig.Clients(
         of(Options.CLIENTS_MAX),
-        of(Options.CLIENTS_TICK),
-        of(Options.CLIENTS_STALL),
         of(Options.CLIENTS_SUSPECT_PHI),
         of(Options.CLIENTS_DEAD_PHI),
         of(Options.CLIENTS_GRACE_INTERVALS),
         of(Options.CLIENTS_GRACE_MIN),
         of(Options.CLIENTS_RECONNECT_GRACE),
         of(Options.CLIENTS_REDIRECT),
-        of(Options.CLIENTS_LEARN_INTERVAL_MAX),
         of(Options.CLIENTS_DEAD_RETENTION),
-        of(Options.CLIENTS_INTERVAL_MIN),
-        of(Options.CLIENTS_INTERVAL_MAX),
-        of(Options.CLIENTS_BUSY_MAX),
+        Limits.INTERVAL_MIN,
+        Limits.INTERVAL_MAX,
+        Limits.BUSY_MAX,
         of(Options.CLIENTS_REGISTRATIONS_MAX),
-        of(Options.CLIENTS_CONNECTS_MAX),
-        of(Options.CLIENTS_TENANT_MAX),
-        of(Options.CLIENTS_TENANTS_MAX),
-        of(Options.CLIENTS_RETRY_AFTER_MAX),
-        of(Options.CLIENTS_SENT_AWAY_MAX),
-        of(Options.CLIENTS_QUEUE_MAX),
+        Limits.admissionsPerSecond(of(Options.CLIENTS_REGISTRATIONS_MAX)),
         secrets.get(0),
         secrets.subList(1, secrets.size()),
-        profileNames().stream().map(name -> ProfileOptions.read(name, values::get)).toList());
+        profiles());
+  }
+
+  private List<Profile> profiles() {
+    return profileNames().stream().map(name -> ProfileOptions.read(name, this)).toList();
   }
 
   /** That in use first. */
@@ -485,7 +440,7 @@ final class ConfigRules {
 
   // Each value was put there by the option's own kind.
   @SuppressWarnings("unchecked")
-  private <T> T of(Option<T> option) {
+  <T> T of(Option<T> option) {
     return (T) values.get(option.name());
   }
 }

@@ -5,6 +5,10 @@ import io.phial.core.registry.ShardOptions;
 
 /** Settings as the core takes them; the only place that knows both. */
 public final class CoreOptions {
+  private static final long TICK_NANOS = 10_000_000;
+  private static final long STALL_NANOS = 250_000_000;
+  private static final long UNDECLARED_INTERVAL_NANOS = 30_000_000_000L;
+
   private CoreOptions() {}
 
   /**
@@ -18,14 +22,14 @@ public final class CoreOptions {
     long longest = clients.intervalMax().toNanos();
     return new ShardOptions(
             clients.max(),
-            clients.tick().toNanos(),
-            clients.stall().toNanos(),
+            TICK_NANOS,
+            STALL_NANOS,
             clients.suspectPhi(),
             clients.deadPhi(),
             clients.graceIntervals(),
             clients.graceMin().toNanos(),
             clients.reconnectGrace().toNanos(),
-            clients.learnIntervalMax().toNanos(),
+            UNDECLARED_INTERVAL_NANOS,
             clients.deadRetention().toNanos())
         .withProfiles(
             clients.profiles().stream().map(profile -> profile.within(shortest, longest)).toList());
@@ -38,7 +42,7 @@ public final class CoreOptions {
         members.interval().toNanos(),
         members.observers(),
         members.suspectPhi(),
-        members.unreachablePhi(),
+        2 * members.suspectPhi(),
         members.stability().toNanos());
   }
 }

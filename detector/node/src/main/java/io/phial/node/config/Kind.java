@@ -1,24 +1,21 @@
 package io.phial.node.config;
 
+import java.util.function.Function;
+
 /**
  * How the text of a setting becomes its value, and what it may be.
  *
  * @param <T> the value
+ * @param bound completes the sentence "the option must be …"
+ * @param reader throws {@link IllegalArgumentException} for a text outside the bound
+ * @param writer writes a value as in a configuration file
  */
-interface Kind<T> {
-  /**
-   * Reads a value.
-   *
-   * @throws IllegalArgumentException when the text is no value within {@link #bound}; the message
-   *     is not shown to anyone
-   */
-  T parse(String text);
+record Kind<T>(String bound, Function<String, T> reader, Function<T, String> writer) {
+  T parse(String text) {
+    return reader.apply(text);
+  }
 
-  /** Completes the sentence "the option must be …". */
-  String bound();
-
-  /** How a value is written in a configuration file. */
-  default String format(T value) {
-    return String.valueOf(value);
+  String format(T value) {
+    return writer.apply(value);
   }
 }

@@ -10,6 +10,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -17,40 +18,46 @@ import java.util.stream.Collectors;
 final class Kinds {
   static final int SECRET_BYTES_MIN = 16;
   static final int SECRET_BYTES_MAX = 64;
+  static final String UNITS = " (a number with ns, us, ms, s, m, h or d)";
 
   private static final Pattern HOST_NAME =
       Pattern.compile("[A-Za-z0-9]([A-Za-z0-9-]{0,62})(\\.[A-Za-z0-9][A-Za-z0-9-]{0,62})*\\.?");
 
   private Kinds() {}
 
-  private record Of<T>(String bound, Function<String, T> reader, Function<T, String> writer)
-      implements Kind<T> {
-    @Override
-    public T parse(String text) {
-      return reader.apply(text);
-    }
+  private static <T> Kind<T> checked(
+      String bound, Function<String, T> reader, Predicate<T> valid, Function<T, String> writer) {
+    return new Kind<>(
+        bound,
+        text -> {
+          T value = reader.apply(text);
+          require(valid.test(value));
+          return value;
+        },
+        writer);
+  }
 
-    @Override
-    public String format(T value) {
-      return writer.apply(value);
-    }
+  private static Kind<String> text(String bound, Predicate<String> valid) {
+    return checked(bound, text -> text, valid, text -> text);
+  }
+
+  private static Kind<List<String>> list(int max, String what, Predicate<List<String>> valid) {
+    return checked(
+        "at most " + max + " " + what,
+        text -> words(text, max),
+        valid,
+        all -> String.join(",", all));
   }
 
   static Kind<Integer> integer(int min, int max) {
-    return new Of<>(
-        min + " to " + max,
-        text -> {
-          int value = Integer.parseInt(text);
-          require(value >= min && value <= max);
-          return value;
-        },
-        String::valueOf);
+    return checked(
+        min + " to " + max, Integer::valueOf, n -> n >= min && n <= max, String::valueOf);
   }
 
   /** A port that may stay closed. */
   static Kind<Integer> port() {
     Kind<Integer> number = integer(0, 65_535);
-    return new Of<>(
+    return new Kind<>(
         number.bound() + " or off",
         text -> text.equals("off") ? Integer.valueOf(Protocols.OFF) : number.parse(text),
         value -> value == Protocols.OFF ? "off" : String.valueOf(value));
@@ -58,19 +65,13 @@ final class Kinds {
 
   /** What is probed; each id once. */
   static Kind<List<ProbeTarget>> targets(int max) {
-    return new Of<>(
+    return new Kind<>(
         "at most "
             + max
             + " of id tcp://, http:// or grpc://host:port[/path]"
             + " [interval=5s] [timeout=1s] [expect=200], separated by commas",
         text -> {
-          List<ProbeTarget> found = new ArrayList<>();
-          for (String part : text.split(",", -1)) {
-            if (!part.isBlank()) {
-              found.add(ProbeTarget.parse(part));
-            }
-          }
-          require(found.size() <= max);
+          List<ProbeTarget> found = words(text, max).stream().map(ProbeTarget::parse).toList();
           require(found.stream().map(ProbeTarget::id).distinct().count() == found.size());
           return List.copyOf(found);
         },
@@ -78,21 +79,15 @@ final class Kinds {
   }
 
   static Kind<Double> decimal(double min, double max) {
-    return new Of<>(
-        number(min) + " to " + number(max),
-        text -> {
-          double value = Double.parseDouble(text);
-          require(value >= min && value <= max);
-          return value;
-        },
-        Kinds::number);
+    String bound = number(min) + " to " + number(max);
+    return checked(bound, Double::valueOf, n -> n >= min && n <= max, Kinds::number);
   }
 
   static Kind<Duration> duration(String min, String max) {
     Duration least = Durations.parse(min);
     Duration most = Durations.parse(max);
-    return new Of<>(
-        "a duration of " + min + " to " + max + " (a number with ns, us, ms, s, m, h or d)",
+    return new Kind<>(
+        "a duration of " + min + " to " + max + UNITS,
         text -> {
           Duration value = Durations.parse(text);
           require(value.compareTo(least) >= 0 && value.compareTo(most) <= 0);
@@ -102,7 +97,7 @@ final class Kinds {
   }
 
   static Kind<Boolean> truth() {
-    return new Of<>(
+    return new Kind<>(
         "true or false",
         text -> {
           require(text.equals("true") || text.equals("false"));
@@ -116,7 +111,7 @@ final class Kinds {
         List.of(type.getEnumConstants()).stream()
             .map(word -> word.name().toLowerCase(Locale.ROOT))
             .toList();
-    return new Of<>(
+    return new Kind<>(
         String.join(", ", words.subList(0, words.size() - 1))
             + " or "
             + words.get(words.size() - 1),
@@ -129,30 +124,21 @@ final class Kinds {
 
   /** A name of nodes, zones and clusters. */
   static Kind<String> label(int charactersMin, int charactersMax) {
-    Pattern form = Pattern.compile("[A-Za-z0-9._-]{%d,%d}".formatted(charactersMin, charactersMax));
-    return new Of<>(
-        charactersMin + " to " + charactersMax + " characters of A-Z a-z 0-9 . _ -",
-        text -> {
-          require(form.matcher(text).matches());
-          return text;
-        },
-        value -> value);
+    String form = "[A-Za-z0-9._-]{%d,%d}".formatted(charactersMin, charactersMax);
+    String bound = charactersMin + " to " + charactersMax + " characters of A-Z a-z 0-9 . _ -";
+    return text(bound, label -> label.matches(form));
   }
 
   /** A path of a file; whether it can be read is found out when it is read. */
   static Kind<String> path() {
-    return new Of<>(
+    return text(
         "the path of a file, at most 4096 characters",
-        text -> {
-          require(text.length() <= 4096 && text.indexOf('\0') < 0);
-          return text;
-        },
-        value -> value);
+        path -> path.length() <= 4096 && path.indexOf('\0') < 0);
   }
 
   /** A numeric address; a name would have to be resolved, which can block and change. */
   static Kind<String> address(boolean mayBeEmpty) {
-    return new Of<>(
+    return new Kind<>(
         "a numeric IPv4 or IPv6 address" + (mayBeEmpty ? " or empty" : ""),
         text -> {
           require((mayBeEmpty && text.isEmpty()) || isNumeric(text));
@@ -163,7 +149,7 @@ final class Kinds {
 
   /** Other nodes; {@link #endpoint} tells what each means. */
   static Kind<List<String>> hosts(int max) {
-    return new Of<>(
+    return new Kind<>(
         "at most " + max + " of host or host:port, separated by commas",
         text -> {
           List<String> found = words(text, max);
@@ -181,44 +167,26 @@ final class Kinds {
 
   /** Addresses that requests are sent to. */
   static Kind<List<String>> urls(int max) {
-    return new Of<>(
-        "at most " + max + " http or https addresses, separated by commas",
-        text -> {
-          List<String> found = new ArrayList<>();
-          for (String part : text.split(",", -1)) {
-            if (!part.isBlank()) {
-              found.add(url(part.strip()));
-            }
-          }
-          require(found.size() <= max);
-          return List.copyOf(found);
-        },
-        value -> String.join(",", value));
+    return list(
+        max,
+        "http or https addresses, separated by commas",
+        all -> all.stream().allMatch(Kinds::isUrl));
   }
 
   /** Names of further profiles, each once. */
   static Kind<List<String>> profiles(int max) {
-    return new Of<>(
-        "at most " + max + " names of 1 to 16 of a-z 0-9 -, none of them built in, each once",
-        text -> {
-          List<String> found = words(text, max);
-          require(found.stream().allMatch(ProfileOptions::isCustom));
-          require(found.stream().distinct().count() == found.size());
-          return found;
-        },
-        value -> String.join(",", value));
+    return list(
+        max,
+        "names of 1 to 16 of a-z 0-9 -, none of them built in, each once",
+        all -> all.stream().filter(ProfileOptions::isCustom).distinct().count() == all.size());
   }
 
   /** What the ids of clients begin with. */
   static Kind<List<String>> prefixes(int max) {
-    return new Of<>(
-        "at most " + max + " beginnings of ids, 1 to 128 printable characters without blanks",
-        text -> {
-          List<String> found = words(text, max);
-          require(found.stream().allMatch(word -> word.matches("[!-~]{1,128}")));
-          return found;
-        },
-        value -> String.join(",", value));
+    return list(
+        max,
+        "beginnings of ids, 1 to 128 printable characters without blanks",
+        all -> all.stream().allMatch(word -> word.matches("[!-~]{1,128}")));
   }
 
   private static List<String> words(String text, int max) {
@@ -232,16 +200,15 @@ final class Kinds {
     return List.copyOf(found);
   }
 
-  private static String url(String text) {
+  private static boolean isUrl(String text) {
     URI uri = URI.create(text);
-    require("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()));
-    require(uri.getHost() != null && uri.getUserInfo() == null && text.length() <= 2048);
-    return text;
+    boolean isHttp = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
+    return isHttp && uri.getHost() != null && uri.getUserInfo() == null && text.length() <= 2048;
   }
 
   /** Hexadecimal digits; empty when not given. */
   static Kind<byte[]> hex() {
-    return new Of<>(
+    return new Kind<>(
         "%d to %d hexadecimal digits".formatted(2 * SECRET_BYTES_MIN, 2 * SECRET_BYTES_MAX),
         text -> {
           byte[] value = HexFormat.of().parseHex(text);
@@ -255,7 +222,7 @@ final class Kinds {
 
   /** Keys of the seal between nodes, as text; empty when not given. */
   static Kind<String> keys() {
-    return new Of<>(
+    return new Kind<>(
         "1 to 16 of id:base64 (ids 1 to 255, keys of 16 or 32 bytes) and one cluster:ID, separated"
             + " by commas",
         text -> {

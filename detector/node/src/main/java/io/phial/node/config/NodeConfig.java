@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of one node, all within their bounds. Immutable. {@code docs/configuration.md} gives
- * both directions of each trade-off.
+ * both directions of each trade-off. A fixed or derived limit is a method, unless it depends on
+ * another group or tests vary it.
  */
 public record NodeConfig(
     Node node,
@@ -60,18 +61,24 @@ public record NodeConfig(
    *     a name, which stands for all its addresses
    * @param view where the shared view lives; never {@link ViewKind#AUTO} any more
    * @param operationTimeout an operation on the shared view fails after this long
-   * @param startTimeout joining takes at most this long
    * @param checkpoint how often the records of living clients are written again
-   * @param takeoverSpread over how long the deadlines of clients taken over are spread
    */
   public record Cluster(
       String name,
       List<Endpoint> join,
       ViewKind view,
       Duration operationTimeout,
-      Duration startTimeout,
-      Duration checkpoint,
-      Duration takeoverSpread) {}
+      Duration checkpoint) {
+    /** Time limit for joining. */
+    public Duration startTimeout() {
+      return Duration.ofSeconds(60);
+    }
+
+    /** Deadlines of clients that were taken over are spread over this time. */
+    public Duration takeoverSpread() {
+      return Duration.ofSeconds(1);
+    }
+  }
 
   /**
    * The nodes' own beats.
@@ -81,8 +88,6 @@ public record NodeConfig(
    * @param keys of the seal; null only without any seal
    * @param keysFile where the keys came from and may change; empty for nowhere
    * @param keysReload how often that file is read again
-   * @param bytesPerSecondMax of the membership's frames; rosters and rumours give way, never beats
-   * @param connectionsMax connections of other nodes; more are closed
    * @param idleTimeout a connection without traffic is closed after this long
    */
   public record Gossip(
@@ -91,9 +96,17 @@ public record NodeConfig(
       @Nullable KeyRing keys,
       String keysFile,
       Duration keysReload,
-      int bytesPerSecondMax,
-      int connectionsMax,
-      Duration idleTimeout) {}
+      Duration idleTimeout) {
+    /** Budget of membership traffic; heartbeats are never held back. */
+    public int bytesPerSecondMax() {
+      return 262_144;
+    }
+
+    /** Most connections from other nodes. */
+    public int connectionsMax() {
+      return 1024;
+    }
+  }
 
   /**
    * The Hazelcast member inside this node.
@@ -108,24 +121,36 @@ public record NodeConfig(
    *
    * @param port 0 for any free one
    * @param tlsPort the same inside TLS; 0 for any free one, {@link Protocols#OFF} for none
-   * @param connectionsMax connections beyond are refused
-   * @param firstBeatTimeout a connection that has not beaten by then is closed
    */
-  public record Tcp(int port, int tlsPort, int connectionsMax, Duration firstBeatTimeout) {}
+  public record Tcp(int port, int tlsPort) {
+    /** Connections beyond this are refused. */
+    public int connectionsMax() {
+      return Limits.byHeap(100_000);
+    }
+
+    /** A connection without a heartbeat is closed after this time. */
+    public Duration firstBeatTimeout() {
+      return Duration.ofSeconds(60);
+    }
+  }
 
   /**
    * Datagrams of clients.
    *
    * @param port 0 for any free one
    * @param registrationsPerSecondMax registrations beyond are told to come back later
-   * @param registrationsWaitingMax registrations that wait behind the beats of an event loop
-   * @param receiveBufferBytes what the kernel holds for each event loop
    */
-  public record Udp(
-      int port,
-      int registrationsPerSecondMax,
-      int registrationsWaitingMax,
-      int receiveBufferBytes) {}
+  public record Udp(int port, int registrationsPerSecondMax) {
+    /** Registrations that may wait at one event loop. */
+    public int registrationsWaitingMax() {
+      return 16_384;
+    }
+
+    /** Size of the kernel buffer of each event loop. */
+    public int receiveBufferBytes() {
+      return Limits.byHeap(4 << 20);
+    }
+  }
 
   /**
    * The HTTP API.
@@ -159,34 +184,28 @@ public record NodeConfig(
   /**
    * How nodes are judged.
    *
-   * @param tick how often the membership looks at what is due
    * @param interval time between two beats to an observer
    * @param observers how many observers a node has at most
    * @param suspectPhi an observer accuses at this phi
-   * @param unreachablePhi the fused phi of UNREACHABLE
    * @param stability how long UNREACHABLE must last before DEAD
    */
-  public record Members(
-      Duration tick,
-      Duration interval,
-      int observers,
-      double suspectPhi,
-      double unreachablePhi,
-      Duration stability) {}
+  public record Members(Duration interval, int observers, double suspectPhi, Duration stability) {
+    /** How often deadlines are checked. */
+    public Duration tick() {
+      return Duration.ofMillis(Math.min(50, interval.toMillis() / 10));
+    }
+  }
 
   /**
    * How clients are judged.
    *
    * @param max clients that this node holds at most; registrations beyond are refused
-   * @param tick how often deadlines are looked at
-   * @param stall a tick later than this means that this node itself stood still
    * @param suspectPhi threshold of SUSPECT
    * @param deadPhi threshold of DEAD, at least {@code suspectPhi}
    * @param graceIntervals DEAD by silence never before this many intervals
    * @param graceMin DEAD by silence never before this long
    * @param reconnectGrace how long a named client may take to come back after its connection closed
    * @param redirect whether clients are told which node to go to
-   * @param learnIntervalMax assumed interval of a client that declares none
    * @param deadRetention how long a DEAD or LEFT client stays listed
    * @param intervalMin shortest interval that a client is told to keep
    * @param intervalMax longest interval that a client is told to keep
@@ -195,49 +214,64 @@ public record NodeConfig(
    * @param registrationsPerSecondMax datagram clients that may register in a second; others are
    *     told when to come back
    * @param connectsPerSecondMax named connections in a second, likewise
-   * @param tenantPerSecondMax of either those of one tenant
-   * @param tenantsMax tenants that are told apart for that
-   * @param retryAfterMax nobody is told to come back later than after this long
-   * @param sentAwayMax clients sent away that are remembered for those who judge them
-   * @param queueMax what waits for one event loop that judges clients
    * @param secret key of the clients' message authentication
    * @param secretsAccepted others that clients may still, or already, have keys of
    * @param profiles of kinds of clients, by number from 1 on
    */
   public record Clients(
       int max,
-      Duration tick,
-      Duration stall,
       double suspectPhi,
       double deadPhi,
       double graceIntervals,
       Duration graceMin,
       Duration reconnectGrace,
       boolean redirect,
-      Duration learnIntervalMax,
       Duration deadRetention,
       Duration intervalMin,
       Duration intervalMax,
       double busyMax,
       int registrationsPerSecondMax,
       int connectsPerSecondMax,
-      int tenantPerSecondMax,
-      int tenantsMax,
-      Duration retryAfterMax,
-      int sentAwayMax,
-      int queueMax,
       Secret secret,
       List<Secret> secretsAccepted,
-      List<Profile> profiles) {}
+      List<Profile> profiles) {
+    /** Registrations or connections per second of one tenant. */
+    public int tenantPerSecondMax() {
+      return Limits.admissionsPerSecond(registrationsPerSecondMax);
+    }
+
+    /** Tenants that admission tells apart. */
+    public int tenantsMax() {
+      return Limits.byHeap(1024);
+    }
+
+    /** Longest time that a client is told to wait. */
+    public Duration retryAfterMax() {
+      return Duration.ofSeconds(60);
+    }
+
+    /** How many deferred clients are remembered. */
+    public int sentAwayMax() {
+      return Limits.byHeap(100_000);
+    }
+
+    /** Tasks that may wait for one event loop. */
+    public int queueMax() {
+      return 65_536;
+    }
+  }
 
   /**
    * The cluster's log of verdict changes.
    *
    * @param capacity newest events kept by the cluster; the same on all nodes
-   * @param queueMax events of this node that wait for the log at most; beyond it the oldest is
-   *     dropped and counted
    */
-  public record Events(int capacity, int queueMax) {}
+  public record Events(int capacity) {
+    /** Events that may wait for the log; beyond this the oldest is dropped. */
+    public int queueMax() {
+      return Math.max(Limits.byHeap(65_536), capacity);
+    }
+  }
 
   /**
    * Who is told of verdict changes by HTTP.

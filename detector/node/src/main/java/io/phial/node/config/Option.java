@@ -1,9 +1,11 @@
 package io.phial.node.config;
 
+import java.util.List;
 import java.util.Locale;
 
 /**
- * One setting: its name in files, its environment name, its bound and its default. Immutable.
+ * One setting: its name in files, flags, environment name, bound, default and help. It does not
+ * change after its declaration.
  *
  * @param <T> the value
  */
@@ -11,13 +13,43 @@ public final class Option<T> {
   private final String name;
   private final Kind<T> kind;
   private final String defaultText;
-  private final boolean secret;
+  private boolean secret;
+  private String alias = "";
+  private String help = "";
 
-  Option(String name, Kind<T> kind, String defaultText, boolean secret) {
+  Option(String name, Kind<T> kind, String defaultText) {
     this.name = name;
     this.kind = kind;
     this.defaultText = defaultText;
-    this.secret = secret;
+  }
+
+  Option<T> secret() {
+    secret = true;
+    return this;
+  }
+
+  Option<T> alias(String flag) {
+    alias = flag;
+    return this;
+  }
+
+  Option<T> help(String text) {
+    help = text;
+    return this;
+  }
+
+  /** One sentence that says what it is, then the trade-off. In Markdown. */
+  public String help() {
+    return help;
+  }
+
+  /** Its flags, such as {@code --gossip-port}. A secret has none: other users can read flags. */
+  public List<String> flags() {
+    if (secret) {
+      return List.of();
+    }
+    String flag = "--" + name.replace('.', '-');
+    return alias.isEmpty() ? List.of(flag) : List.of(alias, flag);
   }
 
   /** Its name in files, messages and after {@code --set}: {@code gossip.port}. */

@@ -4,16 +4,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
-/** Every setting of a node. {@code docs/configuration.md} says what each is for. */
+/**
+ * Declares every setting of a node, once. Its flag, environment name, validation, help and row in
+ * {@code docs/configuration.md} all come from here. Profile fields are in {@link ProfileOptions}.
+ */
 public final class Options {
   /** What the environment names of all options begin with. */
   public static final String ENVIRONMENT_PREFIX = "PHIAL_";
 
+  private static final int TYPOS_MAX = 2;
   static final int HOSTS_MAX = 64;
   static final int TARGETS_MAX = 10_000;
 
@@ -21,224 +23,272 @@ public final class Options {
   private static final List<Option<?>> OPTIONS = new ArrayList<>();
 
   /** This node's own name. */
-  public static final Option<String> NODE_ID = add("node.id", Kinds.label(1, 64), HostName.find());
+  public static final Option<String> NODE_ID =
+      option("node.id", Kinds.label(1, 64), HostName.find())
+          .alias("--id")
+          .help(
+              "Unique name of this node. Use one that survives restarts, such as a "
+                  + "StatefulSet's pod name.");
 
-  static final Option<String> NODE_ZONE = add("node.zone", Kinds.label(0, 64), "");
-  static final Option<Integer> NODE_CAPACITY = add("node.capacity", Kinds.integer(1, 1000), "100");
-  static final Option<String> NODE_BIND = add("node.bind", Kinds.address(false), "127.0.0.1");
-  static final Option<String> NODE_ADVERTISE = add("node.advertise", Kinds.address(true), "");
+  static final Option<String> NODE_ZONE =
+      option("node.zone", Kinds.label(0, 64), "")
+          .alias("--zone")
+          .help(
+              "Failure domain. Set: observers and takeovers are spread over zones. Empty: "
+                  + "losing a rack may silence all observers of a node.");
+  static final Option<Integer> NODE_CAPACITY =
+      option("node.capacity", Kinds.integer(1, 1000), "100")
+          .help("Weight relative to other nodes. Higher: more clients here. Lower: fewer.");
+  static final Option<String> NODE_BIND =
+      option("node.bind", Kinds.address(false), "127.0.0.1")
+          .alias("--bind")
+          .help(
+              "Address to listen on. A wildcard needs `node.advertise`, and UDP replies may"
+                  + " then come from another address, which some firewalls drop.");
+  static final Option<String> NODE_ADVERTISE =
+      option("node.advertise", Kinds.address(true), "")
+          .alias("--advertise")
+          .help("Address that others use to reach this node. Empty: `node.bind`.");
   static final Option<Integer> NODE_EVENT_LOOPS =
-      add("node.event-loops", Kinds.integer(0, 64), "0");
+      option("node.event-loops", Kinds.integer(0, 64), "0")
+          .help(
+              "Threads that judge clients, 0 for one per processor. More: more heartbeats "
+                  + "per second. Fewer: less memory. One is enough for 100,000 clients.");
   static final Option<Boolean> NODE_NATIVE_TRANSPORT =
-      add("node.native-transport", Kinds.truth(), "true");
+      option("node.native-transport", Kinds.truth(), "true")
+          .help("Use epoll where it loads. Turn it off where native code is forbidden.");
   static final Option<Duration> NODE_STOP_TIMEOUT =
-      add("node.stop-timeout", Kinds.duration("1s", "60s"), "10s");
+      option("node.stop-timeout", Kinds.duration("1s", "60s"), "10s")
+          .help(
+              "Time limit of a graceful stop. Longer: more time to hand over. Shorter: "
+                  + "exits sooner. Keep it below the supervisor's grace period.");
 
-  static final Option<String> NODE_DATA_DIR = add("node.data-dir", Kinds.path(), "");
+  static final Option<String> NODE_DATA_DIR =
+      option("node.data-dir", Kinds.path(), "")
+          .help(
+              "Directory for this node's snapshots. Empty: restarting all nodes at once "
+                  + "forgets the clients.");
 
-  static final Option<String> CLUSTER_NAME = add("cluster.name", Kinds.label(1, 64), "phial");
-  static final Option<List<String>> JOIN = add("join", Kinds.hosts(HOSTS_MAX), "");
+  static final Option<String> CLUSTER_NAME =
+      option("cluster.name", Kinds.label(1, 64), "phial")
+          .alias("--cluster")
+          .help("Name of the cluster. Nodes ignore traffic from other clusters.");
+  static final Option<List<String>> JOIN =
+      option("join", Kinds.hosts(HOSTS_MAX), "")
+          .help(
+              "Nodes to find the cluster by; may include this one. A name stands for all "
+                  + "its addresses. Add a gossip port only if it differs from this node's; "
+                  + "`hazelcast.port` must then differ by as much.");
   static final Option<ViewKind> CLUSTER_VIEW =
-      add("cluster.view", Kinds.choice(ViewKind.class), "auto");
-  static final Option<Duration> CLUSTER_OPERATION_TIMEOUT =
-      add("cluster.operation-timeout", Kinds.duration("100ms", "60s"), "8s");
-  static final Option<Duration> CLUSTER_START_TIMEOUT =
-      add("cluster.start-timeout", Kinds.duration("5s", "10m"), "60s");
+      option("cluster.view", Kinds.choice(ViewKind.class), "auto")
+          .alias("--view")
+          .help(
+              "Where shared state lives. `embedded` saves about 45 MiB, but no node takes "
+                  + "over another's clients. `auto` means `hazelcast` if `join` is set; set "
+                  + "`hazelcast` on a first node that has no `join`.");
   static final Option<Duration> CLUSTER_CHECKPOINT =
-      add("cluster.checkpoint", Kinds.duration("1s", "10m"), "10s");
-  static final Option<Duration> CLUSTER_TAKEOVER_SPREAD =
-      add("cluster.takeover-spread", Kinds.duration("0s", "60s"), "1s");
+      option("cluster.checkpoint", Kinds.duration("1s", "10m"), "10s")
+          .help(
+              "How often client statistics and snapshots are saved. Longer: less traffic. "
+                  + "Shorter: fresher data after a takeover or restart.");
 
-  static final Option<Integer> GOSSIP_PORT = add("gossip.port", Kinds.integer(1, 65535), "7946");
+  static final Option<Integer> GOSSIP_PORT =
+      option("gossip.port", Kinds.integer(1, 65535), "7946")
+          .help("UDP and TCP port for other nodes.");
   static final Option<SealKind> GOSSIP_SEAL =
-      add("gossip.seal", Kinds.choice(SealKind.class), "sealed");
-  static final Option<String> GOSSIP_KEYS = keys("gossip.keys");
-  static final Option<String> GOSSIP_KEYS_FILE = add("gossip.keys-file", Kinds.path(), "");
-  static final Option<Duration> GOSSIP_KEYS_RELOAD =
-      add("gossip.keys-reload", Kinds.duration("100ms", "1h"), "5s");
-  static final Option<Integer> GOSSIP_BYTES_MAX =
-      add("gossip.bytes-per-second-max", Kinds.integer(4096, 1_000_000_000), "262144");
-  static final Option<Integer> GOSSIP_CONNECTIONS_MAX =
-      add("gossip.connections-max", Kinds.integer(16, 65_535), "1024");
-  static final Option<Duration> GOSSIP_IDLE_TIMEOUT =
-      add("gossip.idle-timeout", Kinds.duration("3s", "1h"), "60s");
+      option("gossip.seal", Kinds.choice(SealKind.class), "sealed")
+          .help(
+              "Encryption between nodes. `sealed` requires AES-GCM. For migration, `mixed` "
+                  + "encrypts but also accepts plain text. `plain` protects nothing.");
+  static final Option<String> GOSSIP_KEYS =
+      option("gossip.keys", Kinds.keys(), "")
+          .secret()
+          .help(
+              "Keys and cluster id from `phial keygen`, the same on all nodes. The first "
+                  + "key encrypts; all decrypt. Needed when `join` names other nodes.");
+  static final Option<String> GOSSIP_KEYS_FILE =
+      option("gossip.keys-file", Kinds.path(), "")
+          .help("File to use instead of `gossip.keys`. It is reloaded every 5 s.");
 
   static final Option<Integer> HAZELCAST_PORT =
-      add("hazelcast.port", Kinds.integer(1, 65535), "5701");
+      option("hazelcast.port", Kinds.integer(1, 65535), "5701")
+          .help("TCP port of Hazelcast. It has no TLS: open it to nodes only.");
   static final Option<Integer> HAZELCAST_BUS_PORT =
-      add("hazelcast.bus-port", Kinds.integer(0, 65535), "0");
+      option("hazelcast.bus-port", Kinds.integer(0, 65535), "0")
+          .help("TCP port of the event bus. Fix it if a firewall separates the nodes.");
 
-  static final Option<Integer> TCP_PORT = add("tcp.port", Kinds.integer(0, 65535), "7070");
-  static final Option<Integer> TCP_TLS_PORT = add("tcp.tls-port", Kinds.port(), "off");
-  static final Option<Integer> TCP_CONNECTIONS_MAX =
-      add("tcp.connections-max", Kinds.integer(1, 1_000_000), "100000");
-  static final Option<Duration> TCP_FIRST_BEAT_TIMEOUT =
-      add("tcp.first-beat-timeout", Kinds.duration("1s", "1h"), "60s");
-  static final Option<Integer> UDP_PORT = add("udp.port", Kinds.integer(0, 65535), "7070");
-  static final Option<Integer> UDP_REGISTRATIONS_MAX =
-      add("udp.registrations-per-second-max", Kinds.integer(1, 1_000_000), "20000");
-  static final Option<Integer> UDP_WAITING_MAX =
-      add("udp.registrations-waiting-max", Kinds.integer(16, 1_000_000), "16384");
-  static final Option<Integer> UDP_RECEIVE_BUFFER =
-      add("udp.receive-buffer-bytes", Kinds.integer(65_536, 1_073_741_824), "4194304");
+  static final Option<Integer> TCP_PORT =
+      option("tcp.port", Kinds.integer(0, 65535), "7070").help("Port for TCP heartbeats.");
+  static final Option<Integer> TCP_TLS_PORT =
+      option("tcp.tls-port", Kinds.port(), "off")
+          .help("Port for TCP heartbeats over TLS. Needs `tls.cert` and `tls.key`.");
+  static final Option<Integer> UDP_PORT =
+      option("udp.port", Kinds.integer(0, 65535), "7070").help("Port for UDP heartbeats.");
 
-  static final Option<Integer> HTTP_PORT = add("http.port", Kinds.integer(0, 65535), "8080");
-  static final Option<Integer> HTTP_TLS_PORT = add("http.tls-port", Kinds.port(), "off");
-  static final Option<Integer> HTTP_CONNECTIONS_MAX =
-      add("http.connections-max", Kinds.integer(1, 100_000), "1024");
-  static final Option<Duration> HTTP_IDLE_TIMEOUT =
-      add("http.idle-timeout", Kinds.duration("1s", "1h"), "60s");
-  static final Option<Integer> HTTP_FORWARDS_MAX =
-      add("http.forwards-max", Kinds.integer(1, 100_000), "1024");
+  static final Option<Integer> HTTP_PORT =
+      option("http.port", Kinds.integer(0, 65535), "8080").help("Port of the HTTP API.");
+  static final Option<Integer> HTTP_TLS_PORT =
+      option("http.tls-port", Kinds.port(), "off")
+          .help("Port of the HTTP API over TLS. Needs `tls.cert` and `tls.key`.");
   static final Option<Duration> HTTP_QUERY_TIMEOUT =
-      add("http.query-timeout", Kinds.duration("100ms", "30s"), "3s");
-  static final Option<Integer> HTTP_READERS_MAX =
-      add("http.event-readers-max", Kinds.integer(0, 10_000), "64");
+      option("http.query-timeout", Kinds.duration("100ms", "30s"), "3s")
+          .help(
+              "Time until a query fails with 503. Longer: complete answers while a node "
+                  + "hangs. Shorter: callers wait less.");
   static final Option<Duration> HTTP_EVENT_KEEP_ALIVE =
-      add("http.event-keep-alive", Kinds.duration("100ms", "5m"), "15s");
+      option("http.event-keep-alive", Kinds.duration("100ms", "5m"), "15s")
+          .help(
+              "Time between comments on a quiet event stream. Longer: less traffic. "
+                  + "Shorter: proxies keep it open and readers notice a broken one sooner.");
 
-  static final Option<Integer> HEALTH_PORT = add("health.port", Kinds.integer(0, 65535), "0");
-  static final Option<Integer> WEBSOCKET_PORT = add("websocket.port", Kinds.port(), "off");
-  static final Option<Integer> WEBSOCKET_TLS_PORT = add("websocket.tls-port", Kinds.port(), "off");
-  static final Option<Integer> WEBSOCKET_CONNECTIONS_MAX =
-      add("websocket.connections-max", Kinds.integer(1, 1_000_000), "100000");
-  static final Option<Duration> WEBSOCKET_INTERVAL =
-      add("websocket.interval", Kinds.duration("100ms", "1h"), "15s");
+  static final Option<Integer> HEALTH_PORT =
+      option("health.port", Kinds.integer(0, 65535), "0")
+          .help("Extra port for `/livez`, `/readyz` and `/metrics` only. 0 opens none.");
+  static final Option<Integer> WEBSOCKET_PORT =
+      option("websocket.port", Kinds.port(), "off")
+          .help("Port for WebSocket clients, such as 7071.");
+  static final Option<Integer> WEBSOCKET_TLS_PORT =
+      option("websocket.tls-port", Kinds.port(), "off")
+          .help("Port for WebSocket over TLS. Needs `tls.cert` and `tls.key`.");
 
-  static final Option<Integer> MQTT_PORT = add("mqtt.port", Kinds.port(), "off");
-  static final Option<Integer> MQTT_TLS_PORT = add("mqtt.tls-port", Kinds.port(), "off");
-  static final Option<Integer> MQTT_CONNECTIONS_MAX =
-      add("mqtt.connections-max", Kinds.integer(1, 1_000_000), "100000");
-  static final Option<Duration> MQTT_KEEP_ALIVE_MAX =
-      add("mqtt.keep-alive-max", Kinds.duration("1s", "18h"), "5m");
-  static final Option<Integer> MQTT_MESSAGE_BYTES_MAX =
-      add("mqtt.message-bytes-max", Kinds.integer(256, 1_048_576), "8192");
-  static final Option<Integer> MQTT_SUBSCRIPTIONS_MAX =
-      add("mqtt.subscriptions-max", Kinds.integer(0, 1_000), "16");
-  static final Option<Integer> MQTT_SUBSCRIBERS_MAX =
-      add("mqtt.subscribers-max", Kinds.integer(0, 100_000), "256");
-  static final Option<Integer> MQTT_RETAINED_MAX =
-      add("mqtt.retained-max", Kinds.integer(0, 100_000), "1024");
+  static final Option<Integer> MQTT_PORT =
+      option("mqtt.port", Kinds.port(), "off").help("Port for MQTT clients, usually 1883.");
+  static final Option<Integer> MQTT_TLS_PORT =
+      option("mqtt.tls-port", Kinds.port(), "off")
+          .help("Port for MQTT over TLS. Needs `tls.cert` and `tls.key`.");
 
-  static final Option<Integer> GRPC_PORT = add("grpc.port", Kinds.port(), "off");
-  static final Option<Integer> GRPC_CONNECTIONS_MAX =
-      add("grpc.connections-max", Kinds.integer(1, 100_000), "256");
-  static final Option<Integer> GRPC_WATCHES_MAX =
-      add("grpc.watches-max", Kinds.integer(0, 100_000), "1024");
+  static final Option<Integer> GRPC_PORT =
+      option("grpc.port", Kinds.port(), "off")
+          .help("Port of the gRPC health service, such as 9090.");
 
-  static final Option<String> TLS_CERT = add("tls.cert", Kinds.path(), "");
-  static final Option<String> TLS_KEY = add("tls.key", Kinds.path(), "");
-  static final Option<Duration> TLS_RELOAD =
-      add("tls.reload", Kinds.duration("100ms", "1h"), "10s");
-  static final Option<Duration> SOCKETS_HANDSHAKE_TIMEOUT =
-      add("sockets.handshake-timeout", Kinds.duration("1s", "10m"), "10s");
-  static final Option<Duration> SOCKETS_KEEP_ALIVE_IDLE =
-      add("sockets.keep-alive-idle", Kinds.duration("0s", "2h"), "5m");
-  static final Option<Duration> SOCKETS_KEEP_ALIVE_INTERVAL =
-      add("sockets.keep-alive-interval", Kinds.duration("1s", "10m"), "30s");
-  static final Option<Integer> SOCKETS_KEEP_ALIVE_COUNT =
-      add("sockets.keep-alive-count", Kinds.integer(1, 100), "5");
-  static final Option<Duration> SOCKETS_USER_TIMEOUT =
-      add("sockets.user-timeout", Kinds.duration("0s", "2h"), "7m");
+  static final Option<String> TLS_CERT =
+      option("tls.cert", Kinds.path(), "")
+          .help("PEM file with the certificate chain. It is reloaded every 10 s.");
+  static final Option<String> TLS_KEY =
+      option("tls.key", Kinds.path(), "").help("PEM file with the private key (PKCS #8).");
 
   static final Option<List<ProbeTarget>> PROBE_TARGETS =
-      add("probe.targets", Kinds.targets(TARGETS_MAX), "");
-  static final Option<Integer> PROBE_CONCURRENCY_MAX =
-      add("probe.concurrency-max", Kinds.integer(1, 10_000), "64");
+      option("probe.targets", Kinds.targets(TARGETS_MAX), "")
+          .help(
+              "Services to probe because they send no heartbeats. Example: `db-1 "
+                  + "tcp://10.0.0.5:5432 interval=2s`. Give all nodes the same list.");
 
-  static final Option<Duration> MEMBER_TICK =
-      add("member.tick", Kinds.duration("1ms", "1s"), "50ms");
   static final Option<Duration> MEMBER_INTERVAL =
-      add("member.interval", Kinds.duration("20ms", "60s"), "500ms");
+      option("member.interval", Kinds.duration("20ms", "60s"), "500ms")
+          .help(
+              "Time between heartbeats of a node. Longer: less traffic. Shorter: a hang is "
+                  + "found sooner, in about three intervals.");
   static final Option<Integer> MEMBER_OBSERVERS =
-      add("member.observers", Kinds.integer(2, 16), "4");
+      option("member.observers", Kinds.integer(2, 16), "4")
+          .help("How many nodes watch each node. More: surer verdicts. Fewer: less traffic.");
   static final Option<Double> MEMBER_SUSPECT_PHI =
-      add("member.suspect-phi", Kinds.decimal(0.5, 16), "2.5");
-  static final Option<Double> MEMBER_UNREACHABLE_PHI =
-      add("member.unreachable-phi", Kinds.decimal(0.5, 32), "5");
+      option("member.suspect-phi", Kinds.decimal(0.5, 16), "2.5")
+          .help(
+              "Phi at which an observer suspects a node. UNREACHABLE needs a combined phi "
+                  + "of twice this. Higher: fewer false alarms. Lower: faster detection.");
   static final Option<Duration> MEMBER_STABILITY =
-      add("member.stability", Kinds.duration("100ms", "1h"), "3s");
+      option("member.stability", Kinds.duration("100ms", "1h"), "3s")
+          .help(
+              "How long a node is UNREACHABLE before it is DEAD. Longer: a paused node "
+                  + "stays a member. Shorter: its clients are taken over sooner.");
 
   static final Option<Integer> CLIENTS_MAX =
-      add("clients.max", Kinds.integer(1, 50_000_000), "1000000");
-  static final Option<Duration> CLIENTS_TICK =
-      add("clients.tick", Kinds.duration("1ms", "1s"), "10ms");
-  static final Option<Duration> CLIENTS_STALL =
-      add("clients.stall", Kinds.duration("10ms", "60s"), "250ms");
+      option("clients.max", Kinds.integer(1, 50_000_000), "1000000")
+          .help(
+              "Most clients on this node. Higher: room for more, at 64 bytes plus the name "
+                  + "each. Lower: a flood cannot exhaust the heap.");
   static final Option<Double> CLIENTS_SUSPECT_PHI =
-      add("clients.suspect-phi", Kinds.decimal(1, 16), "4");
+      option("clients.suspect-phi", Kinds.decimal(1, 16), "4")
+          .help(
+              "Threshold of SUSPECT. About one heartbeat in 10^phi causes a false alarm. "
+                  + "Higher: fewer false alarms. Lower: faster detection.");
   static final Option<Double> CLIENTS_DEAD_PHI =
-      add("clients.dead-phi", Kinds.decimal(1, 1000), "8");
+      option("clients.dead-phi", Kinds.decimal(1, 1000), "8")
+          .help(
+              "Threshold of DEAD, at least that of SUSPECT. Higher: slow clients survive. "
+                  + "Lower: faster detection.");
   static final Option<Double> CLIENTS_GRACE_INTERVALS =
-      add("clients.grace-intervals", Kinds.decimal(1, 1000), "4");
+      option("clients.grace-intervals", Kinds.decimal(1, 1000), "4")
+          .help(
+              "Fewest silent intervals before DEAD. More: tolerates pauses. Fewer: faster "
+                  + "detection.");
   static final Option<Duration> CLIENTS_GRACE_MIN =
-      add("clients.grace-min", Kinds.duration("0s", "1h"), "2s");
+      option("clients.grace-min", Kinds.duration("0s", "1h"), "2s")
+          .help(
+              "Shortest silence before DEAD. Longer: tolerates network pauses. Shorter: "
+                  + "faster detection at short intervals.");
   static final Option<Duration> CLIENTS_RECONNECT_GRACE =
-      add("clients.reconnect-grace", Kinds.duration("0s", "1h"), "3s");
-  static final Option<Boolean> CLIENTS_REDIRECT = add("clients.redirect", Kinds.truth(), "true");
-  static final Option<Duration> CLIENTS_LEARN_INTERVAL_MAX =
-      add("clients.learn-interval-max", Kinds.duration("1s", "1h"), "30s");
+      option("clients.reconnect-grace", Kinds.duration("0s", "1h"), "3s")
+          .help(
+              "Time a named client has to reconnect. It is SUSPECT meanwhile. Longer: "
+                  + "tolerates restarts and roaming. Shorter: crashes are found sooner.");
+  static final Option<Boolean> CLIENTS_REDIRECT =
+      option("clients.redirect", Kinds.truth(), "true")
+          .help(
+              "Tell connected clients which node to use. Turn it off behind a load balancer"
+                  + " or NAT, where clients cannot reach the nodes' own addresses.");
   static final Option<Duration> CLIENTS_DEAD_RETENTION =
-      add("clients.dead-retention", Kinds.duration("0s", "7d"), "10m");
-  static final Option<Duration> CLIENTS_INTERVAL_MIN =
-      add("clients.interval-min", Kinds.duration("10ms", "1h"), "50ms");
-  static final Option<Duration> CLIENTS_INTERVAL_MAX =
-      add("clients.interval-max", Kinds.duration("100ms", "1d"), "1d");
-  static final Option<Double> CLIENTS_BUSY_MAX =
-      add("clients.busy-max", Kinds.decimal(0.05, 1), "0.8");
+      option("clients.dead-retention", Kinds.duration("0s", "7d"), "10m")
+          .help(
+              "How long a DEAD or LEFT client stays listed. Longer: more history. Shorter: "
+                  + "less memory.");
   static final Option<Integer> CLIENTS_REGISTRATIONS_MAX =
-      add("clients.registrations-per-second-max", Kinds.integer(1, 1_000_000), "5000");
-  static final Option<Integer> CLIENTS_CONNECTS_MAX =
-      add("clients.connects-per-second-max", Kinds.integer(1, 1_000_000), "20000");
-  static final Option<Integer> CLIENTS_TENANT_MAX =
-      add("clients.tenant-per-second-max", Kinds.integer(1, 1_000_000), "20000");
-  static final Option<Integer> CLIENTS_TENANTS_MAX =
-      add("clients.tenants-max", Kinds.integer(16, 1_000_000), "1024");
-  static final Option<Duration> CLIENTS_RETRY_AFTER_MAX =
-      add("clients.retry-after-max", Kinds.duration("1s", "1h"), "1m");
-  static final Option<Integer> CLIENTS_SENT_AWAY_MAX =
-      add("clients.sent-away-max", Kinds.integer(1, 10_000_000), "100000");
-  static final Option<Integer> CLIENTS_QUEUE_MAX =
-      add("clients.queue-max", Kinds.integer(1_024, 16_777_216), "65536");
-  static final Option<Integer> CLIENTS_PAYLOAD_BYTES_MAX =
-      add("clients.payload-bytes-max", Kinds.integer(0, 4096), "256");
-  static final Option<Integer> CLIENTS_PAYLOADS_MAX =
-      add("clients.payloads-max", Kinds.integer(1, 1_000_000), "100000");
-  static final Option<byte[]> CLIENTS_SECRET = secret("clients.secret");
-  static final Option<String> CLIENTS_SECRET_FILE = add("clients.secret-file", Kinds.path(), "");
+      option("clients.registrations-per-second-max", Kinds.integer(1, 1_000_000), "5000")
+          .help(
+              "UDP and HTTP registrations per second on this node. Higher: a fleet returns "
+                  + "sooner after an outage. Lower: a storm disturbs other clients less.");
+  static final Option<byte[]> CLIENTS_SECRET =
+      option("clients.secret", Kinds.hex(), "")
+          .secret()
+          .help(
+              "Key that authenticates heartbeats, the same on all nodes. Empty: anyone who "
+                  + "knows `cluster.name` can forge them.");
+  static final Option<String> CLIENTS_SECRET_FILE =
+      option("clients.secret-file", Kinds.path(), "")
+          .help(
+              "File to use instead of `clients.secret`. Keys on further lines are accepted "
+                  + "too, for rotation.");
 
   static final Option<List<String>> PROFILES_CUSTOM =
-      add(ProfileOptions.LIST, Kinds.profiles(ProfileOptions.CUSTOM_MAX), "");
+      option("profiles.custom", Kinds.profiles(ProfileOptions.CUSTOM_MAX), "")
+          .help(
+              "Names of your own profiles. Each starts with the defaults of `service`. Only"
+                  + " append, in the same order on all nodes.");
 
   static {
     ProfileOptions.NAMES.forEach(name -> OPTIONS.addAll(ProfileOptions.of(name)));
   }
 
   static final Option<LogFormat> LOG_FORMAT =
-      add("log.format", Kinds.choice(LogFormat.class), "text");
-  static final Option<LogLevel> LOG_LEVEL = add("log.level", Kinds.choice(LogLevel.class), "info");
-  static final Option<LogLevel> LOG_LIBRARIES_LEVEL =
-      add("log.libraries-level", Kinds.choice(LogLevel.class), "warn");
-  static final Option<Boolean> EVENTS_PRINT = add("events.print", Kinds.truth(), "false");
+      option("log.format", Kinds.choice(LogFormat.class), "text")
+          .help("Format of the log on stderr: `text` for people, `json` for collectors.");
+  static final Option<LogLevel> LOG_LEVEL =
+      option("log.level", Kinds.choice(LogLevel.class), "info")
+          .help(
+              "Detail of the log. `warn` omits verdict changes. `trace` adds the info lines"
+                  + " of Hazelcast, Vert.x and Netty.");
+  static final Option<Boolean> EVENTS_PRINT =
+      option("events.print", Kinds.truth(), "false")
+          .alias("--print-events")
+          .help("Print one JSON line to stdout for each verdict change.");
   static final Option<Integer> EVENTS_CAPACITY =
-      add("events.capacity", Kinds.integer(16, 1_000_000), "16384");
-  static final Option<Integer> EVENTS_QUEUE_MAX =
-      add("events.queue-max", Kinds.integer(16, 10_000_000), "65536");
+      option("events.capacity", Kinds.integer(16, 1_000_000), "16384")
+          .help(
+              "Events kept in the log, the same on all nodes. More: readers can be away "
+                  + "longer. Fewer: less memory (500 bytes per event and copy).");
 
-  static final Option<List<String>> WEBHOOKS_URLS = add("webhooks.urls", Kinds.urls(16), "");
-  static final Option<byte[]> WEBHOOKS_SECRET = secret("webhooks.secret");
-  static final Option<String> WEBHOOKS_SECRET_FILE = add("webhooks.secret-file", Kinds.path(), "");
-  static final Option<Duration> WEBHOOKS_TIMEOUT =
-      add("webhooks.timeout", Kinds.duration("100ms", "60s"), "10s");
-  static final Option<Duration> WEBHOOKS_PAUSE_MAX =
-      add("webhooks.pause-max", Kinds.duration("1s", "1h"), "1m");
-
-  private static final Map<String, Option<?>> BY_NAME =
-      OPTIONS.stream().collect(Collectors.toUnmodifiableMap(Option::name, Function.identity()));
-
-  private static final Map<String, Option<?>> BY_ENVIRONMENT_NAME =
-      OPTIONS.stream()
-          .collect(Collectors.toUnmodifiableMap(Option::environmentName, Function.identity()));
+  static final Option<List<String>> WEBHOOKS_URLS =
+      option("webhooks.urls", Kinds.urls(16), "")
+          .help(
+              "URLs that get every event, in order and at least once. Give all nodes the "
+                  + "same list.");
+  static final Option<byte[]> WEBHOOKS_SECRET =
+      option("webhooks.secret", Kinds.hex(), "")
+          .secret()
+          .help("Key that signs webhooks, the same on all nodes. Needed with `webhooks.urls`.");
+  static final Option<String> WEBHOOKS_SECRET_FILE =
+      option("webhooks.secret-file", Kinds.path(), "")
+          .help("File to use instead of `webhooks.secret`.");
 
   private Options() {}
 
@@ -256,35 +306,31 @@ public final class Options {
 
   /** The option of this name; any name of a further profile is known. */
   public static Optional<Option<?>> byName(String name) {
-    Option<?> known = BY_NAME.get(name);
-    return known == null ? ProfileOptions.byName(name) : Optional.of(known);
-  }
-
-  static Optional<Option<?>> byEnvironmentName(String name) {
-    return Optional.ofNullable(BY_ENVIRONMENT_NAME.get(name));
-  }
-
-  /** The known name that is most like an unknown one. */
-  static String nearest(String unknown) {
     return OPTIONS.stream()
-        .map(Option::name)
+        .filter(option -> option.name().equals(name))
+        .findFirst()
+        .or(() -> ProfileOptions.byName(name));
+  }
+
+  /** All settings except the fields of profiles. */
+  public static List<Option<?>> general() {
+    return OPTIONS.stream()
+        .filter(option -> ProfileOptions.profileOf(option.name()).isEmpty())
+        .toList();
+  }
+
+  /** What to tell someone who used an unknown name: a similar one, or where to look. */
+  static String advice(String unknown, Function<Option<?>, String> spelling) {
+    return OPTIONS.stream()
+        .map(spelling)
+        .filter(name -> Spelling.distance(name, unknown) <= TYPOS_MAX)
         .min(Comparator.comparingInt(name -> Spelling.distance(name, unknown)))
-        .orElseThrow();
+        .map(name -> "; did you mean " + name + "?")
+        .orElse("; docs/configuration.md lists the settings, CHANGELOG.md the removed ones");
   }
 
-  private static <T> Option<T> add(String name, Kind<T> kind, String defaultText) {
-    return enter(new Option<>(name, kind, defaultText, false));
-  }
-
-  private static Option<byte[]> secret(String name) {
-    return enter(new Option<>(name, Kinds.hex(), "", true));
-  }
-
-  private static Option<String> keys(String name) {
-    return enter(new Option<>(name, Kinds.keys(), "", true));
-  }
-
-  private static <T> Option<T> enter(Option<T> option) {
+  private static <T> Option<T> option(String name, Kind<T> kind, String defaultText) {
+    Option<T> option = new Option<>(name, kind, defaultText);
     OPTIONS.add(option);
     return option;
   }

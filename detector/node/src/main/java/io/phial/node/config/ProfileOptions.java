@@ -4,11 +4,8 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Profile;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 
 /**
  * The options of profiles, {@code profiles.<name>.<key>}: those of the four that are always there,
@@ -17,7 +14,6 @@ import java.util.function.Function;
  */
 final class ProfileOptions {
   static final String PREFIX = "profiles.";
-  static final String LIST = "profiles.custom";
   static final String MODEL = "service";
 
   /** Names of the profiles that are always there, by number from 1 on. */
@@ -28,65 +24,101 @@ final class ProfileOptions {
   private static final int IDS_MAX = 32;
 
   /** One key: its kind, and its default in each of {@link #NAMES}. */
-  record Key<T>(String name, Kind<T> kind, List<String> defaults) {}
+  record Key<T>(String name, Kind<T> kind, List<String> defaults, String help) {}
+
+  /** All keys in the order of their declaration. */
+  static final List<Key<?>> KEYS = new ArrayList<>();
 
   static final Key<Duration> INTERVAL_MIN =
-      duration("interval-min", "10ms", "1d", "250ms", "500ms", "20s", "1m");
+      key(
+          "interval-min",
+          Kinds.duration("10ms", "1d"),
+          List.of("250ms", "500ms", "20s", "1m"),
+          "Shortest interval that clients are told; 50 ms is the floor. Longer: less "
+              + "load. Shorter: faster detection.");
   static final Key<Duration> INTERVAL_MAX =
-      duration("interval-max", "10ms", "1d", "2s", "10s", "5m", "1h");
+      key(
+          "interval-max",
+          Kinds.duration("10ms", "1d"),
+          List.of("2s", "10s", "5m", "1h"),
+          "Longest foreground interval. Longer: saves battery. Shorter: faster " + "detection.");
   static final Key<Duration> DETECTION_TARGET =
-      duration("detection-target", "100ms", "7d", "4s", "6s", "4m", "20m");
+      key(
+          "detection-target",
+          Kinds.duration("100ms", "7d"),
+          List.of("4s", "6s", "4m", "20m"),
+          "Wanted time from the last heartbeat to DEAD; sets the interval of clients "
+              + "that declare none. Longer: less load. Shorter: faster detection.");
   static final Key<Double> SUSPECT_PHI =
-      new Key<>("suspect-phi", Kinds.decimal(1, 16), List.of("3", "4", "4", "4"));
+      key(
+          "suspect-phi",
+          Kinds.decimal(1, 16),
+          List.of("3", "4", "4", "4"),
+          "Threshold of SUSPECT. Higher: fewer false alarms. Lower: faster detection.");
   static final Key<Double> DEAD_PHI =
-      new Key<>("dead-phi", Kinds.decimal(1, 1000), List.of("8", "8", "8", "8"));
+      key(
+          "dead-phi",
+          Kinds.decimal(1, 1000),
+          List.of("8", "8", "8", "8"),
+          "Threshold of DEAD. Higher: slow clients survive. Lower: faster detection.");
   static final Key<Double> MISSED_MIN =
-      new Key<>("missed-beats-min", Kinds.decimal(1, 1000), List.of("3", "4", "3", "3"));
+      key(
+          "missed-beats-min",
+          Kinds.decimal(1, 1000),
+          List.of("3", "4", "3", "3"),
+          "Fewest silent intervals before DEAD. More: tolerates pauses. Fewer: faster "
+              + "detection.");
   static final Key<Duration> SILENCE_MIN =
-      duration("silence-min", "0s", "1d", "1s", "2s", "10s", "10s");
+      key(
+          "silence-min",
+          Kinds.duration("0s", "1d"),
+          List.of("1s", "2s", "10s", "10s"),
+          "Shortest silence before DEAD. Longer: tolerates pauses. Shorter: faster "
+              + "detection.");
   static final Key<Duration> BACKGROUND =
-      duration("background-interval", "0s", "1d", "30s", "0s", "4m", "0s");
+      key(
+          "background-interval",
+          Kinds.duration("0s", "1d"),
+          List.of("30s", "0s", "4m", "0s"),
+          "Interval in the background, 0s for no change. Longer: saves battery. "
+              + "Shorter: faster detection.");
   static final Key<Integer> PAYLOAD_MAX =
-      new Key<>("payload-bytes-max", Kinds.integer(0, 4096), List.of("64", "256", "256", "256"));
+      key(
+          "payload-bytes-max",
+          Kinds.integer(0, 4096),
+          List.of("64", "256", "256", "256"),
+          "Longest payload. Higher: clients can report more. Lower: less memory.");
   static final Key<Integer> LOAD_PRIORITY =
-      new Key<>("load-priority", Kinds.integer(0, 7), List.of("2", "1", "0", "0"));
+      key(
+          "load-priority",
+          Kinds.integer(0, 7),
+          List.of("2", "1", "0", "0"),
+          "Overload steps before its intervals are doubled. Higher: other profiles slow"
+              + " down first. Lower: this one does.");
   static final Key<List<String>> IDS =
-      new Key<>("ids", Kinds.prefixes(IDS_MAX), List.of("", "", "", ""));
-
-  /** All keys in the order of the documentation. */
-  static final List<Key<?>> KEYS =
-      List.of(
-          INTERVAL_MIN,
-          INTERVAL_MAX,
-          DETECTION_TARGET,
-          SUSPECT_PHI,
-          DEAD_PHI,
-          MISSED_MIN,
-          SILENCE_MIN,
-          BACKGROUND,
-          PAYLOAD_MAX,
-          LOAD_PRIORITY,
-          IDS);
+      key(
+          "ids",
+          Kinds.prefixes(IDS_MAX),
+          List.of("", "", "", ""),
+          "Clients that name no profile get this one if their id has one of these " + "prefixes.");
 
   private ProfileOptions() {}
 
-  private static Key<Duration> duration(String name, String min, String max, String... defaults) {
-    return new Key<>(name, Kinds.duration(min, max), List.of(defaults));
+  private static <T> Key<T> key(String name, Kind<T> kind, List<String> defaults, String help) {
+    Key<T> key = new Key<>(name, kind, defaults, help);
+    KEYS.add(key);
+    return key;
   }
 
   /** The options of one profile. */
   static List<Option<?>> of(String profile) {
-    List<Option<?>> options = new ArrayList<>();
-    for (Key<?> key : KEYS) {
-      options.add(option(profile, key));
-    }
-    return options;
+    return KEYS.stream().<Option<?>>map(key -> option(profile, key)).toList();
   }
 
-  private static <T> Option<T> option(String profile, Key<T> key) {
+  static <T> Option<T> option(String profile, Key<T> key) {
     int known = NAMES.indexOf(profile);
     String defaultText = key.defaults().get(known < 0 ? NAMES.indexOf(MODEL) : known);
-    return new Option<>(PREFIX + profile + "." + key.name(), key.kind(), defaultText, false);
+    return new Option<>(PREFIX + profile + "." + key.name(), key.kind(), defaultText);
   }
 
   /** The option of a further profile by this name, whether or not the profile is listed. */
@@ -114,42 +146,20 @@ final class ProfileOptions {
         && !profile.equals("custom");
   }
 
-  /** The options of listed profiles, by environment name. */
-  static Map<String, Option<?>> byEnvironmentName(List<String> profiles) {
-    Map<String, Option<?>> found = new LinkedHashMap<>();
-    profiles.forEach(
-        profile -> of(profile).forEach(option -> found.put(option.environmentName(), option)));
-    return found;
-  }
-
   /** Reads one profile from values that each passed their own bound. */
-  static Profile read(String name, Function<String, Object> values) {
-    Reader from = new Reader(name, values);
+  static Profile read(String name, ConfigRules values) {
     return new Profile(
         name,
-        from.get(INTERVAL_MIN).toNanos(),
-        from.get(INTERVAL_MAX).toNanos(),
-        from.get(DETECTION_TARGET).toNanos(),
-        from.get(SUSPECT_PHI),
-        from.get(DEAD_PHI),
-        from.get(MISSED_MIN),
-        from.get(SILENCE_MIN).toNanos(),
-        from.get(BACKGROUND).toNanos(),
-        from.get(PAYLOAD_MAX),
-        from.get(LOAD_PRIORITY),
-        from.get(IDS));
-  }
-
-  /** The values of one profile. */
-  record Reader(String profile, Function<String, Object> values) {
-    // Each value was put there by the option's own kind.
-    @SuppressWarnings("unchecked")
-    <T> T get(Key<T> key) {
-      return (T) values.apply(PREFIX + profile + "." + key.name());
-    }
-
-    <T> Option<T> option(Key<T> key) {
-      return ProfileOptions.option(profile, key);
-    }
+        values.of(option(name, INTERVAL_MIN)).toNanos(),
+        values.of(option(name, INTERVAL_MAX)).toNanos(),
+        values.of(option(name, DETECTION_TARGET)).toNanos(),
+        values.of(option(name, SUSPECT_PHI)),
+        values.of(option(name, DEAD_PHI)),
+        values.of(option(name, MISSED_MIN)),
+        values.of(option(name, SILENCE_MIN)).toNanos(),
+        values.of(option(name, BACKGROUND)).toNanos(),
+        values.of(option(name, PAYLOAD_MAX)),
+        values.of(option(name, LOAD_PRIORITY)),
+        values.of(option(name, IDS)));
   }
 }

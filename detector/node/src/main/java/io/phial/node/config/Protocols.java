@@ -22,73 +22,95 @@ public record Protocols(
    * The latest payload of each client.
    *
    * @param bytesMax longer ones are refused; 0 refuses all
-   * @param clientsMax clients of one node whose payload is kept; beyond, the oldest is forgotten
    */
-  public record Payloads(int bytesMax, int clientsMax) {}
+  public record Payloads(int bytesMax) {
+    /** Clients whose payload is kept; beyond this the oldest is forgotten. */
+    public int clientsMax() {
+      return Limits.byHeap(100_000);
+    }
+  }
 
   /**
-   * What the kernel does about connections whose other side is gone, and their encryption.
+   * Encryption of client connections.
    *
-   * @param handshakeTimeout a connection that has not said by then whose it is, is closed
-   * @param keepAliveIdle an idle connection is probed after this long; zero as the kernel is set
-   * @param keepAliveInterval between probes
-   * @param keepAliveCount probes without an answer that end the connection
-   * @param userTimeout unacknowledged data ends the connection after this long; zero as the kernel
-   *     is set
    * @param tlsCert PEM file of the certificates; empty for none
    * @param tlsKey PEM file of the key; empty for none
    * @param tlsReload how often the files are looked at
    */
-  public record Sockets(
-      Duration handshakeTimeout,
-      Duration keepAliveIdle,
-      Duration keepAliveInterval,
-      int keepAliveCount,
-      Duration userTimeout,
-      String tlsCert,
-      String tlsKey,
-      Duration tlsReload) {}
+  public record Sockets(String tlsCert, String tlsKey, Duration tlsReload) {}
 
   /**
    * Clients that beat over WebSocket.
    *
    * @param port 0 for any free one, {@link #OFF} for none
    * @param tlsPort the same inside TLS
-   * @param connectionsMax connections beyond are refused
-   * @param interval between the pings of this node to clients that declare none
    */
-  public record WebSocket(int port, int tlsPort, int connectionsMax, Duration interval) {}
+  public record WebSocket(int port, int tlsPort) {
+    /** Connections beyond this are refused. */
+    public int connectionsMax() {
+      return Limits.byHeap(100_000);
+    }
+
+    /** Time between pings to clients that declare no interval. */
+    public Duration interval() {
+      return Duration.ofSeconds(15);
+    }
+  }
 
   /**
    * Clients that speak MQTT.
    *
    * @param port 0 for any free one, {@link #OFF} for none
    * @param tlsPort the same inside TLS
-   * @param connectionsMax connections beyond are refused
-   * @param keepAliveMax longest keep alive that MQTT 5 clients are told to use
-   * @param messageBytesMax longest packet that is read
-   * @param subscriptionsMax filters of one connection
-   * @param subscribersMax connections with subscriptions
-   * @param retainedMax retained last wills
    */
-  public record Mqtt(
-      int port,
-      int tlsPort,
-      int connectionsMax,
-      Duration keepAliveMax,
-      int messageBytesMax,
-      int subscriptionsMax,
-      int subscribersMax,
-      int retainedMax) {}
+  public record Mqtt(int port, int tlsPort) {
+    /** Connections beyond this are refused. */
+    public int connectionsMax() {
+      return Limits.byHeap(100_000);
+    }
+
+    /** Longest keep alive of an MQTT 5 client. */
+    public Duration keepAliveMax() {
+      return Duration.ofMinutes(5);
+    }
+
+    /** Longest packet that is read. */
+    public int messageBytesMax() {
+      return 8192;
+    }
+
+    /** Most filters of one connection. */
+    public int subscriptionsMax() {
+      return 16;
+    }
+
+    /** Most connections with subscriptions. */
+    public int subscribersMax() {
+      return Limits.byProcessors(256);
+    }
+
+    /** Most retained last wills. */
+    public int retainedMax() {
+      return 1024;
+    }
+  }
 
   /**
    * The gRPC health service.
    *
    * @param port 0 for any free one, {@link #OFF} for none
-   * @param connectionsMax connections beyond are refused
-   * @param watchesMax open Watch calls
    */
-  public record Grpc(int port, int connectionsMax, int watchesMax) {}
+  public record Grpc(int port) {
+    /** Most open connections. */
+    public int connectionsMax() {
+      return Limits.byProcessors(256);
+    }
+
+    /** Most open Watch calls. */
+    public int watchesMax() {
+      return Limits.byProcessors(1024);
+    }
+  }
 
   /**
    * What this cluster probes.

@@ -102,14 +102,7 @@ final class YamlFile {
       mapping(name + ".", mapping, depth + 1);
     } else if (Options.byName(name).isEmpty()) {
       problems.add(
-          "unknown option "
-              + name
-              + " in "
-              + path
-              + at(line)
-              + "; did you mean "
-              + Options.nearest(name)
-              + "?");
+          "unknown option " + name + " in " + path + at(line) + Options.advice(name, Option::name));
     } else if (values.containsKey(name)) {
       problems.add(name + " must be given once in " + path + ", was given again" + at(line));
     } else {

@@ -46,8 +46,7 @@ final class GossipMeters {
       withheld.put(
           share,
           Counter.builder("phial.gossip.frames.withheld")
-              .description(
-                  "Frames not sent because gossip.bytes-per-second-max or a queue was full")
+              .description("Frames not sent because the byte budget was spent or a queue was full")
               .tag("share", share.name().toLowerCase(Locale.ROOT))
               .register(registry));
     }
@@ -55,8 +54,7 @@ final class GossipMeters {
     udpOut = bytes("out", "udp");
     tcpIn = bytes("in", "tcp");
     tcpOut = bytes("out", "tcp");
-    refused =
-        counter("connections.refused", "Connections closed because of gossip.connections-max");
+    refused = counter("connections.refused", "Connections closed because there were too many");
   }
 
   private Counter counter(String name, String description) {

@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The seal of this node's frames, and its keys while they change, for all who seal with them: the
- * file of {@code gossip.keys-file} is read again every {@code gossip.keys-reload}. A file that
- * cannot be used changes nothing, is told once and counted. Lives on the gossip loop.
+ * file of {@code gossip.keys-file} is read again every few seconds. A file that cannot be used
+ * changes nothing, is told once and counted. Lives on the gossip loop.
  *
  * <p>Datagrams and streams have a salt each, because a stream may arrive much later than datagrams
  * that were sealed after it; what was seen is remembered for both together.

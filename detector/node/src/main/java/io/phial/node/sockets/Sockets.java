@@ -21,33 +21,28 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Sockets {
   private static final long HANDSHAKE_MILLIS = 10_000;
+  private static final int KEEP_ALIVE_PROBES = 5;
 
-  private final Protocols.@Nullable Sockets config;
   private final @Nullable TlsFiles tls;
 
-  private Sockets(Protocols.@Nullable Sockets config, @Nullable TlsFiles tls) {
-    this.config = config;
+  private Sockets(@Nullable TlsFiles tls) {
     this.tls = tls;
   }
 
   /** As configured. */
   public static Sockets of(Vertx vertx, Protocols.Sockets config, MeterRegistry meters) {
     boolean encrypted = !config.tlsCert().isEmpty() && !config.tlsKey().isEmpty();
-    return new Sockets(config, encrypted ? new TlsFiles(vertx, config, meters) : null);
+    return new Sockets(encrypted ? new TlsFiles(vertx, config, meters) : null);
   }
 
-  /** As the system is set, without TLS. */
+  /** Without TLS. */
   public static Sockets plain() {
-    return new Sockets(null, null);
+    return new Sockets(null);
   }
 
   /** A connection that has not said by then whose it is, is closed; in nanoseconds. */
   public long handshakeNanosMax() {
-    return handshakeMillisMax() * 1_000_000;
-  }
-
-  private long handshakeMillisMax() {
-    return config == null ? HANDSHAKE_MILLIS : config.handshakeTimeout().toMillis();
+    return HANDSHAKE_MILLIS * 1_000_000;
   }
 
   /**
@@ -58,18 +53,10 @@ public final class Sockets {
    */
   public <T extends NetServerOptions> T plain(T options) {
     options.setTcpNoDelay(true).setTcpKeepAlive(true);
-    Protocols.Sockets kernel = config;
-    if (kernel != null) {
-      int idleSeconds = (int) kernel.keepAliveIdle().toSeconds();
-      if (idleSeconds > 0) {
-        options.setTcpKeepAliveIdleSeconds(idleSeconds);
-        options.setTcpKeepAliveIntervalSeconds((int) kernel.keepAliveInterval().toSeconds());
-        options.setTcpKeepAliveCount(kernel.keepAliveCount());
-      }
-      if (kernel.userTimeout().toMillis() > 0) {
-        options.setTcpUserTimeout((int) kernel.userTimeout().toMillis());
-      }
-    }
+    options.setTcpKeepAliveIdleSeconds(KernelTimes.INITIAL.idleSeconds());
+    options.setTcpKeepAliveIntervalSeconds(KernelTimes.INITIAL.intervalSeconds());
+    options.setTcpKeepAliveCount(KEEP_ALIVE_PROBES);
+    options.setTcpUserTimeout(KernelTimes.INITIAL.userTimeoutMillis());
     return options;
   }
 
@@ -81,20 +68,13 @@ public final class Sockets {
    * @param longestNanos the longest interval of the profile; 0 when it has none
    */
   public void suit(Channel connection, long longestNanos) {
-    Protocols.Sockets kernel = config;
-    if (kernel == null
-        || longestNanos == 0
-        || kernel.keepAliveIdle().isZero()
-        || !(connection instanceof EpollSocketChannel open)
-        || !open.isOpen()) {
+    if (longestNanos == 0 || !(connection instanceof EpollSocketChannel open) || !open.isOpen()) {
       return;
     }
-    KernelTimes times = KernelTimes.of(kernel, longestNanos);
+    KernelTimes times = KernelTimes.of(longestNanos);
     open.config().setTcpKeepIdle(times.idleSeconds());
     open.config().setTcpKeepIntvl(times.intervalSeconds());
-    if (times.userTimeoutMillis() > 0) {
-      open.config().setTcpUserTimeout(times.userTimeoutMillis());
-    }
+    open.config().setTcpUserTimeout(times.userTimeoutMillis());
   }
 
   /**
@@ -105,7 +85,7 @@ public final class Sockets {
   public <T extends NetServerOptions> T secure(T options) {
     plain(options).setSsl(true).setUseAlpn(false).setKeyCertOptions(requireTls().paths());
     options.setSslHandshakeTimeoutUnit(TimeUnit.MILLISECONDS);
-    options.setSslHandshakeTimeout(handshakeMillisMax());
+    options.setSslHandshakeTimeout(HANDSHAKE_MILLIS);
     return options;
   }
 

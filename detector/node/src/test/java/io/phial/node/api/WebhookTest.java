@@ -14,6 +14,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -90,16 +91,15 @@ class WebhookTest {
   }
 
   private static NodeConfig.Webhooks settings(String url) throws ConfigException {
-    return ConfigLoader.load(
-            null,
-            Map.of("PHIAL_WEBHOOKS_SECRET", SECRET),
-            Map.of(
-                "node.id", "n1",
-                "webhooks.urls", url,
-                "webhooks.timeout", "300ms",
-                "webhooks.pause-max", "1s"))
-        .config()
-        .webhooks();
+    NodeConfig.Webhooks loaded =
+        ConfigLoader.load(
+                null,
+                Map.of("PHIAL_WEBHOOKS_SECRET", SECRET),
+                Map.of("node.id", "n1", "webhooks.urls", url))
+            .config()
+            .webhooks();
+    return new NodeConfig.Webhooks(
+        loaded.urls(), loaded.secret(), Duration.ofMillis(300), Duration.ofSeconds(1));
   }
 
   private Webhook hook() {

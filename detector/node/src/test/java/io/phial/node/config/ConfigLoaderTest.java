@@ -152,12 +152,10 @@ class ConfigLoaderTest {
   @CsvSource(
       delimiter = ';',
       value = {
-        "member.tick=1ms;member.interval=20ms;member.stability=100ms;member.observers=2",
-        "member.tick=1s;member.interval=60s;member.stability=1h;member.observers=16",
-        "member.suspect-phi=0.5;member.unreachable-phi=0.5;clients.suspect-phi=1;clients.dead-phi=1",
-        "member.suspect-phi=16;member.unreachable-phi=32;clients.suspect-phi=16;clients.dead-phi=1000",
-        "clients.max=1;clients.tick=1ms;clients.stall=10ms;clients.learn-interval-max=1s",
-        "clients.max=50000000;clients.tick=1s;clients.stall=60s;clients.learn-interval-max=1h"
+        "member.interval=20ms;member.stability=100ms;member.observers=2;clients.grace-min=0s",
+        "member.interval=60s;member.stability=1h;member.observers=16;clients.grace-min=1h",
+        "member.suspect-phi=0.5;clients.max=1;clients.suspect-phi=1;clients.dead-phi=1",
+        "member.suspect-phi=16;clients.max=50000000;clients.suspect-phi=16;clients.dead-phi=1000"
       })
   void shouldAcceptOnlyWhatTheCoreAccepts(String a, String b, String c, String d)
       throws ConfigException {
@@ -209,10 +207,10 @@ class ConfigLoaderTest {
   @ParameterizedTest
   @CsvSource({"10", "10 ms", "-1s", "1.5", "1w", "ten", "''", "0.0001ns", "1e3s", "999999999d"})
   void shouldRefuseBadDurations(String value) {
-    assertThat(problems(Map.of("clients.tick", value)))
+    assertThat(problems(Map.of("member.interval", value)))
         .singleElement()
         .asString()
-        .startsWith("clients.tick must be a duration of 1ms to 1s (a number with ns, us")
+        .startsWith("member.interval must be a duration of 20ms to 60s (a number with ns, us")
         .endsWith("was " + (value.isEmpty() ? "empty" : value));
   }
 
@@ -241,11 +239,8 @@ class ConfigLoaderTest {
       delimiter = '|',
       textBlock =
           """
-          clients.stall|10ms|
-          member.tick|100ms|
-          member.tick|126ms|member.tick must be at most a quarter of member.interval (500ms), was 126ms
+          member.stability|500ms|
           member.stability|499ms|member.stability must be at least member.interval (500ms), was 499ms
-          http.idle-timeout|5s|http.idle-timeout must be at least http.event-keep-alive (15s), was 5s
           http.port|7946|http.port must be different from gossip.port, was 7946
           udp.port|7946|udp.port must be different from gossip.port, was 7946
           tcp.port|5701|tcp.port must be different from hazelcast.port, was 5701
@@ -262,7 +257,7 @@ class ConfigLoaderTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"clients.dead-phi,clients.suspect-phi", "member.unreachable-phi,member.suspect-phi"})
+  @CsvSource({"clients.dead-phi,clients.suspect-phi"})
   void shouldOrderThresholds(String upper, String lower) {
     assertThat(problems(Map.of(upper, "5", lower, "5.5")))
         .containsExactly(upper + " must be at least " + lower + " (5.5), was 5");
@@ -439,17 +434,6 @@ class ConfigLoaderTest {
     assertThat(loaded.config().http().port()).isEqualTo(8080);
     assertThat(loaded.warnings())
         .anyMatch(warning -> warning.startsWith("PHIAL_HTTP_PORT is ignored"));
-  }
-
-  @Test
-  void shouldWarnOfLikelyTyposInTheEnvironment() throws ConfigException {
-    ConfigLoader.Loaded loaded =
-        ConfigLoader.load(
-            null, Map.of("PHIAL_GOSIP_PORT", "1", "PHIAL_SOMETHING_ELSE", "x"), Map.of());
-
-    assertThat(loaded.warnings())
-        .contains("PHIAL_GOSIP_PORT is not a setting; did you mean PHIAL_GOSSIP_PORT?")
-        .noneMatch(warning -> warning.contains("SOMETHING"));
   }
 
   @Test

@@ -76,7 +76,7 @@ class DeskTest {
   void shouldNotDoubtAClientForTheTimeThatItWasToldToWait() {
     connect(first, mine).closed();
     first.turn();
-    Desk narrow = first.narrow("clients.connects-per-second-max");
+    Desk narrow = first.narrow("connectsPerSecondMax");
     List<Registration.Refused> refused = new ArrayList<>();
     for (int i = 0; i < 30; i++) {
       narrow.connect(tcp("crowd-" + i), (client, refusal) -> refused.add(refusal));
@@ -102,7 +102,7 @@ class DeskTest {
   /** The second node has no room for a client of the first one; gives what it tells it to wait. */
   private Duration sendAwayFromSecond(String id) {
     first.publisher.present(Set.of("n1", "n2"));
-    Desk narrow = second.narrow("clients.connects-per-second-max");
+    Desk narrow = second.narrow("connectsPerSecondMax");
     narrow.serve();
     List<Registration.Refused> refused = new ArrayList<>();
     for (int i = 0; i < 30; i++) {
@@ -164,7 +164,7 @@ class DeskTest {
 
   @Test
   void shouldSendNobodyAwayWhoseConnectionIsKnown() {
-    Desk narrow = first.narrow("clients.connects-per-second-max");
+    Desk narrow = first.narrow("connectsPerSecondMax");
     List<Registration.Refused> refused = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
       narrow.connect(tcp("crowd-" + i), (client, refusal) -> refused.add(refusal));

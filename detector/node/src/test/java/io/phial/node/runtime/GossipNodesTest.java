@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.core.wire.FrameCodec;
+import io.phial.node.config.ConfigOverride;
+import io.phial.node.config.NodeConfig;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -17,6 +19,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -45,21 +48,27 @@ class GossipNodesTest {
   }
 
   private PhialNode start(String id, Map<String, String> more) throws Exception {
-    Map<String, String> options = new HashMap<>();
-    options.put("join", "127.0.0.1:" + seed);
-    options.put("gossip.port", Integer.toString(nodes.isEmpty() ? seed : freePort()));
-    options.put("member.interval", "100ms");
-    options.put("member.tick", "10ms");
-    options.putAll(more);
-    PhialNode node = new PhialNode(config(id, options), "test");
+    return start(settings(id, more));
+  }
+
+  private PhialNode start(NodeConfig config) throws Exception {
+    PhialNode node = new PhialNode(config, "test");
     nodes.add(node);
     await(node.start());
     return node;
   }
 
+  private NodeConfig settings(String id, Map<String, String> more) {
+    Map<String, String> options = new HashMap<>();
+    options.put("join", "127.0.0.1:" + seed);
+    options.put("gossip.port", Integer.toString(nodes.isEmpty() ? seed : freePort()));
+    options.put("member.interval", "100ms");
+    options.putAll(more);
+    return ConfigOverride.with(config(id, options), "gossip.keysReload", Duration.ofMillis(100));
+  }
+
   private static Map<String, String> keys(Path file) {
-    return Map.of(
-        "gossip.keys", "", "gossip.keys-file", file.toString(), "gossip.keys-reload", "100ms");
+    return Map.of("gossip.keys", "", "gossip.keys-file", file.toString());
   }
 
   private static List<String> states(PhialNode node) throws Exception {
@@ -103,7 +112,10 @@ class GossipNodesTest {
 
   @Test
   void shouldKeepStrangersOutAndCountWhy() throws Exception {
-    PhialNode node = start("n1", Map.of("gossip.idle-timeout", "3s"));
+    PhialNode node =
+        start(
+            ConfigOverride.with(
+                settings("n1", Map.of()), "gossip.idleTimeout", Duration.ofSeconds(3)));
     start("n2", Map.of("gossip.keys", "9:AQIDBAUGBwgJCgsMDQ4PEA=="));
     start("n3", Map.of("gossip.seal", "plain"));
     until("wrong key", () -> dropped(node, "wrong_key") > 0);

@@ -8,6 +8,7 @@ import static io.phial.node.runtime.NodeFixture.until;
 import static io.phial.node.runtime.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.node.config.ConfigOverride;
 import io.phial.node.config.NodeConfig;
 import java.time.Duration;
 import java.util.List;
@@ -29,8 +30,6 @@ class PaceUnderLoadTest {
           Map.of(
               "mqtt.port",
               "0",
-              "clients.busy-max",
-              "0.05",
               "profiles.service.interval-min",
               "200ms",
               "profiles.service.load-priority",
@@ -39,7 +38,7 @@ class PaceUnderLoadTest {
 
   @BeforeAll
   static void start() throws Exception {
-    node = new PhialNode(CONFIG, "test");
+    node = new PhialNode(ConfigOverride.with(CONFIG, "clients.busyMax", 0.05), "test");
     await(node.start());
   }
 

@@ -16,6 +16,7 @@ import io.phial.core.wire.NodeInfo;
 import io.phial.node.api.VerdictEvent;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.ConfigOverride;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.ingress.ClientDesk.Registration;
 import io.vertx.core.Future;
@@ -174,15 +175,18 @@ final class Parts {
     return new DatagramBatches(clients, router, forwarder, strangers, desk.taker(), null);
   }
 
-  /** Another desk of the same node, where one in a second is the most that this option admits. */
-  Desk narrow(String option) {
-    return with(option, "1");
+  /** Another desk of the same node, where one in a second is the most that this limit admits. */
+  Desk narrow(String limit) {
+    return deskWith(ConfigOverride.with(config().clients(), limit, 1));
   }
 
   /** Another desk of the same node, with this setting. */
   Desk with(String option, String value) {
+    return deskWith(config(Map.of("node.id", "n1", option, value)).clients());
+  }
+
+  private Desk deskWith(NodeConfig.Clients limits) {
     ClusterLink links = new ClusterLink(store, bus, null);
-    NodeConfig.Clients limits = config(Map.of("node.id", "n1", option, value)).clients();
     return new Desk(limits, clients, router, links, forwarder, strangers, new SplittableRandom(7));
   }
 

@@ -10,8 +10,10 @@ import io.phial.core.registry.Profiles;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.Usage;
 import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.ConfigOverride;
 import io.phial.node.config.CoreOptions;
 import io.phial.node.config.NodeConfig;
+import java.time.Duration;
 import java.util.Map;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -29,9 +31,10 @@ class ProfileChoiceTest {
       @ForAll @IntRange(max = 7) int load,
       @ForAll @IntRange(max = 40) int lossPercent)
       throws Exception {
-    Map<String, String> flags =
-        Map.of("node.id", "n1", "clients.interval-min", "5s", "clients.interval-max", "30s");
+    Map<String, String> flags = Map.of("node.id", "n1");
     NodeConfig.Clients limits = ConfigLoader.load(null, Map.of(), flags).config().clients();
+    limits = ConfigOverride.with(limits, "intervalMin", Duration.ofSeconds(5));
+    limits = ConfigOverride.with(limits, "intervalMax", Duration.ofSeconds(30));
     Profiles profiles = CoreOptions.shard(limits).allProfiles();
     Profile profile = profiles.of(number);
     Usage usage =

@@ -52,7 +52,7 @@ class SlotBeatsTest {
   @Test
   void shouldAdmitNewClientsOneAfterTheOtherAndKnownOnesAlways() {
     node.adopt(view);
-    Desk narrow = node.narrow("clients.registrations-per-second-max");
+    Desk narrow = node.narrow("registrationsPerSecondMax");
     SlotBeats beats = new SlotBeats(node.clients, node.router, narrow);
     assertThat(beat(beats, Parts.udp(id))).isEqualTo(new Registration.Accepted(0));
     Registration.Refused last = null;

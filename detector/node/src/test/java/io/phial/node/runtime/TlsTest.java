@@ -8,6 +8,8 @@ import static io.phial.node.runtime.NodeFixture.told;
 import static io.phial.node.runtime.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.node.config.ConfigOverride;
+import io.phial.node.config.NodeConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -15,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -53,8 +56,10 @@ class TlsTest {
     PORTS.forEach((name, port) -> options.put(name, Integer.toString(port)));
     options.put("tls.cert", directory.resolve("cert.pem").toString());
     options.put("tls.key", directory.resolve("key.pem").toString());
-    options.put("tls.reload", "100ms");
-    node = new PhialNode(config("n1", options), "test");
+    NodeConfig config =
+        ConfigOverride.with(
+            config("n1", options), "protocols.sockets.tlsReload", Duration.ofMillis(100));
+    node = new PhialNode(config, "test");
     await(node.start());
   }
 

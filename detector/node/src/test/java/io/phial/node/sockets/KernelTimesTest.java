@@ -3,11 +3,9 @@ package io.phial.node.sockets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.epoll.EpollChannelOption;
-import io.phial.node.config.Protocols;
 import io.phial.node.ingress.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -16,7 +14,6 @@ import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -26,32 +23,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 class KernelTimesTest {
-  private static Protocols.Sockets config(int idleSeconds, int userTimeoutSeconds) {
-    return new Protocols.Sockets(
-        Duration.ofSeconds(10),
-        Duration.ofSeconds(idleSeconds),
-        Duration.ofSeconds(30),
-        5,
-        Duration.ofSeconds(userTimeoutSeconds),
-        "",
-        "",
-        Duration.ofSeconds(10));
-  }
-
   @ParameterizedTest
   @CsvSource({
-    // idle, user timeout, longest interval; idle, between probes, user timeout in ms
-    "300,420,300,300,30,420000",
-    "300,420,2,60,6,84000",
-    "300,420,3600,3600,360,5040000",
-    "300,420,86400,7200,720,10080000",
-    "300,0,30,60,6,0",
-    "1,7200,86400,7200,7200,86400000",
-    "7200,1,30,60,1,1000",
+    // longest interval; idle, between probes, user timeout in ms
+    "300,300,30,420000",
+    "2,60,6,84000",
+    "3600,3600,360,5040000",
+    "86400,7200,720,10080000",
   })
   void shouldKeepTheProportionsWithinTheBounds(
-      int idle, int userTimeout, int longest, int newIdle, int newInterval, int newUserTimeout) {
-    assertThat(KernelTimes.of(config(idle, userTimeout), longest * 1_000_000_000L))
+      int longest, int newIdle, int newInterval, int newUserTimeout) {
+    assertThat(KernelTimes.of(longest * 1_000_000_000L))
         .isEqualTo(new KernelTimes(newIdle, newInterval, newUserTimeout));
   }
 
@@ -60,7 +42,7 @@ class KernelTimesTest {
     Vertx vertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
     try {
       assumeTrue(vertx.isNativeTransportEnabled(), "native transport");
-      Sockets sockets = Sockets.of(vertx, config(300, 420), new SimpleMeterRegistry());
+      Sockets sockets = Sockets.plain();
       CompletableFuture<Channel> accepted = new CompletableFuture<>();
       NetServer server =
           vertx
