@@ -89,10 +89,7 @@ public record Protocols(
       return Limits.byProcessors(256);
     }
 
-    /** Most retained last wills. */
-    public int retainedMax() {
-      return 1024;
-    }
+
   }
 
   /**
