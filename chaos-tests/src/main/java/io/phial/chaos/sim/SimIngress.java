@@ -19,7 +19,7 @@ import io.phial.core.wire.Registration.Hello;
 import io.phial.core.wire.Registration.Welcome;
 import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.Usage;
-import io.phial.node.runtime.ToldIntervals;
+import io.phial.node.clients.ToldIntervals;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.core.wire.Endpoint;
-import io.phial.node.api.EventJournal;
+import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigLoader;
-import io.phial.node.runtime.PhialNode;
+import io.phial.node.events.EventJournal;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ServerSocket;

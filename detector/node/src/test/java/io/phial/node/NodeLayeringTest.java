@@ -1,7 +1,6 @@
 package io.phial.node;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,44 +28,31 @@ class NodeLayeringTest {
             .importPackages("io.phial.node");
   }
 
+  /** The order of {@code docs/architecture.md}: a package uses only those after it. */
   @Test
   void shouldPointOneWay() {
-    layeredArchitecture()
-        .consideringOnlyDependenciesInLayers()
-        .withOptionalLayers(true)
-        .layer("config")
-        .definedBy("io.phial.node.config..")
-        .layer("metrics")
-        .definedBy("io.phial.node.metrics..")
-        .layer("logging")
-        .definedBy("io.phial.node.logging..")
-        .layer("cluster")
-        .definedBy("io.phial.node.cluster..")
-        .layer("ingress")
-        .definedBy("io.phial.node.ingress..")
-        .layer("api")
-        .definedBy("io.phial.node.api..")
-        .layer("runtime")
-        .definedBy("io.phial.node.runtime..")
-        .layer("cli")
-        .definedBy("io.phial.node.cli..")
-        .whereLayer("cli")
-        .mayNotBeAccessedByAnyLayer()
-        .whereLayer("runtime")
-        .mayOnlyBeAccessedByLayers("cli")
-        .whereLayer("api")
-        .mayOnlyBeAccessedByLayers("runtime", "cli")
-        .whereLayer("ingress")
-        .mayOnlyBeAccessedByLayers("runtime", "cli")
-        .whereLayer("cluster")
-        .mayOnlyBeAccessedByLayers("runtime", "cli")
-        .whereLayer("config")
-        .mayOnlyBeAccessedByLayers("logging", "cluster", "ingress", "api", "runtime", "cli")
-        .whereLayer("metrics")
-        .mayOnlyBeAccessedByLayers("cluster", "ingress", "api", "runtime", "cli")
-        .whereLayer("logging")
-        .mayOnlyBeAccessedByLayers("runtime", "cli")
+    List<String> above = new ArrayList<>(List.of("io.phial.node.cli.."));
+    noClasses()
+        .that()
+        .resideInAPackage("io.phial.node")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage(above.get(0))
         .check(classes);
+    above.add("io.phial.node");
+    for (String name :
+        "clients api access events view cluster gossip sockets datagram logging metrics config"
+            .split(" ", -1)) {
+      String layer = "io.phial.node." + name + "..";
+      noClasses()
+          .that()
+          .resideInAPackage(layer)
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(above.toArray(String[]::new))
+          .check(classes);
+      above.add(layer);
+    }
   }
 
   @Test

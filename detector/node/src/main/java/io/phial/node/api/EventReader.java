@@ -1,5 +1,8 @@
 package io.phial.node.api;
 
+import io.phial.node.events.EventJournal;
+import io.phial.node.events.EventLine;
+import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Context;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;

@@ -3,6 +3,7 @@ package io.phial.node.api;
 import io.phial.core.registry.Verdict;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Protocols;
+import io.phial.node.events.EventJournal;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionRoom;
 import io.phial.node.sockets.OwnLoop;

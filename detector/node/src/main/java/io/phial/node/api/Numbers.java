@@ -1,5 +1,7 @@
 package io.phial.node.api;
 
+import io.phial.node.events.VerdictEvent;
+
 /** Numbers as the API shows them. */
 final class Numbers {
 

@@ -1,8 +1,8 @@
 package io.phial.node.cli;
 
-import io.phial.node.api.EventJournal;
-import io.phial.node.api.EventLine;
-import io.phial.node.api.VerdictEvent;
+import io.phial.node.events.EventJournal;
+import io.phial.node.events.EventLine;
+import io.phial.node.events.VerdictEvent;
 import java.io.PrintWriter;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;

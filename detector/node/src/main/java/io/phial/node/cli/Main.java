@@ -1,10 +1,10 @@
 package io.phial.node.cli;
 
-import io.phial.node.api.RunningNode;
+import io.phial.node.PhialNode;
+import io.phial.node.RunningNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Version;
-import io.phial.node.runtime.PhialNode;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.security.Security;

@@ -1,11 +1,11 @@
 package io.phial.node.cli;
 
 import io.phial.core.wire.NodeInfo;
-import io.phial.node.api.RunningNode;
-import io.phial.node.api.StartException;
+import io.phial.node.RunningNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.StartException;
 import io.phial.node.config.Version;
 import io.phial.node.logging.Logging;
 import io.vertx.core.Future;

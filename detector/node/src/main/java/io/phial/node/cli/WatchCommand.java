@@ -1,7 +1,7 @@
 package io.phial.node.cli;
 
-import io.phial.node.api.EventLine;
-import io.phial.node.api.VerdictEvent;
+import io.phial.node.events.EventLine;
+import io.phial.node.events.VerdictEvent;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

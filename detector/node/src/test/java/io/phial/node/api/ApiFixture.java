@@ -1,6 +1,8 @@
 package io.phial.node.api;
 
 import io.phial.node.config.NodeConfig;
+import io.phial.node.events.EventJournal;
+import io.phial.node.events.VerdictEvent;
 import io.phial.node.metrics.Metrics;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -13,7 +15,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** The API over a real server on a free port of the loopback. */
-final class ApiFixture implements AutoCloseable {
+public final class ApiFixture implements AutoCloseable {
   static final NodeConfig.Http SETTINGS =
       new NodeConfig.Http(
           0, -1, 64, Duration.ofSeconds(30), 8, Duration.ofSeconds(20), 2, Duration.ofMillis(100));
@@ -54,7 +56,7 @@ final class ApiFixture implements AutoCloseable {
     journal.append(appended++, event, false);
   }
 
-  static <T> T await(Future<T> future) {
+  public static <T> T await(Future<T> future) {
     return future.toCompletionStage().toCompletableFuture().orTimeout(20, TimeUnit.SECONDS).join();
   }
 

@@ -3,6 +3,8 @@ package io.phial.node.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.config.NodeConfig;
+import io.phial.node.events.EventJournalTest;
+import io.phial.node.events.EventLine;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

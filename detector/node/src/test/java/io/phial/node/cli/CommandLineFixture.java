@@ -1,6 +1,6 @@
 package io.phial.node.cli;
 
-import io.phial.node.api.RunningNode;
+import io.phial.node.RunningNode;
 import io.phial.node.config.NodeConfig;
 import java.io.PrintWriter;
 import java.io.StringWriter;

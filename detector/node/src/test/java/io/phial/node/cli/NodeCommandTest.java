@@ -2,8 +2,8 @@ package io.phial.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.node.api.EventLine;
-import io.phial.node.api.RunningNode;
+import io.phial.node.RunningNode;
+import io.phial.node.events.EventLine;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.Map;

@@ -2,10 +2,10 @@ package io.phial.node.cli;
 
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
-import io.phial.node.api.EventJournal;
-import io.phial.node.api.EventOrigin;
-import io.phial.node.api.RunningNode;
-import io.phial.node.api.VerdictEvent;
+import io.phial.node.RunningNode;
+import io.phial.node.events.EventJournal;
+import io.phial.node.events.EventOrigin;
+import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 

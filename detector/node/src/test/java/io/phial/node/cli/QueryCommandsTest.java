@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.phial.node.api.EventLine;
+import io.phial.node.events.EventLine;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.phial.node.api.TransitionLog;
-import io.phial.node.api.VerdictEvent;
 import io.phial.node.config.LogFormat;
 import io.phial.node.config.LogLevel;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.events.TransitionLog;
+import io.phial.node.events.VerdictEvent;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,0 +1,290 @@
+package io.phial.node;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.wire.ClientSecret;
+import io.phial.core.wire.Endpoint;
+import io.phial.node.access.ClientDesk;
+import io.phial.node.access.Elsewhere;
+import io.phial.node.access.SlotDesk;
+import io.phial.node.access.grpc.GrpcIngress;
+import io.phial.node.access.http.HttpBeats;
+import io.phial.node.access.mqtt.MqttIngress;
+import io.phial.node.access.mqtt.MqttIngressOptions;
+import io.phial.node.access.probe.Prober;
+import io.phial.node.access.tcp.TcpIngress;
+import io.phial.node.access.tcp.TcpIngressOptions;
+import io.phial.node.access.udp.UdpIngress;
+import io.phial.node.access.udp.UdpIngressOptions;
+import io.phial.node.access.websocket.WebSocketIngress;
+import io.phial.node.access.websocket.WebSocketIngressOptions;
+import io.phial.node.api.HttpApi;
+import io.phial.node.clients.ClientMonitor;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Protocols;
+import io.phial.node.config.Secret;
+import io.phial.node.config.StartException;
+import io.phial.node.events.StatusFeed;
+import io.phial.node.sockets.Sockets;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The servers that receive beats, one for each protocol in use. Opens, drains and closes them. */
+final class Ingresses {
+  private static final Logger LOG = LoggerFactory.getLogger(Ingresses.class);
+
+  /** Bus operation: where do clients connect to you? */
+  private static final String PORTS = "ports";
+
+  private static final Duration ASK = Duration.ofMillis(500);
+  private static final long BEAT_GAP_NANOS = 2_000_000;
+  private static final int OTHERS_MAX = 8;
+
+  /** For each registration that is being decided, so many may wait. */
+  private static final int WAITING_PER_PENDING = 4;
+
+  private final NodeConfig config;
+  private final Protocols protocols;
+  private final String bind;
+  private final NodeBus bus;
+  private final Sockets sockets;
+  private final TcpIngress tcp;
+  private final UdpIngress udp;
+  private final HttpBeats http;
+  private final @Nullable WebSocketIngress webSocket;
+  private final @Nullable MqttIngress mqtt;
+  private final @Nullable GrpcIngress grpc;
+  private final @Nullable Prober prober;
+  private Future<List<Reach>> others = Future.succeededFuture(List.of());
+
+  Ingresses(
+      Vertx vertx, NodeConfig config, ClientMonitor clients, NodeBus bus, MeterRegistry meters) {
+    this.config = config;
+    this.protocols = config.protocols();
+    this.bind = config.node().bind();
+    this.bus = bus;
+    ClientDesk beats = clients.beats();
+    SlotDesk sessionless = clients.sessionlessBeats();
+    StatusFeed status = clients.status();
+    sockets = Sockets.of(vertx, protocols.sockets(), meters);
+    tcp = new TcpIngress(vertx, tcpOptions(), sockets, config.tcp().tlsPort(), beats, meters);
+    udp = new UdpIngress(udpOptions(), secrets(), beats, meters);
+    http =
+        new HttpBeats(vertx, sessionless, payloadBytesMax(), config.http().forwardsMax(), meters);
+    Protocols.WebSocket ws = protocols.webSocket();
+    webSocket =
+        isOff(ws.port(), ws.tlsPort())
+            ? null
+            : new WebSocketIngress(vertx, options(ws), sockets, ws.tlsPort(), beats, meters);
+    Protocols.Mqtt m = protocols.mqtt();
+    mqtt =
+        isOff(m.port(), m.tlsPort())
+            ? null
+            : new MqttIngress(vertx, options(m), sockets, m.tlsPort(), beats, status, meters);
+    Protocols.Grpc g = protocols.grpc();
+    grpc =
+        g.port() == Protocols.OFF
+            ? null
+            : new GrpcIngress(
+                vertx, bind, g.port(), g.connectionsMax(), g.watchesMax(), status, meters);
+    Protocols.Probes probes = protocols.probes();
+    prober = probes.targets().isEmpty() ? null : new Prober(vertx, probes, sessionless, meters);
+  }
+
+  /** How many event loops the protocols in use take, so that they crowd nobody else's. */
+  static int loops(Protocols config) {
+    int loops = config.probes().targets().isEmpty() ? 0 : 1;
+    loops += isOff(config.webSocket().port(), config.webSocket().tlsPort()) ? 0 : 1;
+    loops += isOff(config.mqtt().port(), config.mqtt().tlsPort()) ? 0 : 1;
+    return loops + (config.grpc().port() == Protocols.OFF ? 0 : 1);
+  }
+
+  /** Beats over HTTP share the port of the API. */
+  void attachTo(HttpApi api) {
+    api.sockets(sockets);
+    api.others(http::take);
+  }
+
+  /**
+   * Opens the ports. Call it before the store starts.
+   *
+   * @param loops the event loops that share the datagrams
+   */
+  Future<Void> start(List<Context> loops) {
+    bus.serve(PORTS, request -> Future.succeededFuture(ports().encode()));
+    List<Future<Void>> opening = new ArrayList<>();
+    opening.add(StartException.naming("tcp.port", config.tcp().port(), tcp.start()));
+    opening.add(StartException.naming("udp.port", config.udp().port(), udp.start(loops)));
+    if (webSocket != null) {
+      opening.add(
+          StartException.naming("websocket.port", protocols.webSocket().port(), webSocket.start()));
+    }
+    if (mqtt != null) {
+      opening.add(StartException.naming("mqtt.port", protocols.mqtt().port(), mqtt.start()));
+    }
+    if (grpc != null) {
+      opening.add(StartException.naming("grpc.port", protocols.grpc().port(), grpc.start()));
+    }
+    if (prober != null) {
+      opening.add(prober.start());
+    }
+    return Future.all(opening).onSuccess(opened -> LOG.info("listening {}", ports())).mapEmpty();
+  }
+
+  Reach ports() {
+    return new Reach(
+        config.node().advertise(),
+        webSocket == null ? 0 : webSocket.port(),
+        mqtt == null ? 0 : mqtt.port(),
+        grpc == null ? 0 : grpc.port(),
+        tcp.port(),
+        tcp.tlsPort(),
+        webSocket == null ? 0 : webSocket.tlsPort(),
+        mqtt == null ? 0 : mqtt.tlsPort());
+  }
+
+  int udpPort() {
+    return udp.port();
+  }
+
+  /** Tells clients that this node is leaving and, if redirects are on, where these peers are. */
+  void drain(List<String> peers) {
+    List<Future<@Nullable Reach>> answers =
+        peers.stream()
+            .limit(config.clients().redirect() ? OTHERS_MAX : 0)
+            .map(peer -> bus.request(peer, PORTS, Buffer.buffer(), ASK))
+            .map(answer -> answer.map(Reach::decode).otherwiseEmpty())
+            .toList();
+    others =
+        Future.join(answers)
+            .map(done -> answers.stream().map(Future::result).filter(Objects::nonNull).toList());
+    udp.draining(true);
+    others.onSuccess(known -> tcp.drain(elsewhere(known, Reach::tcp, Reach::tcpTls)));
+    if (mqtt != null) {
+      others.onSuccess(known -> mqtt.drain(toMqtt(known)));
+    }
+  }
+
+  Future<Void> stop() {
+    return Future.join(tcp.stop(), udp.stop())
+        .eventually(() -> others.compose(this::stop))
+        .mapEmpty();
+  }
+
+  private Future<Void> stop(List<Reach> known) {
+    List<Future<Void>> stopping = new ArrayList<>();
+    if (webSocket != null) {
+      stopping.add(webSocket.stop(elsewhere(known, Reach::webSocket, Reach::webSocketTls)));
+    }
+    if (mqtt != null) {
+      stopping.add(mqtt.stop(toMqtt(known)));
+    }
+    if (grpc != null) {
+      stopping.add(grpc.stop());
+    }
+    if (prober != null) {
+      stopping.add(prober.stop());
+    }
+    return Future.join(stopping).mapEmpty();
+  }
+
+  private static Elsewhere toMqtt(List<Reach> known) {
+    return elsewhere(known, Reach::mqtt, Reach::mqttTls);
+  }
+
+  private static Elsewhere elsewhere(
+      List<Reach> known, ToIntFunction<Reach> plain, ToIntFunction<Reach> secure) {
+    return new Elsewhere(references(known, plain), references(known, secure));
+  }
+
+  private static List<String> references(List<Reach> known, ToIntFunction<Reach> port) {
+    return known.stream()
+        .filter(node -> port.applyAsInt(node) > 0)
+        .map(node -> new Endpoint(node.host(), port.applyAsInt(node)).toString())
+        .toList();
+  }
+
+  private static boolean isOff(int port, int tlsPort) {
+    return port == Protocols.OFF && tlsPort == Protocols.OFF;
+  }
+
+  private int payloadBytesMax() {
+    return protocols.payloads().bytesMax();
+  }
+
+  private TcpIngressOptions tcpOptions() {
+    TcpIngressOptions plain = TcpIngressOptions.of(bind, config.tcp().port());
+    return new TcpIngressOptions(
+        plain.host(),
+        plain.port(),
+        config.tcp().connectionsMax(),
+        plain.idleMillisMax(),
+        config.tcp().firstBeatTimeout().toMillis(),
+        plain.errorsMax(),
+        plain.beatGapNanosMin());
+  }
+
+  private UdpIngressOptions udpOptions() {
+    UdpIngressOptions datagrams = UdpIngressOptions.of(bind, config.udp().port());
+    return new UdpIngressOptions(
+        datagrams.host(),
+        datagrams.port(),
+        config.udp().registrationsWaitingMax() / WAITING_PER_PENDING,
+        config.udp().registrationsWaitingMax(),
+        config.udp().registrationsPerSecondMax(),
+        datagrams.retryAfterMillis(),
+        config.udp().receiveBufferBytes(),
+        datagrams.unsentBytesMax());
+  }
+
+  private WebSocketIngressOptions options(Protocols.WebSocket ws) {
+    return new WebSocketIngressOptions(
+        bind,
+        ws.port(),
+        ws.connectionsMax(),
+        ws.interval().toNanos(),
+        payloadBytesMax(),
+        BEAT_GAP_NANOS);
+  }
+
+  private MqttIngressOptions options(Protocols.Mqtt m) {
+    return new MqttIngressOptions(
+        bind,
+        m.port(),
+        m.connectionsMax(),
+        (int) m.keepAliveMax().toSeconds(),
+        m.messageBytesMax(),
+        payloadBytesMax(),
+        m.subscriptionsMax(),
+        m.subscribersMax(),
+        BEAT_GAP_NANOS);
+  }
+
+  private ClientSecret secrets() {
+    return secret(config.clients().secret())
+        .beside(config.clients().secretsAccepted().stream().map(Ingresses::secret).toList());
+  }
+
+  // A configured secret may have any length; the key of the MACs has one.
+  private static ClientSecret secret(Secret configured) {
+    try {
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(configured.bytes());
+      return ClientSecret.of(Arrays.copyOf(digest, ClientSecret.BYTES));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform has SHA-256", e);
+    }
+  }
+}

@@ -1,0 +1,106 @@
+package io.phial.node;
+
+import io.phial.core.member.MemberEvent;
+import io.phial.core.member.MemberState;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.Frame;
+import io.phial.node.clients.ClientMonitor;
+import io.phial.node.cluster.ClusterStore;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.ViewKind;
+import io.phial.node.events.EventDesk;
+import io.phial.node.events.TransitionLog;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.MembershipSource;
+import io.phial.node.view.ViewService;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Passes what gossip decides on to the store, the view, the event log and the clients' shards. */
+final class MembershipEventHandler implements GossipLoop.Listener {
+  private static final Logger LOG = LoggerFactory.getLogger(MembershipEventHandler.class);
+
+  private final NodeConfig config;
+  private final MembershipSource members;
+  private final ClusterStore store;
+  private final ViewService view;
+  private final EventDesk events;
+  private final ClientMonitor clients;
+  private volatile boolean rejoining;
+  private boolean paused = true;
+
+  MembershipEventHandler(
+      NodeConfig config,
+      MembershipSource members,
+      ClusterStore store,
+      ViewService view,
+      EventDesk events,
+      ClientMonitor clients) {
+    this.config = config;
+    this.members = members;
+    this.store = store;
+    this.view = view;
+    this.events = events;
+    this.clients = clients;
+  }
+
+  @Override
+  public void onMemberEvent(MemberEvent event) {
+    if (event.node().id().equals(config.node().id()) && event.from() == MemberState.DEAD) {
+      onOwnDeath(event);
+      return;
+    }
+    VerdictEvent verdict = VerdictEvent.of(event, System.currentTimeMillis());
+    TransitionLog.log(verdict);
+    events.onNodeVerdict(verdict);
+    if (event.to() == MemberState.DEAD) {
+      store.memberDead(event.node().id(), event.incarnation());
+    }
+    view.onMembersChanged();
+  }
+
+  @Override
+  public void onSnapshot(GossipLoop.Snapshot now) {
+    pauseOrResume();
+    clients.onMembers(members.sharing());
+  }
+
+  @Override
+  public void onOtherFrame(Endpoint from, Frame frame) {
+    clients.onForwarded(from, frame);
+  }
+
+  // The others declared this node dead and judge its clients by now, so what it knows is stale.
+  private void onOwnDeath(MemberEvent event) {
+    LOG.warn("this node was declared dead and returns incarnation={}", event.incarnation());
+    if (config.cluster().view() == ViewKind.EMBEDDED) {
+      return; // nobody took its clients over
+    }
+    rejoining = true;
+    pauseOrResume();
+    view.slots().outdate();
+    clients.forgetAll();
+    events.onOwnDeath();
+    store
+        .rejoin()
+        .onFailure(e -> LOG.error("rejoining the cluster store failed", e))
+        .onSuccess(joined -> LOG.info("cluster store joined afresh"))
+        .onComplete(done -> onRejoined());
+  }
+
+  private void onRejoined() {
+    rejoining = false;
+    pauseOrResume();
+    view.reload();
+  }
+
+  // While it rejoins, this node cannot find out whether a lost client has connected elsewhere.
+  private synchronized void pauseOrResume() {
+    boolean pause = members.all().impaired() || rejoining;
+    if (pause != paused) {
+      paused = pause;
+      clients.pauseJudging(pause);
+    }
+  }
+}

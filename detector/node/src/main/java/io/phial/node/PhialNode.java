@@ -1,0 +1,154 @@
+package io.phial.node;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.NodeInfo;
+import io.phial.node.api.HealthApi;
+import io.phial.node.api.HttpApi;
+import io.phial.node.clients.ClientMonitor;
+import io.phial.node.cluster.ClusterLink;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.StartException;
+import io.phial.node.events.EventDesk;
+import io.phial.node.events.EventJournal;
+import io.phial.node.gossip.GossipService;
+import io.phial.node.metrics.Metrics;
+import io.phial.node.view.ViewService;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One Phial node: its parts, and the order in which they start and stop. Thread-safe; call {@link
+ * #start} and {@link #stop} once each.
+ */
+public final class PhialNode implements RunningNode {
+  private final NodeConfig config;
+  private final Metrics metrics;
+  private final Vertx vertx;
+  private final GossipService gossip;
+  private final ClusterLink cluster;
+  private final ViewService view;
+  private final EventDesk events;
+  private final ClientMonitor clients;
+  private final Ingresses ingresses;
+  private final HttpApi api;
+  private final HealthApi health;
+  private volatile @Nullable NodeInfo info;
+
+  /**
+   * Creates a node; opens nothing.
+   *
+   * @param config all settings, already checked
+   * @param version for metrics
+   */
+  public PhialNode(NodeConfig config, String version) {
+    this.config = config;
+    String bind = config.node().bind();
+    metrics = new Metrics(version, config.node().id());
+    MeterRegistry meters = metrics.registry();
+    vertx = NodeVertx.open(config);
+    gossip = new GossipService(vertx, config, meters);
+    cluster = ClusterLink.of(config, gossip::incarnation, gossip::isKnown, vertx, meters);
+    view = new ViewService(vertx, config.node().id(), cluster.store(), gossip);
+    events = new EventDesk(vertx, config, cluster, gossip, view.slots(), meters);
+    clients = new ClientMonitor(vertx, config, gossip, cluster, view.slots(), events, meters);
+    api = new HttpApi(vertx, bind, config.http(), clients.queries(), events.journal(), metrics);
+    health = new HealthApi(vertx, bind, config.health().port(), clients.queries(), metrics);
+    ingresses = new Ingresses(vertx, config, clients, cluster.bus(), meters);
+    ingresses.attachTo(api);
+  }
+
+  @Override
+  public Future<Void> start() {
+    events.start(clients.status());
+    return clients
+        .start()
+        .compose(started -> openPorts())
+        .compose(this::openGossip)
+        // A node that cannot gossip with the others must not share their store.
+        .compose(opened -> gossip.discover(clients.saved().seeds(config.node().id())))
+        .compose(found -> cluster.store().start())
+        .compose(started -> gossip.confirmId())
+        .compose(unique -> clients.restore())
+        .compose(restored -> join());
+  }
+
+  @Override
+  public Future<Void> stop() {
+    ingresses.drain(clients.queries().peers());
+    return clients
+        .save()
+        .eventually(view::drain)
+        // From here on, closing sockets must not look like dying clients.
+        .andThen(drained -> clients.forgetAll())
+        .eventually(view::stop)
+        .eventually(ingresses::stop)
+        .eventually(gossip::leave)
+        .eventually(api::stop)
+        .eventually(health::stop)
+        .eventually(cluster.store()::stop)
+        .eventually(vertx::close)
+        .onComplete(done -> metrics.close());
+  }
+
+  @Override
+  public EventJournal events() {
+    return events.journal();
+  }
+
+  @Override
+  public NodeInfo info() {
+    NodeInfo own = info;
+    if (own == null) {
+      throw new IllegalStateException("node must be started");
+    }
+    return own;
+  }
+
+  private Future<NodeInfo> openPorts() {
+    Future<Integer> http = StartException.naming("http.port", config.http().port(), api.start());
+    return Future.all(
+            http,
+            ingresses.start(clients.loops()),
+            StartException.naming("health.port", config.health().port(), health.start()))
+        .map(opened -> self(http.result()));
+  }
+
+  private NodeInfo self(int httpPort) {
+    String host = config.node().advertise();
+    return new NodeInfo(
+        config.node().id(),
+        config.node().zone(),
+        new Endpoint(host, config.gossip().port()),
+        new Endpoint(host, ports().tcp()),
+        new Endpoint(host, ingresses.udpPort()),
+        new Endpoint(host, httpPort),
+        config.node().capacity());
+  }
+
+  private Future<Void> openGossip(NodeInfo self) {
+    info = self;
+    var handler =
+        new MembershipEventHandler(config, gossip, cluster.store(), view, events, clients);
+    return gossip.open(self, clients.saved().incarnation(), cluster.keys(), handler);
+  }
+
+  private Future<Void> join() {
+    gossip.join(cluster.store()::members, cluster.store()::memberIds, clients::isAnyHeardWithin);
+    return view.start(clients::onView);
+  }
+
+  /** The ports for connections of clients, once started. */
+  Reach ports() {
+    return ingresses.ports();
+  }
+
+  boolean isOwnerOf(int slot) {
+    return view.slots().isMine(slot);
+  }
+
+  void forgetClients() {
+    clients.forgetAll();
+  }
+}

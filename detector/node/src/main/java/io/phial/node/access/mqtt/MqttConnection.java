@@ -1,0 +1,481 @@
+package io.phial.node.access.mqtt;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.TooLongFrameException;
+import io.netty.handler.codec.mqtt.MqttConnectMessage;
+import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
+import io.netty.handler.codec.mqtt.MqttMessage;
+import io.netty.handler.codec.mqtt.MqttMessageIdVariableHeader;
+import io.netty.handler.codec.mqtt.MqttMessageType;
+import io.netty.handler.codec.mqtt.MqttProperties;
+import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import io.netty.handler.codec.mqtt.MqttQoS;
+import io.netty.handler.codec.mqtt.MqttReasonCodeAndPropertiesVariableHeader;
+import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
+import io.netty.handler.codec.mqtt.MqttSubscribeMessage;
+import io.netty.handler.codec.mqtt.MqttUnacceptableProtocolVersionException;
+import io.netty.handler.codec.mqtt.MqttUnsubscribeMessage;
+import io.netty.util.ReferenceCountUtil;
+import io.phial.core.registry.ClientSpec;
+import io.phial.node.access.AnsweringConnection;
+import io.phial.node.access.BeatText;
+import io.phial.node.access.ClientDesk;
+import io.phial.node.access.ClientDesk.Connected;
+import io.phial.node.access.ClientDesk.Registration.Refused;
+import io.phial.node.access.Rounds;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/** One MQTT connection; belongs to its event loop. */
+final class MqttConnection extends AnsweringConnection implements ClientDesk.Listener, Rounds.Item {
+  // Until CONNECT says how long its silence may last, a connection is looked at this often.
+  private static final long STRANGER_NANOS = 500_000_000L;
+  private static final int CODE_NOT_AUTHORIZED = 0x87;
+  private static final int CODE_QUOTA = 0x97;
+  private static final int CODE_PAYLOAD_INVALID = 0x99;
+
+  private final Shared shared;
+  // Both from its CONNECT.
+  private String clientId = "";
+  private @Nullable Terms terms;
+  private @Nullable Connected client;
+  private @Nullable Subscriptions subscriptions;
+  private volatile @Nullable Refused refusal;
+  // The beginning of a packet whose rest has to come.
+  private @Nullable ByteBuf begun;
+  // Of a connection that has said nothing: when it was opened.
+  private long heardNanos;
+  private long beatNanos;
+  private long dueNanos;
+  private long sentNanos;
+  // It keeps the keep alive that it was told, or there is no doubt which one.
+  private boolean isPunctual;
+  // It announced a silence, and nothing came since.
+  private boolean silent;
+  private boolean ended;
+
+  MqttConnection(Channel channel, Shared shared, long nowNanos) {
+    super(channel);
+    this.shared = shared;
+    this.heardNanos = nowNanos;
+    this.beatNanos = nowNanos;
+    this.dueNanos = nowNanos + STRANGER_NANOS;
+  }
+
+  @Override
+  protected void onMessage(Object message) {
+    ByteBuf bytes = PacketCodec.joined(alloc(), begun, (ByteBuf) message);
+    begun = null;
+    try {
+      boolean more = true;
+      while (more && !ended) {
+        more = takeNext(bytes);
+      }
+    } catch (RuntimeException e) {
+      // A defect on our side: this connection ends, all others go on.
+      shared.counters().defect(e);
+      end(Disconnect.UNSPECIFIED_ERROR);
+    }
+    if (ended) {
+      bytes.release();
+    } else {
+      begun = PacketCodec.left(bytes);
+    }
+  }
+
+  private boolean takeNext(ByteBuf bytes) {
+    if (terms == null && bytes.isReadable() && !PacketCodec.isConnect(bytes)) {
+      // It speaks something else: what it would take for the rest of a packet may never come.
+      expel(Disconnect.PROTOCOL_ERROR);
+      return false;
+    }
+    // Whoever reads a CONNECT speaks its version from then on: that of the others must not.
+    Terms agreed = PacketCodec.isConnect(bytes) ? null : terms;
+    MqttMessage packet = shared.codec(agreed).read(bytes);
+    if (packet == null) {
+      return false;
+    }
+    try {
+      long nowNanos = System.nanoTime();
+      long idleNanos = nowNanos - heardNanos;
+      heardNanos = nowNanos;
+      take(packet, idleNanos);
+      return true;
+    } finally {
+      ReferenceCountUtil.release(packet);
+    }
+  }
+
+  private void take(MqttMessage packet, long idleNanos) {
+    if (packet.decoderResult().isFailure()) {
+      onMalformed(packet.decoderResult().cause());
+    } else if (terms != null) {
+      takeOfClient(packet, idleNanos);
+    } else if (packet instanceof MqttConnectMessage connect) {
+      onConnect(connect);
+    } else {
+      expel(Disconnect.PROTOCOL_ERROR);
+    }
+  }
+
+  private void onMalformed(Throwable cause) {
+    boolean tooLong = cause instanceof TooLongFrameException;
+    (tooLong ? shared.counters().oversized : shared.counters().malformed).increment();
+    if (terms == null && cause instanceof MqttUnacceptableProtocolVersionException) {
+      // Of 3.1.1, since the client does not speak 5 (MQTT 5, section 3.1.2.2).
+      send(
+          Packets.connAck(
+              MqttConnectReturnCode.CONNECTION_REFUSED_UNACCEPTABLE_PROTOCOL_VERSION,
+              MqttProperties.NO_PROPERTIES));
+    }
+    end(tooLong ? Disconnect.PACKET_TOO_LARGE : Disconnect.MALFORMED_PACKET);
+  }
+
+  private void onConnect(MqttConnectMessage connect) {
+    if (connect.variableHeader().willQos() > MqttQoS.EXACTLY_ONCE.value()) {
+      // The codec lets it pass.
+      expel(Disconnect.PROTOCOL_ERROR);
+      return;
+    }
+    Greeting.Outcome outcome =
+        Greeting.of(connect, shared.options(), shared.desk(), shared.leavingFor(isSsl()));
+    Greeting accepted = outcome.greeting();
+    if (accepted == null) {
+      shared.counters().refused.increment();
+      send(Packets.connAck(outcome.code(), outcome.properties()));
+      close();
+      return;
+    }
+    if (!accepted.isObserver()) {
+      Connected speaker = shared.desk().connect(accepted.spec(), this);
+      Refused known = refusal;
+      if (known != null) {
+        // Better than a welcome and a DISCONNECT: after a welcome many clients come back at once.
+        shared.counters().refused.increment();
+        send(Greeting.refusal(known, accepted.terms().isV5()));
+        close();
+        return;
+      }
+      client = speaker;
+      shared.counters().registrations.increment();
+    }
+    clientId = accepted.id();
+    terms = shared.terms(accepted.terms());
+    suit(shared.sockets(), shared.desk().longestIntervalNanos(accepted.spec()));
+    isPunctual = terms.patienceSeconds() == terms.keepAliveSeconds();
+    dueNanos = heardNanos + terms.limitNanos();
+    send(Packets.connAck(outcome.code(), outcome.properties()));
+  }
+
+  private void takeOfClient(MqttMessage packet, long idleNanos) {
+    switch (packet.fixedHeader().messageType()) {
+      case PINGREQ -> {
+        beat();
+        lookAtPace(idleNanos);
+        answer(Packets.pingResp());
+      }
+      case PUBLISH -> onPublish((MqttPublishMessage) packet);
+      case PUBREL -> {
+        if (!silent) {
+          // Else it only ends the delivery of the announcement.
+          beat();
+        }
+        int id = ((MqttMessageIdVariableHeader) packet.variableHeader()).messageId();
+        answer(Packets.reply(MqttMessageType.PUBCOMP, id, 0));
+      }
+      case PUBACK -> {
+        beat();
+        subscriptions().acked(((MqttMessageIdVariableHeader) packet.variableHeader()).messageId());
+      }
+      case SUBSCRIBE -> {
+        beat();
+        subscriptions().subscribe((MqttSubscribeMessage) packet);
+      }
+      case UNSUBSCRIBE -> {
+        beat();
+        subscriptions().unsubscribe((MqttUnsubscribeMessage) packet);
+      }
+      case DISCONNECT -> onDisconnect(packet);
+      default -> expel(Disconnect.PROTOCOL_ERROR);
+    }
+  }
+
+  // Who was told a shorter keep alive than it asked for shows by its pings whether it listens.
+  private void lookAtPace(long idleNanos) {
+    Terms known = java.util.Objects.requireNonNull(terms);
+    if (!isPunctual && known.isTold(Math.max(idleNanos, heardNanos - sentNanos))) {
+      isPunctual = true;
+      if (client != null) {
+        client.keeps(known.keepAliveSeconds() * 1000);
+      }
+    }
+  }
+
+  private void onPublish(MqttPublishMessage publish) {
+    String topic = publish.variableHeader().topicName();
+    MqttQoS qos = publish.fixedHeader().qosLevel();
+    if (qos == MqttQoS.EXACTLY_ONCE && isV5()) {
+      expel(Disconnect.QOS_NOT_SUPPORTED);
+      return;
+    }
+    if (!Topics.isTopic(topic)
+        || publish.variableHeader().properties().getProperty(MqttProperties.TOPIC_ALIAS) != null) {
+      expel(topic.isEmpty() ? Disconnect.TOPIC_ALIAS_INVALID : Disconnect.TOPIC_NAME_INVALID);
+      return;
+    }
+    int reason = payload(topic, publish);
+    int id = publish.variableHeader().packetId();
+    if (qos == MqttQoS.AT_LEAST_ONCE) {
+      answer(Packets.reply(MqttMessageType.PUBACK, id, isV5() ? reason : 0));
+    } else if (qos == MqttQoS.EXACTLY_ONCE) {
+      // A payload replaces the one before, so that a repeat does no harm.
+      answer(Packets.reply(MqttMessageType.PUBREC, id, 0));
+    }
+  }
+
+  private int payload(String topic, MqttPublishMessage publish) {
+    Connected speaker = client;
+    int bytes = publish.payload().readableBytes();
+    if (speaker != null && clientId.equals(Topics.silenceOf(topic))) {
+      return silence(speaker, publish);
+    }
+    if (!clientId.equals(Topics.beatOf(topic)) || speaker == null) {
+      shared.counters().refused.increment();
+      beat();
+      return CODE_NOT_AUTHORIZED;
+    }
+    if (bytes > shared.options().payloadBytesMax()) {
+      shared.counters().oversized.increment();
+      beat();
+      return CODE_QUOTA;
+    }
+    byte[] payload = new byte[bytes];
+    publish.payload().getBytes(publish.payload().readerIndex(), payload);
+    shared.counters().beats.increment();
+    beatNanos = heardNanos;
+    silent = false;
+    speaker.beat(payload);
+    return 0;
+  }
+
+  private int silence(Connected speaker, MqttPublishMessage publish) {
+    try {
+      int millis = BeatText.silenceMillis(publish.payload().toString(StandardCharsets.US_ASCII));
+      shared.counters().beats.increment();
+      beatNanos = heardNanos;
+      silent = true;
+      speaker.silent(millis);
+      return 0;
+    } catch (BeatText.Unreadable e) {
+      shared.counters().malformed.increment();
+      beat();
+      return CODE_PAYLOAD_INVALID;
+    }
+  }
+
+  private void beat() {
+    silent = false;
+    Connected speaker = client;
+    if (speaker == null) {
+      return;
+    }
+    shared.counters().beats.increment();
+    if (heardNanos - beatNanos < shared.options().beatGapNanosMin()) {
+      shared.counters().coalesced.increment();
+    } else {
+      beatNanos = heardNanos;
+      speaker.beat();
+    }
+  }
+
+  private void onDisconnect(MqttMessage packet) {
+    int reason =
+        packet.variableHeader() instanceof MqttReasonCodeAndPropertiesVariableHeader header
+            ? header.reasonCode() & 0xFF
+            : 0;
+    if (reason < 0x80) {
+      Connected leaving = client;
+      client = null;
+      if (leaving != null) {
+        if (silent) {
+          // It goes to sleep and means to come back.
+          leaving.closed();
+        } else {
+          shared.counters().goodbyes.increment();
+          leaving.goodbye();
+        }
+      }
+    }
+    close();
+  }
+
+  private Subscriptions subscriptions() {
+    Subscriptions own = subscriptions;
+    if (own == null) {
+      Terms known = java.util.Objects.requireNonNull(terms);
+      own = new Subscriptions(this, shared, known);
+      subscriptions = own;
+    }
+    return own;
+  }
+
+  boolean isV5() {
+    return terms != null && terms.isV5();
+  }
+
+  /** True while its client reads what it is sent. */
+  boolean hasRoom() {
+    return isWritable();
+  }
+
+  void send(MqttMessage packet) {
+    if (!ended) {
+      sentNanos = System.nanoTime();
+      write(shared.codec(terms).write(packet));
+    }
+  }
+
+  void answer(MqttMessage packet) {
+    if (!ended) {
+      sentNanos = heardNanos;
+      writeAnswer(shared.codec(terms).write(packet));
+    }
+  }
+
+  /** Ends the connection because of what its client does. */
+  void expel(Disconnect reason) {
+    shared.counters().connectionsExpelled.increment();
+    if (reason == Disconnect.PROTOCOL_ERROR || reason == Disconnect.TOPIC_NAME_INVALID) {
+      shared.counters().malformed.increment();
+    }
+    end(reason);
+  }
+
+  private void end(Disconnect reason) {
+    end(reason, MqttProperties.NO_PROPERTIES);
+  }
+
+  // MQTT 3.1.1 has no DISCONNECT of the server: it only closes.
+  private void end(Disconnect reason, MqttProperties properties) {
+    if (isV5()) {
+      send(Packets.disconnect(reason, properties));
+    }
+    close();
+  }
+
+  private void close() {
+    if (!ended) {
+      ended = true;
+      closeInOrder();
+    }
+  }
+
+  @Override
+  public long dueNanos() {
+    return dueNanos;
+  }
+
+  @Override
+  public void onDue(long nowNanos) {
+    Terms known = terms;
+    if (known == null) {
+      dueNanos = nowNanos + STRANGER_NANOS;
+      if (nowNanos - heardNanos >= shared.sockets().handshakeNanosMax()) {
+        shared.counters().connectionsExpelled.increment();
+        close();
+      }
+      return;
+    }
+    if (known.keepAliveSeconds() == 0) {
+      dueNanos = nowNanos + known.limitNanos();
+      return;
+    }
+    long toldNanos = known.limitNanos();
+    long limitNanos = isPunctual ? toldNanos : known.patienceNanos();
+    long leftNanos = limitNanos - (nowNanos - heardNanos);
+    // It may turn out to be punctual before the longer one is over.
+    dueNanos = nowNanos + Math.min(toldNanos, leftNanos);
+    if (leftNanos <= 0) {
+      shared.counters().connectionsExpelled.increment();
+      end(Disconnect.KEEP_ALIVE_TIMEOUT);
+    }
+  }
+
+  @Override
+  public boolean isOver() {
+    return ended;
+  }
+
+  @Override
+  public String protocol() {
+    return "mqtt";
+  }
+
+  @Override
+  public boolean isKeepAlive() {
+    return true;
+  }
+
+  @Override
+  public void refused(ClientSpec refused, Refused told) {
+    refusal = told;
+    later(
+        () -> {
+          if (client != null) {
+            // The welcome was faster.
+            shared.counters().refused.increment();
+            client = null;
+            end(Disconnect.SERVER_BUSY, Greeting.retry(told));
+          }
+        });
+  }
+
+  @Override
+  public void takenOver() {
+    later(
+        () -> {
+          client = null;
+          end(Disconnect.SESSION_TAKEN_OVER);
+        });
+  }
+
+  /** The node leaves: its client shall go elsewhere, without a verdict. */
+  void leave() {
+    Connected dropped = client;
+    client = null;
+    if (dropped != null) {
+      dropped.dropped();
+    }
+    end(Disconnect.USE_ANOTHER_SERVER, Greeting.reference(shared.leavingFor(isSsl())));
+  }
+
+  @Override
+  protected void onUnsent() {
+    shared.counters().unsent.increment();
+  }
+
+  @Override
+  protected void onWritable() {
+    if (subscriptions != null) {
+      subscriptions.pump();
+    }
+  }
+
+  @Override
+  protected void onClosed() {
+    shared.counters().connectionsClosed.increment();
+    shared.connections().remove(this);
+    ended = true;
+    ReferenceCountUtil.release(begun);
+    begun = null;
+    if (subscriptions != null) {
+      subscriptions.close();
+    }
+    Connected gone = client;
+    client = null;
+    if (gone != null) {
+      gone.closed();
+    }
+  }
+}

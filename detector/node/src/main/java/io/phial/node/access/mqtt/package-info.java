@@ -1,0 +1,3 @@
+/** MQTT 3.1.1 and 5: keep-alives as beats, verdicts as topics. */
+@org.jspecify.annotations.NullMarked
+package io.phial.node.access.mqtt;

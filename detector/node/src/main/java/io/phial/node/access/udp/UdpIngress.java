@@ -1,0 +1,146 @@
+package io.phial.node.access.udp;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.placement.Slots;
+import io.phial.core.wire.ClientSecret;
+import io.phial.node.access.ClientDesk;
+import io.phial.node.access.IngressCounters;
+import io.phial.node.datagram.DatagramPort;
+import io.phial.node.datagram.KernelDrops;
+import io.phial.node.datagram.PortOptions;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * Takes beats as datagrams; {@code docs/protocol.md} has the format. Where the platform lets
+ * several sockets share a port, every event loop has its own; else there is one.
+ *
+ * <p>Keeps nothing per client: keys and cookies follow from the secret. Nothing is answered to what
+ * is malformed or has a wrong MAC, and no answer is longer than what it answers.
+ */
+public final class UdpIngress {
+  /** More than any valid datagram, so that a longer one is told from those. */
+  private static final int DATAGRAM_BYTES_MAX = 256;
+
+  private final UdpIngressOptions options;
+  private final ClientSecret secret;
+  private final ClientDesk desk;
+  private final IngressCounters counters;
+  private final List<UdpSocket> sockets = new CopyOnWriteArrayList<>();
+  private volatile int port;
+  private volatile boolean draining;
+
+  /** Creates the ingress; starts nothing. */
+  public UdpIngress(
+      UdpIngressOptions options, ClientSecret secret, ClientDesk desk, MeterRegistry meters) {
+    this.options = options;
+    this.secret = secret;
+    this.desk = desk;
+    this.counters = new IngressCounters(meters, "udp");
+    FunctionCounter.builder("phial_ingress_unread", this, UdpIngress::unread)
+        .description("Datagrams that the kernel dropped because this node did not read in time")
+        .tag("transport", "udp")
+        .register(meters);
+  }
+
+  /**
+   * Binds the port.
+   *
+   * @param loops the event loops to use, as many of them as can share the port; at least one. The
+   *     clients of a slot are best judged on that of the slot's number modulo their count
+   */
+  public Future<Void> start(List<Context> loops) {
+    boolean shared = loops.size() > 1 && loops.stream().allMatch(DatagramPort::isShareable);
+    List<Context> used = shared ? loops : loops.subList(0, 1);
+    try {
+      InetSocketAddress given = new InetSocketAddress(options.host(), options.port());
+      InetSocketAddress wanted = shared ? free(given) : given;
+      Future<?> opened = open(used.get(0), wanted, shared, used.size());
+      for (Context loop : used.subList(1, used.size())) {
+        opened =
+            opened.compose(
+                before ->
+                    open(loop, new InetSocketAddress(options.host(), port), shared, used.size()));
+      }
+      return opened
+          .<Void>map(
+              all -> {
+                if (shared) {
+                  // Each to the shard that judges its client, which is that of the same loop.
+                  sockets.get(0).port().forEach(one -> one.steer(Slots.COUNT - 1, used.size()));
+                }
+                return null;
+              })
+          .recover(e -> stop().transform(stopped -> Future.failedFuture(e)));
+    } catch (IOException e) {
+      return Future.failedFuture(e);
+    }
+  }
+
+  // Sockets that share a port do not notice when another process of the same user has it, nor does
+  // the kernel when it chooses one for them.
+  private static InetSocketAddress free(InetSocketAddress address) throws IOException {
+    try (DatagramSocket alone = new DatagramSocket(null)) {
+      alone.setReuseAddress(false);
+      alone.bind(address);
+      return new InetSocketAddress(address.getAddress(), alone.getLocalPort());
+    }
+  }
+
+  private Future<Void> open(Context loop, InetSocketAddress address, boolean shared, int count) {
+    UdpSocket socket =
+        new UdpSocket(loop, options.share(count), secret, desk, counters, () -> draining);
+    PortOptions wanted =
+        new PortOptions(
+            address,
+            shared,
+            DATAGRAM_BYTES_MAX,
+            options.receiveBufferBytes(),
+            options.unsentBytesMax());
+    return DatagramPort.open(loop, wanted, socket)
+        .map(
+            opened -> {
+              socket.bound(opened);
+              port = opened.port();
+              sockets.add(socket);
+              return null;
+            });
+  }
+
+  // Asked when somebody reads the meters, which is done where files may be read.
+  private double unread() {
+    return KernelDrops.of(sockets.stream().flatMap(UdpSocket::port).toList());
+  }
+
+  /** The bound port, 0 before the start. */
+  public int port() {
+    return port;
+  }
+
+  /** Sockets in use. */
+  int sockets() {
+    return sockets.size();
+  }
+
+  /** While draining, every acknowledgement asks the client to use another node. Any thread. */
+  public void draining(boolean value) {
+    draining = value;
+  }
+
+  /** Closes the sockets. */
+  public Future<Void> stop() {
+    List<Future<Void>> closing = new ArrayList<>();
+    for (UdpSocket socket : sockets) {
+      closing.add(socket.close());
+    }
+    sockets.clear();
+    return Future.join(closing).mapEmpty();
+  }
+}

@@ -1,0 +1,212 @@
+package io.phial.node.clients;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.member.MemberState;
+import io.phial.core.placement.View;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.Frame;
+import io.phial.node.access.ClientDesk;
+import io.phial.node.access.SlotDesk;
+import io.phial.node.cluster.ClusterLink;
+import io.phial.node.cluster.ClusterStore;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.config.CoreOptions;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.events.EventDesk;
+import io.phial.node.events.StatusFeed;
+import io.phial.node.events.TransitionLog;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.GossipService;
+import io.phial.node.view.SlotRouter;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Monitors the clients that this node is responsible for. It connects the shards with the ports,
+ * the other nodes, the store and the event log. Thread-safe.
+ */
+public final class ClientMonitor {
+  private static final long FORWARD_MILLIS = 10;
+  private static final long SWEEP_MILLIS = 5_000;
+  private static final long RECORDS_SETTLE_MILLIS = 300;
+
+  /** Bus topic: a node has restored client records from its disk. */
+  private static final String RESTORED = "warm";
+
+  private final Vertx vertx;
+  private final NodeConfig config;
+  private final NodeBus bus;
+  private final EventDesk events;
+  private final VerdictPublisher publisher;
+  private final Clients shards;
+  private final Forwarder forwarder;
+  private final Desk clientRouter;
+  private final SlotBeats sessionless;
+  private final Relay forwarded;
+  private final Takeover takeover;
+  private final Outlook partitions;
+  private final Checkpoint checkpoint;
+  private final WarmRestart warm;
+  private final LiveQueries queries;
+
+  /** Creates it; starts nothing. */
+  public ClientMonitor(
+      Vertx vertx,
+      NodeConfig config,
+      GossipService gossip,
+      ClusterLink cluster,
+      SlotRouter slots,
+      EventDesk events,
+      MeterRegistry meters) {
+    this.vertx = vertx;
+    this.config = config;
+    this.bus = cluster.bus();
+    this.events = events;
+    String id = slots.selfId();
+    ClusterStore store = cluster.store();
+    Takeover.Later later = (millis, task) -> vertx.setTimer(millis, timer -> task.run());
+    Strangers unknown = new Strangers();
+    RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
+    publisher = new VerdictPublisher(slots, cluster, this::onVerdict, meters);
+    shards =
+        new Clients(
+            config.node().eventLoops(),
+            CoreOptions.shard(config.clients()),
+            config.protocols().payloads().clientsMax(),
+            config.clients().queueMax(),
+            publisher,
+            meters);
+    forwarder = new Forwarder(id, gossip::send, flush -> later.run(FORWARD_MILLIS, flush), meters);
+    clientRouter = new Desk(config.clients(), shards, slots, cluster, forwarder, unknown, random);
+    sessionless = new SlotBeats(shards, slots, clientRouter);
+    forwarded = new Relay(shards, slots, clientRouter, unknown, gossip::send, meters);
+    takeover =
+        new Takeover(later, shards, slots, store, publisher, config.cluster().takeoverSpread());
+    partitions = new Outlook(id, shards);
+    checkpoint = new Checkpoint(shards, store, id);
+    warm = new WarmRestart(vertx, config, shards, store, gossip::all, meters);
+    queries = new LiveQueries(vertx, slots, shards, cluster, gossip, warm::memory);
+    shards.watchLoad(config.clients().busyMax());
+    shards.meter(meters);
+    clientRouter.meter(meters);
+  }
+
+  /** Takes the beats of clients with a connection or a session. */
+  public ClientDesk beats() {
+    return clientRouter;
+  }
+
+  /** Takes the beats of clients that give their id each time. */
+  public SlotDesk sessionlessBeats() {
+    return sessionless;
+  }
+
+  /** Answers the HTTP API. */
+  public LiveQueries queries() {
+    return queries;
+  }
+
+  /** The verdicts of the whole cluster. */
+  public StatusFeed status() {
+    return new ClusterStatus(events.journal(), queries);
+  }
+
+  /** The event loops of the shards, once started. */
+  public List<Context> loops() {
+    return shards.all().stream().map(ClientShard::loop).toList();
+  }
+
+  /** What this node saved in its previous run, once started. */
+  public NodeMemory saved() {
+    return warm.memory();
+  }
+
+  /** Starts the shards with judging paused. Call it before the store starts. */
+  public Future<Void> start() {
+    clientRouter.serve();
+    queries.serve();
+    events.listen(
+        (node, event) ->
+            clientRouter.claims().onDoubt(node, event, e -> onVerdict(e, false, false)));
+    bus.listen(RESTORED, from -> takeover.again());
+    shards.all().forEach(shard -> shard.offer((c, at) -> c.shard().impaired(true, at)));
+    return warm.load()
+        .compose(loaded -> Future.all(shards.all().stream().map(vertx::deployVerticle).toList()))
+        .mapEmpty();
+  }
+
+  /** Gives the store the saved records that it has lost, and starts to save regularly. */
+  public Future<Void> restore() {
+    return warm.revive().onSuccess(this::onRestored).mapEmpty();
+  }
+
+  private void onRestored(boolean any) {
+    if (any) {
+      bus.publish(RESTORED, Buffer.buffer(config.node().id()));
+    }
+    vertx.setPeriodic(SWEEP_MILLIS, timer -> clientRouter.sweep(System.nanoTime()));
+    checkpoint.start(vertx, config.cluster().checkpoint());
+    warm.start(config.cluster().checkpoint().toMillis());
+  }
+
+  /** Writes all records to the disk and the store, for the nodes that take over. */
+  public Future<Void> save() {
+    return warm.saveAll()
+        .compose(saved -> checkpoint.writeAll())
+        .compose(written -> vertx.timer(RECORDS_SETTLE_MILLIS));
+  }
+
+  /** Loads the clients of gained slots and drops those of lost ones. */
+  public void onView(@Nullable View previous, View next) {
+    takeover.onView(previous, next);
+  }
+
+  /** Takes the state of the nodes that share clients with this one; on the gossip loop. */
+  public void onMembers(GossipLoop.Snapshot now) {
+    partitions.onSnapshot(now);
+    forwarder.reachable(now.ids(MemberState.ALIVE, MemberState.SUSPECT));
+    publisher.present(now.ids(MemberState.ALIVE, MemberState.SUSPECT, MemberState.UNREACHABLE));
+  }
+
+  /** Takes beats, or answers to beats, that another node has forwarded. */
+  public void onForwarded(Endpoint from, Frame frame) {
+    forwarded.onFrame(from, frame);
+  }
+
+  /** While paused, no verdict gets worse. */
+  public void pauseJudging(boolean paused) {
+    shards.all().forEach(shard -> shard.command((c, at) -> c.shard().impaired(paused, at)));
+  }
+
+  /** Forgets every client without a verdict, because other nodes judge them now. */
+  public void forgetAll() {
+    takeover.forgetAll();
+  }
+
+  /** Whether any client was heard within so many nanoseconds; never fails. */
+  public Future<Boolean> isAnyHeardWithin(long nanos) {
+    List<Future<Boolean>> answers =
+        shards.all().stream()
+            .map(
+                shard ->
+                    shard.ask((c, now) -> c.shard().isAnyHeardWithin(nanos, now)).otherwise(false))
+            .toList();
+    return Future.all(answers).map(done -> answers.stream().anyMatch(Future::result));
+  }
+
+  private void onVerdict(VerdictEvent event, boolean partial, boolean handover) {
+    TransitionLog.log(event);
+    // The clients of a dead node would push everything else out of the log.
+    if (!handover) {
+      events.offer(event, partial);
+    }
+  }
+}

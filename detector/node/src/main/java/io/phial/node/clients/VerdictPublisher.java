@@ -1,0 +1,336 @@
+package io.phial.node.clients;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSnapshot;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Evidence;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import io.phial.core.registry.VerdictChange;
+import io.phial.node.cluster.ClusterLink;
+import io.phial.node.cluster.ClusterStore;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.view.SlotRouter;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Publishes the verdicts of this node's shards, if this node may still speak for the client: a
+ * datagram's client only while its slot is owned here, a named connection's client only while no
+ * other node says that it has the connection. Otherwise this node forgets the client. Runs on the
+ * shards' threads.
+ */
+final class VerdictPublisher implements ClientShard.Sinks {
+  private static final Future<Whereabouts> UNKNOWN = Future.succeededFuture(Whereabouts.UNKNOWN);
+  private static final long MILLI = 1_000_000L;
+  private static final long FENCE_MILLIS = 1000;
+  private static final Duration ASK = Duration.ofMillis(FENCE_MILLIS);
+  private static final long FENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(FENCE_MILLIS);
+  private static final long SUSPECT_NANOS_MAX = TimeUnit.SECONDS.toNanos(4);
+  private static final long DEAD_NANOS_MAX = TimeUnit.SECONDS.toNanos(12);
+
+  /** Says what was decided here. */
+  @FunctionalInterface
+  interface Voice {
+    /**
+     * Takes a verdict.
+     *
+     * @param partial others may know better: the client is out of this node's sight
+     * @param handover it says only that a client that was well has another judge
+     */
+    void say(VerdictEvent event, boolean partial, boolean handover);
+  }
+
+  private final SlotRouter router;
+  private final ClusterStore store;
+  private final NodeBus bus;
+  private volatile Set<String> present = Set.of();
+  private final Voice events;
+  private final Counter fenced;
+  private final Map<Verdict, Counter> told = new EnumMap<>(Verdict.class);
+
+  VerdictPublisher(SlotRouter router, ClusterLink cluster, Voice events, MeterRegistry meters) {
+    this.router = router;
+    this.store = cluster.store();
+    this.bus = cluster.bus();
+    this.events = events;
+    this.fenced = Counter.builder("phial.verdicts.fenced").register(meters);
+    for (Verdict to : Verdict.values()) {
+      told.put(to, Counter.builder("phial.client.verdicts").tag("to", to.name()).register(meters));
+    }
+  }
+
+  @Override
+  public void onVerdict(ClientShard shard, VerdictChange change, long nowNanos) {
+    int row = shard.shard().rowOf(change.id());
+    if (row == Shard.NONE) {
+      publish(change, 0, false, nowNanos);
+      return;
+    }
+    ClientSpec spec = shard.shard().spec(row);
+    Doubt open = shard.asking().get(change.id());
+    if (spec.transport() == Transport.UDP && !router.isMine(Slots.slotOf(spec.id()))) {
+      forget(shard, spec.id());
+    } else if (open != null) {
+      if (open.published() == change.to()) {
+        // The doubt is gone before it was published.
+        shard.asking().remove(change.id());
+      }
+    } else if (mayHaveMoved(spec, change)) {
+      Doubt doubt = new Doubt(change, nowNanos);
+      shard.asking().put(change.id(), doubt);
+      publishUnlessMoved(doubt, shard, nowNanos);
+    } else {
+      publish(change, spec.incarnation(), isGuess(shard, row, change.to()), nowNanos);
+      if (!isRecorded(spec, change)) {
+        save(shard, spec, nowNanos);
+      }
+    }
+  }
+
+  // A datagram's client was taken over by its record, which says all that its next owner needs. A
+  // crowd that moves would otherwise be written twice within seconds.
+  private static boolean isRecorded(ClientSpec spec, VerdictChange change) {
+    return spec.transport() == Transport.UDP
+        && (change.to() == Verdict.UNKNOWN
+            || (change.from() == Verdict.UNKNOWN
+                && change.to() == Verdict.ALIVE
+                && change.evidence() == Evidence.BEAT));
+  }
+
+  // Whoever had the client may be dead, or be cut off together with it and judge it well.
+  static boolean isGuess(ClientShard shard, int row, Verdict to) {
+    return (to == Verdict.SUSPECT || to == Verdict.DEAD) && shard.shard().isOutOfSight(row);
+  }
+
+  // The connection of a named client may have ended here, or be a dead one without knowing it,
+  // while the client beats at another node. A datagram's client is judged where its slot is.
+  // What is said over the client's own connection is no conclusion that others could refute.
+  private static boolean mayHaveMoved(ClientSpec spec, VerdictChange change) {
+    boolean worse =
+        (change.to() == Verdict.SUSPECT || change.to() == Verdict.DEAD)
+            && change.evidence() != Evidence.REPORTED;
+    return worse && !spec.anonymous() && spec.transport() == Transport.TCP;
+  }
+
+  private static boolean isElsewhere(ClientShard shard, ClientSpec spec) {
+    return spec.transport() == Transport.TCP && shard.connection(spec.id()) == null;
+  }
+
+  // When no answer can be had the verdict goes out: judging does not depend on it. But it is given
+  // some seconds, DEAD more of them: the store and the others are out of reach too when it is this
+  // node that was cut off, and a silent node, which may have the client, is back or DEAD by then.
+  private void publishUnlessMoved(Doubt doubt, ClientShard shard, long triedNanos) {
+    askHome(doubt.id())
+        .onSuccess(where -> shard.insist((asked, now) -> settle(asked, doubt, where, now)))
+        .onFailure(
+            away ->
+                shard.insist(
+                    (asked, now) -> {
+                      if (now - doubt.sinceNanos() + FENCE_NANOS >= nanosMax(asked, doubt.id())) {
+                        settle(asked, doubt, Whereabouts.UNKNOWN, now);
+                      } else {
+                        // Some tries take their time to fail.
+                        long pause = Math.max(0, FENCE_NANOS - (now - triedNanos));
+                        asked.later(TimeUnit.NANOSECONDS.toMillis(pause), askAgain(doubt));
+                      }
+                    }));
+  }
+
+  private ClientShard.Task askAgain(Doubt doubt) {
+    return (asked, now) -> {
+      if (doubt.equals(asked.asking().get(doubt.id()))) {
+        publishUnlessMoved(doubt, asked, now);
+      }
+    };
+  }
+
+  private static long nanosMax(ClientShard shard, String id) {
+    int row = shard.shard().rowOf(id);
+    boolean dead = row != Shard.NONE && shard.shard().verdict(row) == Verdict.DEAD;
+    return dead ? DEAD_NANOS_MAX : SUSPECT_NANOS_MAX;
+  }
+
+  // The record names the node that last claimed the client; whether it still has the connection, it
+  // says itself, for it may have been held dead and have forgotten. A claim may also be late or
+  // lost while the store's owner of the record hangs, so the others are asked too.
+  private Future<Whereabouts> askHome(String id) {
+    return store
+        .readRecord(id)
+        .timeout(FENCE_MILLIS, TimeUnit.MILLISECONDS)
+        .compose(
+            found -> {
+              String home = found.map(ClientRecord::home).orElse(router.selfId());
+              return judgesElsewhere(home) ? ask(home, id) : UNKNOWN;
+            })
+        .recover(
+            away ->
+                // Whoever is all alone learns nothing from that nobody contradicts.
+                present.size() > 1 ? UNKNOWN : Future.failedFuture(away))
+        .compose(where -> where.here() ? Future.succeededFuture(where) : askAll(id));
+  }
+
+  private Future<Whereabouts> askAll(String id) {
+    List<Future<Whereabouts>> answers = new ArrayList<>();
+    for (String peer : present) {
+      if (!peer.equals(router.selfId())) {
+        answers.add(ask(peer, id));
+      }
+    }
+    if (answers.isEmpty()) {
+      return UNKNOWN;
+    }
+    return Future.join(answers)
+        .map(all -> best(answers))
+        .recover(
+            e ->
+                best(answers).isKnown()
+                    ? Future.succeededFuture(best(answers))
+                    : Future.failedFuture(e));
+  }
+
+  private static Whereabouts best(List<Future<Whereabouts>> answers) {
+    return answers.stream()
+        .filter(Future::succeeded)
+        .map(Future::result)
+        .reduce(Whereabouts.UNKNOWN, Whereabouts::or);
+  }
+
+  private Future<Whereabouts> ask(String node, String id) {
+    return bus.request(node, Claims.CONNECTED, Buffer.buffer(id), ASK).map(Whereabouts::decode);
+  }
+
+  /** Which nodes may have a client: all that are not gone, the silent ones too. */
+  void present(Set<String> nodes) {
+    present = Set.copyOf(nodes);
+  }
+
+  private void settle(ClientShard shard, Doubt doubt, Whereabouts where, long nowNanos) {
+    VerdictChange change = doubt.change();
+    int row = shard.shard().rowOf(change.id());
+    if (row != Shard.NONE
+        && doubt.equals(shard.asking().get(change.id()))
+        && isWaiting(shard, row, where, nowNanos)) {
+      shard.shard().onQuiet(row, -1, nowNanos + where.waitMillis() * MILLI, nowNanos);
+      // What is left to say, if anything, is that it is well.
+      shard.insist((asked, now) -> settle(asked, doubt, Whereabouts.UNKNOWN, now));
+      return;
+    }
+    // A newer doubt has a question of its own.
+    if (!shard.asking().remove(change.id(), doubt) || row == Shard.NONE) {
+      return;
+    }
+    if (where.here() && !isBack(shard, row, change.id())) {
+      moved(shard, change.id(), doubt.published(), nowNanos);
+      return;
+    }
+    ClientSpec spec = shard.shard().spec(row);
+    VerdictChange due = change;
+    Verdict current = shard.shard().verdict(row);
+    if (current != change.to()) {
+      ClientSnapshot now = shard.shard().snapshot(row, nowNanos);
+      due =
+          new VerdictChange(
+              change.id(),
+              doubt.published(),
+              current,
+              change.evidence(),
+              change.before(),
+              now.phi(),
+              now.reason(),
+              nowNanos);
+    }
+    publish(due, spec.incarnation(), isGuess(shard, row, due.to()), nowNanos);
+    save(shard, spec, nowNanos);
+  }
+
+  // It lives, but the node where it went had no room for it. Not when it was heard here since.
+  private static boolean isWaiting(ClientShard shard, int row, Whereabouts where, long nowNanos) {
+    long silence = shard.shard().snapshot(row, nowNanos).silenceNanos();
+    return where.waitMillis() > 0 && silence >= where.sentAwayMillis() * MILLI;
+  }
+
+  // It connected here since the question was put, or has beaten: the answer is an old one.
+  private static boolean isBack(ClientShard shard, int row, String id) {
+    return shard.connection(id) != null && shard.shard().verdict(row) == Verdict.ALIVE;
+  }
+
+  // A record may still name a node that is gone: then whoever took the client over judges it.
+  private boolean judgesElsewhere(String home) {
+    View view = router.view();
+    return !home.equals(router.selfId())
+        && view != null
+        && view.nodes().stream().anyMatch(node -> node.id().equals(home));
+  }
+
+  /**
+   * Forgets a client that connected to another node, which judges it since; the last word here is a
+   * good one.
+   */
+  void moved(ClientShard shard, String id, Verdict published, long nowNanos) {
+    store.withdrawRecord(id);
+    forget(shard, id);
+    if (published == Verdict.UNKNOWN || published == Verdict.SUSPECT) {
+      String reason = "it connected to another node, which judges it since";
+      // That one has told the log of the registration.
+      Evidence before = published == Verdict.UNKNOWN ? Evidence.TAKEOVER : Evidence.SILENCE;
+      publish(
+          new VerdictChange(
+              id, published, Verdict.ALIVE, Evidence.BEAT, before, 0, reason, nowNanos),
+          0,
+          false,
+          nowNanos);
+    }
+  }
+
+  private void forget(ClientShard shard, String id) {
+    fenced.increment();
+    shard.asking().remove(id);
+    int row = shard.shard().rowOf(id);
+    if (row != Shard.NONE) {
+      shard.connections().remove(id);
+      shard.shard().drop(row);
+    }
+  }
+
+  private void save(ClientShard shard, ClientSpec spec, long nowNanos) {
+    if (spec.anonymous() || shard.claiming().containsKey(spec.id())) {
+      return;
+    }
+    ClientRecord record = shard.record(spec.id(), router.selfId(), nowNanos);
+    if (record == null) {
+      store.removeRecords(List.of(spec.id()));
+    } else if (isOver(record.verdict())) {
+      store.retireRecords(List.of(record));
+    } else if (!isElsewhere(shard, spec)) {
+      // Otherwise the record belongs to the node that holds the connection.
+      store.putRecords(List.of(record));
+    }
+  }
+
+  private static boolean isOver(Verdict verdict) {
+    return verdict == Verdict.DEAD || verdict == Verdict.LEFT;
+  }
+
+  private void publish(VerdictChange change, long incarnation, boolean partial, long nowNanos) {
+    if (!change.isHandover()) {
+      Objects.requireNonNull(told.get(change.to())).increment();
+    }
+    long at = System.currentTimeMillis() - (nowNanos - change.atNanos()) / 1_000_000;
+    events.say(VerdictEvent.of(change, at, incarnation), partial, change.isHandover());
+  }
+}

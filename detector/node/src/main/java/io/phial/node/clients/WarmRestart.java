@@ -1,0 +1,352 @@
+package io.phial.node.clients;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.placement.Placement;
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientRecordCodec;
+import io.phial.node.cluster.ClusterStore;
+import io.phial.node.cluster.Records;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.gossip.GossipLoop;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps, in the data directory, what a restart of the whole cluster must not forget: the nodes,
+ * this node's incarnation, and the records of the clients judged here, the DEAD and LEFT ones
+ * included. Without a data directory it does nothing.
+ *
+ * <p>Whether the whole cluster was restarted is told by its era: a name that the first node puts
+ * into an empty store. When it is another one than in the snapshot, the store has forgotten, and
+ * this node gives it the records of its snapshot that it lacks. When it is the same, only this node
+ * was away; others know better, and the clients of the snapshot are left alone. Records older than
+ * {@value #AGE_DAYS_MAX} days are passed over.
+ *
+ * <p>The clients' file is rewritten every checkpoint period and at a graceful stop; what changed
+ * since then is lost with a crash of all nodes.
+ */
+final class WarmRestart {
+  private static final Logger LOG = LoggerFactory.getLogger(WarmRestart.class);
+  private static final int SLICES = 64;
+  private static final int AGE_DAYS_MAX = 7;
+  private static final int CHUNK = 4_096;
+  private static final long CHUNK_MILLIS = 200;
+  private static final long BUSY_MILLIS = 50;
+  private static final long WRITTEN_MILLIS_MAX = 10_000;
+  private static final long ERA_MILLIS = 1_000;
+  private static final String ERA_MARK = "era";
+
+  private final Vertx vertx;
+  private final String selfId;
+  private final Clients clients;
+  private final ClusterStore store;
+  private final Supplier<GossipLoop.Snapshot> gossip;
+  private final boolean enabled;
+  private final SnapshotFile nodesFile;
+  private final SnapshotFile clientsFile;
+  private final AtomicBoolean writing = new AtomicBoolean();
+  private final Counter failed;
+  private volatile NodeMemory memory = NodeMemory.NONE;
+  private volatile String era = "";
+  private Round round = new Round();
+  private int slice;
+
+  /**
+   * One pass over all clients. It is kept whole or not at all: whoever is missing in the file is
+   * forgotten by the next restart. Parts come from the threads of the shards.
+   */
+  private static final class Round {
+    private final List<byte[]> records = new ArrayList<>();
+    private int left = SLICES;
+    private @Nullable Throwable failure;
+
+    /** Takes a part; true for the last one. */
+    synchronized boolean take(AsyncResult<List<byte[]>> part) {
+      if (part.succeeded()) {
+        records.addAll(part.result());
+      } else {
+        failure = part.cause();
+      }
+      left--;
+      return left == 0;
+    }
+
+    synchronized Future<List<byte[]>> whole() {
+      return failure == null ? Future.succeededFuture(records) : Future.failedFuture(failure);
+    }
+  }
+
+  WarmRestart(
+      Vertx vertx,
+      NodeConfig config,
+      Clients clients,
+      ClusterStore store,
+      Supplier<GossipLoop.Snapshot> gossip,
+      MeterRegistry meters) {
+    this.vertx = vertx;
+    this.clients = clients;
+    this.store = store;
+    this.gossip = gossip;
+    this.selfId = config.node().id();
+    String dataDir = config.node().dataDir();
+    this.enabled = !dataDir.isEmpty();
+    Path directory = Path.of(enabled ? dataDir : ".");
+    this.nodesFile = new SnapshotFile(directory.resolve("nodes.snapshot"), Placement.NODES_MAX + 1);
+    this.clientsFile =
+        new SnapshotFile(directory.resolve("clients.snapshot"), config.clients().max());
+    this.failed = Counter.builder("phial.snapshots.failed").register(meters);
+  }
+
+  /** Reads who there was. Fails when the directory cannot be used. */
+  Future<NodeMemory> load() {
+    if (!enabled) {
+      return Future.succeededFuture(NodeMemory.NONE);
+    }
+    return vertx.executeBlocking(
+        () -> {
+          Files.createDirectories(nodesFile.path().toAbsolutePath().getParent());
+          memory = readNodes();
+          return memory;
+        });
+  }
+
+  private NodeMemory readNodes() {
+    try {
+      return nodesFile.exists() ? NodeMemory.decode(nodesFile.read().entries()) : NodeMemory.NONE;
+    } catch (IOException e) {
+      LOG.warn("snapshot of the nodes is passed over: {}", e.toString());
+      return NodeMemory.NONE;
+    }
+  }
+
+  /** The nodes of the snapshot that this node was started with. */
+  NodeMemory memory() {
+    return memory;
+  }
+
+  /**
+   * Gives the store what it has forgotten; call once it is joined.
+   *
+   * @return true when something was given, so that all nodes should look again
+   */
+  Future<Boolean> revive() {
+    if (!enabled) {
+      return Future.succeededFuture(false);
+    }
+    return currentEra()
+        .compose(
+            now -> {
+              era = now;
+              return now.equals(memory.era()) ? Future.succeededFuture(false) : give();
+            })
+        .otherwise(
+            e -> {
+              LOG.warn("the snapshot of the clients could not be given back: {}", e.toString());
+              return false;
+            });
+  }
+
+  private Future<String> currentEra() {
+    return store
+        .readMark(ERA_MARK)
+        .compose(
+            found ->
+                found.isPresent()
+                    ? Future.succeededFuture(text(found.get()))
+                    : store
+                        .writeMark(ERA_MARK, 1, bytes(UUID.randomUUID().toString()))
+                        .compose(written -> store.readMark(ERA_MARK))
+                        .map(mark -> mark.map(WarmRestart::text).orElse("")));
+  }
+
+  private Future<Boolean> give() {
+    BitSet all = new BitSet(Slots.COUNT);
+    all.set(0, Slots.COUNT);
+    return vertx
+        .executeBlocking(this::readClients)
+        .compose(
+            records ->
+                records.isEmpty()
+                    ? Future.succeededFuture(false)
+                    : store
+                        .readRecords(all, List.of())
+                        .compose(held -> put(lacking(records, held), 0)));
+  }
+
+  private static List<ClientRecord> lacking(List<ClientRecord> records, List<ClientRecord> held) {
+    Set<String> known = new HashSet<>();
+    held.forEach(record -> known.add(record.spec().id()));
+    return records.stream().filter(record -> !known.contains(record.spec().id())).toList();
+  }
+
+  /** In steps that the store's queue of writes can take. */
+  private Future<Boolean> put(List<ClientRecord> records, int from) {
+    int until = Math.min(records.size(), from + CHUNK);
+    store.putRecords(records.subList(from, until));
+    if (until == records.size()) {
+      LOG.info("warm restart clients={}", records.size());
+      return records.isEmpty() ? Future.succeededFuture(false) : written(0);
+    }
+    return vertx.timer(CHUNK_MILLIS, TimeUnit.MILLISECONDS).compose(waited -> put(records, until));
+  }
+
+  /** The others look into the store and do not see what still waits here. */
+  private Future<Boolean> written(long waitedMillis) {
+    if (store.recordsWaiting() == 0 || waitedMillis >= WRITTEN_MILLIS_MAX) {
+      return Future.succeededFuture(true);
+    }
+    return vertx
+        .timer(BUSY_MILLIS, TimeUnit.MILLISECONDS)
+        .compose(waited -> written(waitedMillis + BUSY_MILLIS));
+  }
+
+  private List<ClientRecord> readClients() {
+    if (!clientsFile.exists()) {
+      return List.of();
+    }
+    List<ClientRecord> records = new ArrayList<>();
+    long oldest = System.currentTimeMillis() - TimeUnit.DAYS.toMillis(AGE_DAYS_MAX);
+    try {
+      for (byte[] entry : clientsFile.read().entries()) {
+        ClientRecord record = Records.decode(entry);
+        if (record.lastSeenEpochMillis() >= oldest) {
+          records.add(record);
+        }
+      }
+    } catch (IOException | IllegalArgumentException e) {
+      LOG.warn("snapshot of the clients is passed over: {}", e.toString());
+      return List.of();
+    }
+    return records;
+  }
+
+  /** Begins to write; the period is that of the checkpoints. */
+  void start(long periodMillis) {
+    if (enabled) {
+      vertx.setPeriodic(Math.max(10, periodMillis / SLICES), id -> step());
+    }
+  }
+
+  /** Gathers the next part, and writes the file after the last one. */
+  void step() {
+    int number = slice;
+    slice = (slice + 1) % SLICES;
+    if (number == 0) {
+      round = new Round();
+    }
+    Round current = round;
+    gather(number)
+        .onComplete(
+            part -> {
+              if (current.take(part) && !writing.get()) {
+                current.whole().compose(this::save).onFailure(this::onFailure);
+              }
+            });
+  }
+
+  private Future<List<byte[]>> gather(int number) {
+    List<Future<List<byte[]>>> parts =
+        clients.all().stream()
+            .map(shard -> shard.ask((asked, now) -> encoded(asked, number, now)))
+            .toList();
+    return Future.all(parts)
+        .map(
+            done -> {
+              List<byte[]> all = new ArrayList<>();
+              parts.forEach(part -> all.addAll(part.result()));
+              return all;
+            });
+  }
+
+  /** The records of a slice of the rows, or of all when the number is negative. */
+  private List<byte[]> encoded(ClientShard shard, int number, long nowNanos) {
+    List<byte[]> records = new ArrayList<>();
+    long millis = System.currentTimeMillis();
+    shard
+        .shard()
+        .forEachRow(
+            row -> {
+              if (number < 0 || row % SLICES == number) {
+                ClientRecord record = shard.shard().record(row, selfId, nowNanos, millis);
+                if (!record.spec().anonymous()) {
+                  records.add(ClientRecordCodec.encode(record));
+                }
+              }
+            });
+    return records;
+  }
+
+  /** Writes all of it once more, before this node forgets its clients to stop. */
+  Future<@Nullable Void> saveAll() {
+    if (!enabled) {
+      return Future.succeededFuture();
+    }
+    return gather(-1).compose(this::save).onFailure(this::onFailure).otherwiseEmpty();
+  }
+
+  private Future<Void> save(List<byte[]> records) {
+    GossipLoop.Snapshot now = gossip.get();
+    if (!writing.compareAndSet(false, true)) {
+      return vertx.timer(BUSY_MILLIS, TimeUnit.MILLISECONDS).compose(waited -> save(records));
+    }
+    List<NodeMemory.Row> nodes = now.members().stream().map(NodeMemory.Row::of).toList();
+    return eraNow()
+        .compose(
+            current ->
+                vertx.<Void>executeBlocking(
+                    () -> {
+                      long millis = System.currentTimeMillis();
+                      NodeMemory own = new NodeMemory(now.incarnation(), current, nodes);
+                      nodesFile.write(millis, own.encode());
+                      clientsFile.write(millis, records);
+                      return null;
+                    }))
+        .onComplete(done -> writing.set(false));
+  }
+
+  // Nodes that start at once may each have named the era, and of two sides that found together one
+  // has lost its own: the name that stayed counts.
+  private Future<String> eraNow() {
+    return store
+        .readMark(ERA_MARK)
+        .timeout(ERA_MILLIS, TimeUnit.MILLISECONDS)
+        .map(
+            found -> {
+              found.ifPresent(mark -> era = text(mark));
+              return era;
+            })
+        .otherwise(away -> era);
+  }
+
+  private void onFailure(Throwable cause) {
+    failed.increment();
+    LOG.warn("the snapshot could not be written: {}", cause.toString());
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  private static String text(byte[] bytes) {
+    return new String(bytes, StandardCharsets.US_ASCII);
+  }
+}

@@ -1,0 +1,3 @@
+/** Monitors the clients that this node is responsible for, and answers questions about them. */
+@org.jspecify.annotations.NullMarked
+package io.phial.node.clients;

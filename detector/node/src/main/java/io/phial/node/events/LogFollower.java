@@ -1,0 +1,277 @@
+package io.phial.node.events;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.node.cluster.LogPage;
+import io.phial.node.cluster.SharedLog;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings the events of the cluster into this node's journal, each once: those of other nodes as
+ * they are heard, what was not heard from the log, and what neither has as a gap. On one loop.
+ *
+ * <p>Every read begins at the last entry read, to see that it is still the same. If it is not, the
+ * log began anew (all its copies were lost, or a split healed): it is read from its oldest entry,
+ * what was read before is passed over by its key, and this node's own lost events are appended
+ * again.
+ */
+final class LogFollower {
+  private static final Logger LOG = LoggerFactory.getLogger(LogFollower.class);
+  private static final int LIVES_MAX = 4_096;
+  private static final int GAPS_MAX = 1_024;
+
+  /** Time for a judge to notice that the log lost some of its events, and to append them again. */
+  static final int GAP_PATIENCE_TICKS = 15;
+
+  /** Numbers that a judge skipped in the log; {@code size} shrinks when they turn up. */
+  private record Gap(long dueTick, long position, LongSupplier size) {}
+
+  private final SharedLog log;
+  private final BooleanSupplier usable;
+  private final EventJournal journal;
+  private final EventOutbox outbox;
+  private final Counter doubled;
+  private final Counter malformed;
+  private final Counter restarts;
+  private final Map<String, SeenNumbers> seen =
+      new LinkedHashMap<>(16, 0.75f, true) {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, SeenNumbers> eldest) {
+          return size() > LIVES_MAX;
+        }
+      };
+  private final Map<String, VerdictEvent> nodes = new LinkedHashMap<>();
+
+  private final ArrayDeque<Gap> gaps = new ArrayDeque<>();
+  private long ticks;
+  private long next;
+  private byte @Nullable [] last;
+  private boolean busy;
+  private boolean again;
+  private boolean restarted;
+  private final Set<Long> ownHeld = new HashSet<>();
+
+  /** Entries that were lost unheard and are not yet found missing in any judge's numbers. */
+  private long overrun;
+
+  /** Lives not heard of since then. */
+  private final Set<String> behind = new HashSet<>();
+
+  LogFollower(
+      SharedLog log,
+      BooleanSupplier usable,
+      EventJournal journal,
+      EventOutbox outbox,
+      MeterRegistry meters) {
+    this.log = log;
+    this.usable = usable;
+    this.journal = journal;
+    this.outbox = outbox;
+    this.doubled = Counter.builder("phial.events.doubled").register(meters);
+    this.malformed = Counter.builder("phial.events.malformed").register(meters);
+    this.restarts = Counter.builder("phial.events.log.restarts").register(meters);
+  }
+
+  /** What the log says last about a node; null when it says nothing. */
+  @Nullable VerdictEvent nodeVerdict(String id) {
+    return nodes.get(id);
+  }
+
+  /**
+   * Takes what another node has just decided. What happens to nodes this one sees for itself;
+   * before the log was read, all that is heard will be there.
+   */
+  void hear(VerdictEvent event) {
+    EventOrigin origin = event.origin();
+    if (origin != null
+        && event.kind() == VerdictEvent.Kind.CLIENT
+        && journal.isLoaded()
+        && numbersOf(origin).see(origin.number()) != SeenNumbers.Sight.AGAIN) {
+      journal.tell(event);
+    }
+  }
+
+  private SeenNumbers numbersOf(EventOrigin origin) {
+    return seen.computeIfAbsent(lifeOf(origin), unseen -> new SeenNumbers());
+  }
+
+  private static String lifeOf(EventOrigin origin) {
+    return origin.judge() + "/" + origin.life();
+  }
+
+  /** Reads on if there is something new; only on its loop. */
+  void poll() {
+    if (!usable.getAsBoolean()) {
+      return;
+    }
+    if (busy) {
+      again = true;
+      return;
+    }
+    busy = true;
+    log.readEvents(Math.max(0, next - 1), SharedLog.PAGE_MAX)
+        .onComplete(
+            read -> {
+              busy = false;
+              boolean more = again;
+              again = false;
+              if (read.succeeded()) {
+                more |= take(read.result());
+              }
+              if (more) {
+                poll();
+              }
+            });
+  }
+
+  /** Takes a page; true when there is more to read at once. */
+  private boolean take(LogPage page) {
+    int begin = 0;
+    if (last != null) {
+      boolean shorter = page.end() < next;
+      boolean overlaps = page.first() == next - 1 && !page.entries().isEmpty();
+      if (shorter || (overlaps && !Arrays.equals(page.entries().get(0), last))) {
+        restart();
+        return true;
+      }
+      begin = overlaps ? 1 : 0;
+      if (page.first() > next) {
+        overrun(page.first(), page.first() - next);
+      }
+    }
+    for (int i = begin; i < page.entries().size(); i++) {
+      take(page.first() + i, page.entries().get(i));
+    }
+    if (!page.entries().isEmpty()) {
+      last = page.entries().get(page.entries().size() - 1);
+      next = page.next();
+    }
+    if (page.next() >= page.end()) {
+      caughtUp();
+      return false;
+    }
+    return true;
+  }
+
+  // Told here and at once: a judge that has died says nothing more whose number would show it. Most
+  // of them were heard, and are awaited in the log.
+  private void overrun(long position, long entries) {
+    long missed = entries - journal.awaited();
+    if (missed > 0) {
+      LOG.warn("the log of events ran ahead of this node by {} entries", entries);
+      journal.appendGap(position, missed);
+      overrun += missed;
+      behind.clear();
+      behind.addAll(seen.keySet());
+    }
+  }
+
+  /** How many events a judge skipped, less those that were told as overrun. */
+  private long gap(String life, long missed) {
+    long gap = missed;
+    if (behind.remove(life) && gap > 0) {
+      long told = Math.min(gap, overrun);
+      overrun -= told;
+      gap -= told;
+    }
+    if (behind.isEmpty()) {
+      overrun = 0;
+    }
+    return gap;
+  }
+
+  private void caughtUp() {
+    journal.caughtUp(System.nanoTime());
+    if (restarted) {
+      restarted = false;
+      outbox.resend(Set.copyOf(ownHeld));
+      ownHeld.clear();
+    }
+  }
+
+  private void restart() {
+    LOG.warn("the log of events began anew, reading it from its oldest entry");
+    restarts.increment();
+    next = 0;
+    last = null;
+    restarted = true;
+    ownHeld.clear();
+    journal.logBeganAnew();
+  }
+
+  private void take(long position, byte[] entry) {
+    VerdictEvent event;
+    EventOrigin origin;
+    try {
+      event = EventLine.decode(new String(entry, StandardCharsets.UTF_8));
+      origin = event.origin();
+    } catch (IllegalArgumentException e) {
+      malformed.increment();
+      return;
+    }
+    if (origin == null) {
+      malformed.increment();
+      return;
+    }
+    if (event.kind() == VerdictEvent.Kind.NODE) {
+      remember(event);
+    }
+    if (outbox.isOwn(origin)) {
+      if (restarted && origin.life() == outbox.life()) {
+        ownHeld.add(origin.number());
+      }
+      journal.place(position, event);
+      return;
+    }
+    SeenNumbers numbers = numbersOf(origin);
+    SeenNumbers.Sight sight = numbers.see(origin.number());
+    checkForGap(position, origin, numbers);
+    boolean isLate = restarted || sight == SeenNumbers.Sight.LATE;
+    if (!journal.place(position, event)
+        && (sight == SeenNumbers.Sight.AGAIN || !journal.append(position, event, isLate))) {
+      doubled.increment();
+    }
+  }
+
+  private void checkForGap(long position, EventOrigin origin, SeenNumbers numbers) {
+    long before = numbers.logged();
+    long missed = numbers.missedBefore(origin.number());
+    long untold = gap(lifeOf(origin), missed);
+    if (untold > 0 && journal.isLoaded() && gaps.size() < GAPS_MAX) {
+      LongSupplier size = () -> numbers.unseenBetween(before, origin.number()) - (missed - untold);
+      gaps.add(new Gap(ticks + GAP_PATIENCE_TICKS, position, size));
+    } else if (untold > 0) {
+      journal.appendGap(position, untold);
+    }
+  }
+
+  /** Reports skipped events that have not turned up as missed; call once a second. */
+  void tick() {
+    ticks++;
+    while (!gaps.isEmpty() && gaps.element().dueTick() <= ticks) {
+      Gap gap = gaps.remove();
+      long missed = gap.size().getAsLong();
+      if (missed > 0) {
+        journal.appendGap(gap.position(), missed);
+      }
+    }
+  }
+
+  private void remember(VerdictEvent event) {
+    nodes.put(event.id(), event);
+    if (nodes.size() > LIVES_MAX) {
+      nodes.remove(nodes.keySet().iterator().next());
+    }
+  }
+}

@@ -1,0 +1,389 @@
+package io.phial.node.gossip;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.member.Discovery;
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberEvent;
+import io.phial.core.member.MemberOptions;
+import io.phial.core.member.MemberOutbox;
+import io.phial.core.member.MemberState;
+import io.phial.core.member.Membership;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.Frame;
+import io.phial.core.wire.MalformedFrameException.Kind;
+import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.NodeKeys;
+import io.phial.node.config.CoreOptions;
+import io.phial.node.config.NodeConfig;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.VerticleBase;
+import java.security.SecureRandom;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the {@link Membership} of this node on an event loop of its own, so that no amount of client
+ * traffic makes a node look dead. What others need of it is published as immutable snapshots.
+ */
+public final class GossipLoop extends VerticleBase {
+  private static final Logger LOG = LoggerFactory.getLogger(GossipLoop.class);
+
+  /** So old may the numbers of a snapshot be; whatever others decide by is renewed at once. */
+  private static final long SNAPSHOT_NANOS = 1_000_000_000L;
+
+  /**
+   * What the membership says now.
+   *
+   * @param members all known nodes, this one included, sorted by id
+   * @param impaired this node must not judge anyone now
+   * @param majority most of the roster is in reach
+   * @param incarnation this node's incarnation
+   * @param deaf this node hears none of several others
+   * @param shutOut nodes that it was told to join refuse it, and it has met no other
+   */
+  public record Snapshot(
+      List<Member> members,
+      boolean impaired,
+      boolean majority,
+      long incarnation,
+      boolean deaf,
+      boolean shutOut) {
+    /** Before there is any: judge nobody. */
+    public static final Snapshot NONE = new Snapshot(List.of(), true, false, 0);
+
+    /** Of a node that hears others. */
+    public Snapshot(List<Member> members, boolean impaired, boolean majority, long incarnation) {
+      this(members, impaired, majority, incarnation, false, false);
+    }
+
+    /** The ids of the nodes in one of these states. */
+    public Set<String> ids(MemberState... states) {
+      List<MemberState> wanted = List.of(states);
+      return members.stream()
+          .filter(member -> wanted.contains(member.state()))
+          .map(member -> member.node().id())
+          .collect(Collectors.toSet());
+    }
+
+    /** The same as if there were no other node: what nodes see that share nothing but gossip. */
+    Snapshot alone(String id) {
+      List<Member> own = members.stream().filter(m -> m.node().id().equals(id)).toList();
+      return new Snapshot(own, impaired, true, incarnation, deaf, shutOut);
+    }
+
+    /** What is true for a node that is fit, but whom no other one reaches. */
+    Snapshot cutOff(String id) {
+      List<Member> seen =
+          members.stream().map(m -> m.node().id().equals(id) ? m : outOfReach(m)).toList();
+      return new Snapshot(seen, false, false, incarnation, deaf, shutOut);
+    }
+
+    private static Member outOfReach(Member member) {
+      return member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT
+          ? new Member(
+              member.node(),
+              member.incarnation(),
+              MemberState.UNREACHABLE,
+              member.phi(),
+              member.silenceNanos(),
+              member.roundTripNanos(),
+              member.observed(),
+              "no other node is heard, but clients are")
+          : member;
+    }
+  }
+
+  /** Takes what the membership decides, on the gossip loop. */
+  public interface Listener {
+    /** A node changed state. */
+    void onMemberEvent(MemberEvent event);
+
+    /** The snapshot was renewed. */
+    void onSnapshot(Snapshot snapshot);
+
+    /** A frame that is not the membership's own. */
+    void onOtherFrame(Endpoint from, Frame frame);
+  }
+
+  private final NodeConfig config;
+  private final NodeInfo self;
+  private final @Nullable NodeKeys keys;
+  private final ClusterProblems problems;
+  private final MeterRegistry registry;
+  private final MemberOptions options;
+  private final Listener listener;
+  private final ArrayDeque<MemberEvent> events = new ArrayDeque<>();
+  private final Membership membership;
+  private final GossipStart start;
+  private @Nullable GossipTransport transport;
+  private volatile Snapshot snapshot;
+  private long snapshotNanos;
+  private volatile long turnedAway;
+  private boolean joined;
+
+  GossipLoop(
+      NodeConfig config,
+      NodeInfo self,
+      long incarnation,
+      @Nullable NodeKeys keys,
+      ClusterProblems problems,
+      MeterRegistry registry,
+      Listener listener) {
+    this.config = config;
+    this.self = self;
+    this.keys = keys;
+    this.problems = problems;
+    this.registry = registry;
+    this.options = CoreOptions.member(config.members());
+    RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
+    this.listener = listener;
+    this.membership = new Membership(options, self, incarnation, random, new Outbox());
+    this.start =
+        new GossipStart(
+            self,
+            new Discovery(self, incarnation, (to, frame) -> require().send(to, frame)),
+            problems);
+    this.snapshot = new Snapshot(List.of(), true, false, incarnation);
+  }
+
+  @Override
+  public Future<?> start() {
+    String id = self.id();
+    GossipSeal seal = new GossipSeal(config.cluster().name(), config.gossip(), keys, registry);
+    GossipMeters meters = meters();
+    transport =
+        new GossipTransport(
+            vertx, context, id, config.gossip(), seal, meters, new TransportListener());
+    return transport
+        .start(new Endpoint(config.node().bind(), self.gossip().port()))
+        .onSuccess(
+            v -> {
+              seal.watch(vertx);
+              armTick();
+            });
+  }
+
+  private GossipMeters meters() {
+    GossipMeters meters = new GossipMeters(registry);
+    meters.members(() -> snapshot.members());
+    meters.gauge(
+        "impaired", "1 while this node must not judge others", () -> snapshot.impaired() ? 1 : 0);
+    meters.gauge("incarnation", "This node's incarnation", () -> snapshot.incarnation());
+    meters.gauge("turned.away", "Nodes not taken in because the roster was full", () -> turnedAway);
+    return meters;
+  }
+
+  /**
+   * Looks for other nodes; any thread.
+   *
+   * @param more others are expected although their addresses are not known yet
+   * @return completes when one has answered or none is there, and fails when another living node
+   *     has this one's id
+   */
+  Future<Void> discover(Collection<Endpoint> seeds, boolean more) {
+    Promise<Void> found = Promise.promise();
+    context.runOnContext(v -> start.begin(seeds, more, found, System.nanoTime()));
+    return found.future();
+  }
+
+  /** Fails when another living node turned out to have this one's id after all; any thread. */
+  Future<Void> confirmId() {
+    Promise<Void> free = Promise.promise();
+    context.runOnContext(v -> start.confirm(free, System.nanoTime()));
+    return free.future();
+  }
+
+  /** Begins to take part; any thread. */
+  void join() {
+    context.runOnContext(
+        v -> {
+          joined = true;
+          membership.start(start.seeds(), start.isMoreExpected(), System.nanoTime());
+          publish();
+        });
+  }
+
+  /** Other seeds from now on; any thread. */
+  void seeds(Collection<Endpoint> now) {
+    context.runOnContext(
+        v -> {
+          start.seeds(now);
+          if (joined) {
+            membership.seeds(now);
+          }
+        });
+  }
+
+  /** The other nodes that this one was told to join; any thread. */
+  Collection<Endpoint> otherSeeds() {
+    Endpoint own = self.gossip();
+    return start.seeds().stream().filter(seed -> !seed.equals(own)).toList();
+  }
+
+  /** True when a node of this cluster was heard that is reached there; any thread. */
+  boolean isKnown(Endpoint gossip) {
+    return start.found().contains(gossip)
+        || snapshot.members().stream().anyMatch(m -> m.node().gossip().equals(gossip));
+  }
+
+  /** Says goodbye and closes; any thread. */
+  Future<Void> leave() {
+    Promise<Void> done = Promise.promise();
+    context.runOnContext(
+        v -> {
+          if (joined) {
+            membership.leave(System.nanoTime());
+            joined = false;
+          }
+          // A moment for the goodbye to go out before the socket closes.
+          vertx.setTimer(100, id -> require().stop().onComplete(done));
+        });
+    return done.future();
+  }
+
+  /** The latest snapshot; any thread. */
+  Snapshot snapshot() {
+    return snapshot;
+  }
+
+  /** Sends a frame of another part of the node as a datagram; any thread. */
+  void send(Endpoint to, Frame frame) {
+    require().forward(to, frame);
+  }
+
+  private GossipTransport require() {
+    GossipTransport opened = transport;
+    if (opened == null) {
+      throw new IllegalStateException("gossip transport must be started");
+    }
+    return opened;
+  }
+
+  // Re-armed by hand for the same reason as a shard's tick: a stall must show as one late tick.
+  private void armTick() {
+    vertx.setTimer(
+        Math.max(1, TimeUnit.NANOSECONDS.toMillis(options.tickNanos())),
+        id -> {
+          if (joined) {
+            guarded(() -> membership.onTick(System.nanoTime()));
+          } else {
+            start.onTick(System.nanoTime());
+          }
+          armTick();
+        });
+  }
+
+  private void guarded(Runnable step) {
+    try {
+      step.run();
+      publish();
+    } catch (RuntimeException e) {
+      LOG.error("membership step failed; the membership goes on", e);
+    }
+  }
+
+  private boolean isChanged() {
+    Snapshot last = snapshot;
+    return !events.isEmpty()
+        || membership.isImpaired() != last.impaired()
+        || membership.hasMajority() != last.majority()
+        || membership.isDeaf() != last.deaf();
+  }
+
+  // Renewed once a second and whenever something changed: frames may be many.
+  private void publish() {
+    long now = System.nanoTime();
+    if (!isChanged() && now - snapshotNanos < SNAPSHOT_NANOS) {
+      return;
+    }
+    snapshotNanos = now;
+    turnedAway = membership.turnedAway();
+    List<Member> members = membership.members(now);
+    snapshot =
+        new Snapshot(
+            members,
+            membership.isImpaired(),
+            membership.hasMajority(),
+            membership.incarnation(),
+            membership.isDeaf(),
+            start.isShutOut(members.size() == 1, now));
+    for (MemberEvent event = events.poll(); event != null; event = events.poll()) {
+      listener.onMemberEvent(event);
+    }
+    listener.onSnapshot(snapshot);
+  }
+
+  private final class TransportListener implements GossipTransport.Listener {
+    @Override
+    public void onFrame(Endpoint from, Frame frame) {
+      if (frame instanceof Frame.Spoken || frame instanceof Frame.ShortBeat) {
+        if (joined) {
+          guarded(() -> membership.onFrame(from, frame, System.nanoTime()));
+        } else {
+          start.onFrame(from, frame, System.nanoTime());
+        }
+      } else {
+        listener.onOtherFrame(from, frame);
+      }
+    }
+
+    @Override
+    public void onRefused(Endpoint from, Kind reason, boolean byOther) {
+      start.onRefused(from, reason, byOther, System.nanoTime());
+    }
+
+    @Override
+    public void onConnectionLost(String nodeId, boolean closed) {
+      if (joined) {
+        guarded(() -> membership.onConnectionLost(nodeId, closed, System.nanoTime()));
+      }
+    }
+  }
+
+  private final class Outbox implements MemberOutbox {
+    @Override
+    public void datagram(Endpoint to, Frame frame) {
+      require().send(to, frame);
+    }
+
+    @Override
+    public void stream(Endpoint to, Frame frame) {
+      require().stream(to, frame);
+    }
+
+    @Override
+    public void probe(String nodeId, Endpoint to) {
+      require()
+          .probe(
+              nodeId,
+              to,
+              (id, result) -> guarded(() -> membership.onProbe(id, result, System.nanoTime())));
+    }
+
+    @Override
+    public void observe(Map<String, Endpoint> subjects) {
+      require().observe(Map.copyOf(subjects));
+    }
+
+    @Override
+    public void event(MemberEvent event) {
+      events.add(event);
+    }
+
+    @Override
+    public void idTaken(NodeInfo holder, NodeInfo claimant) {
+      problems.onIdTaken(holder, claimant, System.nanoTime());
+    }
+  }
+}

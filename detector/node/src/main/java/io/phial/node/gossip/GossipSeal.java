@@ -1,0 +1,179 @@
+package io.phial.node.gossip;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.wire.AesGcmSeal;
+import io.phial.core.wire.FrameCodec;
+import io.phial.core.wire.FrameSeal;
+import io.phial.core.wire.KeyRing;
+import io.phial.core.wire.NodeKeys;
+import io.phial.core.wire.ReplayGuard;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.SealKind;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The seal of this node's frames, and its keys while they change, for all who seal with them: the
+ * file of {@code gossip.keys-file} is read again every few seconds. A file that cannot be used
+ * changes nothing, is told once and counted. Lives on the gossip loop.
+ *
+ * <p>Datagrams and streams have a salt each, because a stream may arrive much later than datagrams
+ * that were sealed after it; what was seen is remembered for both together.
+ */
+public final class GossipSeal {
+  private static final Logger LOG = LoggerFactory.getLogger(GossipSeal.class);
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private final NodeConfig.Gossip config;
+  private final ReplayGuard guard = new ReplayGuard();
+  private final List<AesGcmSeal> seals;
+  private final FrameCodec datagrams;
+  private final FrameCodec streams;
+  private final Counter changed;
+  private final Counter failed;
+  private final @Nullable NodeKeys keys;
+  private String trouble = "";
+
+  GossipSeal(
+      String cluster, NodeConfig.Gossip config, @Nullable NodeKeys keys, MeterRegistry meters) {
+    this.config = config;
+    this.keys = keys;
+    if (keys == null) {
+      seals = List.of();
+      datagrams = new FrameCodec(cluster);
+      streams = datagrams;
+    } else {
+      AesGcmSeal first = seal(cluster, keys);
+      AesGcmSeal second = seal(cluster, keys);
+      seals = List.of(first, second);
+      datagrams = codec(cluster, first);
+      streams = codec(cluster, second);
+    }
+    changed = reloads(meters, "changed");
+    failed = reloads(meters, "failed");
+    Gauge.builder("phial.gossip.key.used", this::usedId)
+        .description("Id of the key that seals; 0 in plain text")
+        .register(meters);
+    Gauge.builder("phial.gossip.keys", () -> keys == null ? 0 : keys.ring().ids().size())
+        .description("Keys that open frames")
+        .register(meters);
+    Gauge.builder("phial.gossip.replay.forgotten", guard::forgotten)
+        .description("Senders' lives that the replay table had no room for")
+        .register(meters);
+  }
+
+  private int usedId() {
+    return keys == null || config.seal() == SealKind.PLAIN ? 0 : keys.ring().usedId();
+  }
+
+  private static Counter reloads(MeterRegistry meters, String result) {
+    return Counter.builder("phial.gossip.key.reloads")
+        .description("Times that the file of keys was found changed, or could not be used")
+        .tag("result", result)
+        .register(meters);
+  }
+
+  private AesGcmSeal seal(String cluster, NodeKeys sealing) {
+    return new AesGcmSeal(cluster, sealing.ring(), sealing::newSalt, guard);
+  }
+
+  private FrameCodec codec(String cluster, AesGcmSeal sealed) {
+    FrameSeal plain = FrameCodec.plainSeal(cluster);
+    return switch (config.seal()) {
+      case SEALED -> new FrameCodec(cluster, sealed);
+      case MIXED -> new FrameCodec(cluster, sealed, plain);
+      case PLAIN -> new FrameCodec(cluster, plain, sealed);
+    };
+  }
+
+  /**
+   * A salt for one seal of this node. A nonce must never come twice under one key, whatever
+   * restarts: who, when and 128 random bits go in, so neither a clock that went back nor a poor
+   * source of randomness alone repeats one. Any thread.
+   */
+  public static long salt(String nodeId) {
+    byte[] random = new byte[16];
+    RANDOM.nextBytes(random);
+    byte[] id = nodeId.getBytes(StandardCharsets.UTF_8);
+    ByteBuffer input = ByteBuffer.allocate(2 * Long.BYTES + random.length + id.length);
+    input.putLong(System.currentTimeMillis()).putLong(System.nanoTime()).put(random).put(id);
+    try {
+      byte[] hash = MessageDigest.getInstance("SHA-256").digest(input.array());
+      return ByteBuffer.wrap(hash).getLong();
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+
+  FrameCodec datagrams() {
+    return datagrams;
+  }
+
+  FrameCodec streams() {
+    return streams;
+  }
+
+  /** Begins to look at the file of keys, on the caller's loop; nothing to do without one. */
+  void watch(Vertx vertx) {
+    NodeKeys changing = keys;
+    if (!config.keysFile().isEmpty() && changing != null) {
+      vertx.setTimer(
+          config.keysReload().toMillis(),
+          id ->
+              read(vertx)
+                  .onSuccess(next -> take(changing, next))
+                  .onFailure(this::keep)
+                  .onComplete(done -> watch(vertx)));
+    }
+  }
+
+  private Future<KeyRing> read(Vertx vertx) {
+    return vertx
+        .fileSystem()
+        .props(config.keysFile())
+        .compose(
+            props ->
+                props.size() > KeyRing.TEXT_CHARS_MAX
+                    ? Future.<Buffer>failedFuture("it is larger than 8192 bytes")
+                    : vertx.fileSystem().readFile(config.keysFile()))
+        .map(text -> KeyRing.parse(text.toString(StandardCharsets.US_ASCII)));
+  }
+
+  private void take(NodeKeys changing, KeyRing next) {
+    trouble = "";
+    KeyRing before = changing.ring();
+    if (!next.equals(before)) {
+      if (!before.clusterId().isEmpty() && !next.clusterId().equals(before.clusterId())) {
+        LOG.warn(
+            "the id of the cluster in {} changed: nodes that start from now on share Hazelcast"
+                + " only with each other",
+            config.keysFile());
+      }
+      seals.forEach(seal -> seal.ring(next));
+      changing.ring(next);
+      changed.increment();
+      LOG.info("gossip keys changed used={} accepted={}", next.usedId(), next.ids());
+    }
+  }
+
+  private void keep(Throwable cause) {
+    failed.increment();
+    String now = String.valueOf(cause.getMessage());
+    if (!now.equals(trouble)) {
+      trouble = now;
+      LOG.warn("gossip keys file={} cannot be used, the keys stay: {}", config.keysFile(), now);
+    }
+  }
+}

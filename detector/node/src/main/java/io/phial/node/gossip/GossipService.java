@@ -1,0 +1,154 @@
+package io.phial.node.gossip;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.Frame;
+import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.NodeKeys;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.StartException;
+import io.phial.node.config.ViewKind;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.IntSupplier;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This node's part in gossip, from the search for seeds to the goodbye. Call {@link #open}, {@link
+ * #discover}, {@link #confirmId} and {@link #join} in this order. Thread-safe.
+ */
+public final class GossipService implements MembershipSource {
+  private static final long JOIN_CHECK_MILLIS = 5_000;
+
+  private final Vertx vertx;
+  private final NodeConfig config;
+  private final MeterRegistry meters;
+  private final ClusterProblems problems;
+  private final SeedNames seedNames;
+  private volatile @Nullable GossipLoop loop;
+  private volatile @Nullable Solitude soleSurvivor;
+
+  /** Creates it; opens nothing. */
+  public GossipService(Vertx vertx, NodeConfig config, MeterRegistry meters) {
+    this.vertx = vertx;
+    this.config = config;
+    this.meters = meters;
+    this.problems = new ClusterProblems(meters);
+    this.seedNames = new SeedNames(config.cluster().join(), InetAddress::getAllByName);
+  }
+
+  /**
+   * Opens the gossip port.
+   *
+   * @param lastIncarnation of this node's previous run; 0 when unknown
+   * @param keys null when gossip is not sealed
+   */
+  public Future<Void> open(
+      NodeInfo self, long lastIncarnation, @Nullable NodeKeys keys, GossipLoop.Listener listener) {
+    // A clock that was set back must not make this start look older than the last one.
+    long incarnation = Math.max(System.currentTimeMillis() / 1_000, lastIncarnation + 1);
+    GossipLoop opening =
+        new GossipLoop(config, self, incarnation, keys, problems, meters, listener);
+    loop = opening;
+    return StartException.naming(
+            "gossip.port", config.gossip().port(), vertx.deployVerticle(opening))
+        .mapEmpty();
+  }
+
+  /** Looks for other nodes at the configured addresses and at those of the previous run. */
+  public Future<Void> discover(List<Endpoint> remembered) {
+    SeedAddresses seeds =
+        new SeedAddresses(vertx, seedNames, isEmbedded() ? List.of() : remembered);
+    Future<Void> found = opened().discover(seeds.known(), seeds.hasNames());
+    seeds.follow(opened()::seeds);
+    return found;
+  }
+
+  /** Fails when another living node has this one's id. */
+  public Future<Void> confirmId() {
+    return opened().confirmId();
+  }
+
+  /**
+   * Becomes a member.
+   *
+   * @param storeSize how many nodes share the store, this one included
+   * @param hazelcastMembers their ids; empty without Hazelcast
+   * @param hearsClients whether any client was heard within so many nanoseconds
+   */
+  public void join(
+      IntSupplier storeSize,
+      Supplier<Set<String>> hazelcastMembers,
+      LongFunction<Future<Boolean>> hearsClients) {
+    String id = config.node().id();
+    opened().join();
+    ApartCheck check =
+        new ApartCheck(id, this::seeds, hazelcastMembers, problems, System.nanoTime());
+    vertx.setPeriodic(JOIN_CHECK_MILLIS, timer -> check.look(heard(), System.nanoTime()));
+    Solitude started = new Solitude(id, hearsClients, storeSize, this::heard);
+    soleSurvivor = started;
+    started.start(vertx);
+  }
+
+  /** Says goodbye and closes the port, if it was opened. */
+  public Future<Void> leave() {
+    GossipLoop open = loop;
+    return open == null ? Future.succeededFuture() : open.leave();
+  }
+
+  /** Sends a frame of another part of the node as a datagram. */
+  public void send(Endpoint to, Frame frame) {
+    opened().send(to, frame);
+  }
+
+  /** True when a node of this cluster was heard at that gossip address. */
+  public boolean isKnown(Endpoint address) {
+    GossipLoop open = loop;
+    return open != null && open.isKnown(address);
+  }
+
+  /** This node's incarnation; 0 before the port is opened. */
+  public long incarnation() {
+    return heard().incarnation();
+  }
+
+  @Override
+  public GossipLoop.Snapshot all() {
+    Solitude check = soleSurvivor;
+    return check == null ? heard() : check.seen(heard());
+  }
+
+  @Override
+  public GossipLoop.Snapshot sharing() {
+    return isEmbedded() ? all().alone(config.node().id()) : all();
+  }
+
+  @Override
+  public List<String> problems() {
+    return problems.present(System.nanoTime());
+  }
+
+  private GossipLoop.Snapshot heard() {
+    GossipLoop open = loop;
+    return open == null ? GossipLoop.Snapshot.NONE : open.snapshot();
+  }
+
+  private List<Endpoint> seeds() {
+    return Stream.concat(opened().otherSeeds().stream(), seedNames.unresolved().stream()).toList();
+  }
+
+  private boolean isEmbedded() {
+    return config.cluster().view() == ViewKind.EMBEDDED;
+  }
+
+  private GossipLoop opened() {
+    return Objects.requireNonNull(loop, "the gossip port must be opened first");
+  }
+}

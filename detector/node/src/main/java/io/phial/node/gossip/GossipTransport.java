@@ -1,0 +1,250 @@
+package io.phial.node.gossip;
+
+import io.netty.util.NetUtil;
+import io.phial.core.member.ProbeResult;
+import io.phial.core.wire.ByteBudget;
+import io.phial.core.wire.ByteBudget.Share;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.Frame;
+import io.phial.core.wire.FrameCodec;
+import io.phial.core.wire.MalformedFrameException;
+import io.phial.core.wire.MalformedFrameException.Kind;
+import io.phial.core.wire.Refusal;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.datagram.DatagramPort;
+import io.phial.node.datagram.PortOptions;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries frames between nodes, sealed and within the byte budget: datagrams, and connections to
+ * the same port number ({@link GossipStreams}). Lives on one context; only {@link #forward} may be
+ * called from elsewhere.
+ */
+final class GossipTransport {
+  private static final Logger LOG = LoggerFactory.getLogger(GossipTransport.class);
+
+  /** Frames of other parts of the node that wait for the gossip loop; more are dropped. */
+  private static final int FORWARDS_MAX = 1024;
+
+  /** One more than a valid datagram has, so that a longer one is told from those. */
+  private static final int READ_BYTES_MAX = FrameCodec.DATAGRAM_BYTES_MAX + 1;
+
+  /** What the kernel may hold in each direction. */
+  private static final int BUFFER_BYTES = 1 << 20;
+
+  /** Time between two refusals: a flood of garbage is not worth more. */
+  private static final long REFUSAL_NANOS = 20_000_000L;
+
+  /** Takes what arrives, on the transport's context. */
+  interface Listener {
+    /** A well-formed frame of this cluster. */
+    void onFrame(Endpoint from, Frame frame);
+
+    /** The connection kept open to an observed node ended, in order or not. */
+    void onConnectionLost(String nodeId, boolean closed);
+
+    /** A datagram from there was not taken, or the node there does not take this one's. */
+    void onRefused(Endpoint from, Kind reason, boolean byOther);
+  }
+
+  private final Context context;
+  private final FrameCodec codec;
+  private final Listener listener;
+  private final GossipMeters meters;
+  private final ByteBudget budget;
+  private final GossipStreams streams;
+  private final ByteBuffer out = ByteBuffer.allocate(FrameCodec.DATAGRAM_BYTES_MAX);
+  private final AtomicInteger forwards = new AtomicInteger();
+  private @Nullable DatagramPort port;
+  private boolean stopped;
+  private long refusedNanos = System.nanoTime() - REFUSAL_NANOS;
+
+  /** Creates it; opens nothing. Must be called on {@code context}. */
+  GossipTransport(
+      Vertx vertx,
+      Context context,
+      String nodeId,
+      NodeConfig.Gossip config,
+      GossipSeal seal,
+      GossipMeters meters,
+      Listener listener) {
+    this.context = context;
+    this.codec = seal.datagrams();
+    this.listener = listener;
+    this.meters = meters;
+    this.budget = new ByteBudget(config.bytesPerSecondMax());
+    this.streams =
+        new GossipStreams(
+            vertx,
+            nodeId,
+            config.connectionsMax(),
+            config.idleTimeout().toMillis(),
+            seal.streams(),
+            meters,
+            this::deliver,
+            listener::onConnectionLost);
+  }
+
+  /** Opens the datagram socket and the server on the same port number. */
+  Future<Void> start(Endpoint bind) {
+    PortOptions options =
+        new PortOptions(address(bind), false, READ_BYTES_MAX, BUFFER_BYTES, BUFFER_BYTES);
+    return DatagramPort.open(context, options, new Datagrams())
+        .compose(
+            opened -> {
+              port = opened;
+              return streams.start(bind);
+            })
+        .mapEmpty();
+  }
+
+  Future<Void> stop() {
+    stopped = true;
+    return Future.join(port == null ? Future.succeededFuture() : port.close(), streams.stop())
+        .mapEmpty();
+  }
+
+  /** Sends a datagram; a frame that does not fit is a bug of the caller and is refused loudly. */
+  void send(Endpoint to, Frame frame) {
+    DatagramPort open = port;
+    if (open == null || stopped) {
+      return;
+    }
+    out.clear();
+    int length = codec.encode(frame, out);
+    Share share = ByteBudget.shareOf(frame);
+    if (!budget.take(share, length + GossipMeters.UDP_HEADER_BYTES, System.nanoTime())) {
+      meters.withheld(share);
+      return;
+    }
+    meters.datagramOut(length);
+    write(open, Arrays.copyOf(out.array(), length), to);
+  }
+
+  private static void write(DatagramPort open, byte[] datagram, Endpoint to) {
+    InetSocketAddress address = address(to);
+    if (!address.isUnresolved()) {
+      open.send(datagram, address);
+    }
+  }
+
+  // Never asks for a name: that would block the loop.
+  private static InetSocketAddress address(Endpoint endpoint) {
+    InetAddress host = NetUtil.createInetAddressFromIpAddressString(endpoint.host());
+    return host == null
+        ? InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port())
+        : new InetSocketAddress(host, endpoint.port());
+  }
+
+  /** Sends a frame of another part of the node as a datagram; any thread. */
+  void forward(Endpoint to, Frame frame) {
+    if (forwards.incrementAndGet() > FORWARDS_MAX) {
+      forwards.decrementAndGet();
+      meters.withheld(ByteBudget.shareOf(frame));
+      return;
+    }
+    context.runOnContext(
+        v -> {
+          forwards.decrementAndGet();
+          send(to, frame);
+        });
+  }
+
+  /** Sends a frame over a connection of its own; best effort. */
+  void stream(Endpoint to, Frame frame) {
+    Buffer bytes = streams.encode(frame);
+    Share share = ByteBudget.shareOf(frame);
+    if (!budget.take(share, bytes.length(), System.nanoTime()) || !streams.send(to, bytes)) {
+      meters.withheld(share);
+    }
+  }
+
+  /** Tries to connect and tells what came of it. */
+  void probe(String nodeId, Endpoint to, BiConsumer<String, ProbeResult> answer) {
+    streams.probe(nodeId, to, answer);
+  }
+
+  /** Keeps a connection open to each of these nodes and to no others. */
+  void observe(Map<String, Endpoint> subjects) {
+    streams.observe(subjects);
+  }
+
+  private final class Datagrams implements DatagramPort.Receiver {
+    @Override
+    public void onDatagram(DatagramPort from, byte[] data, int length) {
+      meters.datagramIn(length);
+      if (length > FrameCodec.DATAGRAM_BYTES_MAX) {
+        meters.dropped(Kind.TOO_BIG);
+        return;
+      }
+      InetSocketAddress sender = from.sender();
+      onPacket(
+          new Endpoint(NetUtil.toAddressString(sender.getAddress()), sender.getPort()),
+          Arrays.copyOf(data, length));
+    }
+
+    @Override
+    public void onBatchEnd() {}
+
+    @Override
+    public void onUnsent(int datagrams) {
+      // A datagram that cannot be sent is a lost datagram; the detector is made for those.
+    }
+
+    @Override
+    public void onError(Throwable defect) {
+      LOG.error("datagram of another node failed; dropped", defect);
+    }
+  }
+
+  private void onPacket(Endpoint from, byte[] bytes) {
+    Kind refusal = Refusal.decode(bytes);
+    if (refusal != null) {
+      listener.onRefused(from, refusal, true);
+      return;
+    }
+    try {
+      deliver(from, codec.decode(ByteBuffer.wrap(bytes)));
+    } catch (MalformedFrameException e) {
+      meters.dropped(e.kind());
+      refuse(from, bytes.length, e.kind());
+    }
+  }
+
+  // Whoever is set up wrongly hears nothing that it understands, and would blame the network.
+  private void refuse(Endpoint to, int length, Kind reason) {
+    byte[] refusal = Refusal.encode(reason);
+    long now = System.nanoTime();
+    if (refusal == null || length < Refusal.BYTES || stopped) {
+      return;
+    }
+    listener.onRefused(to, reason, false);
+    DatagramPort open = port;
+    if (open != null && now - refusedNanos >= REFUSAL_NANOS) {
+      refusedNanos = now;
+      write(open, refusal, to);
+    }
+  }
+
+  private void deliver(Endpoint from, Frame frame) {
+    meters.taken();
+    try {
+      listener.onFrame(from, frame);
+    } catch (RuntimeException e) {
+      LOG.error("frame from {} failed; dropped", from, e);
+    }
+  }
+}

@@ -1,0 +1,15 @@
+package io.phial.node.gossip;
+
+import java.util.List;
+
+/** What gossip knows about the nodes right now. Thread-safe; never blocks. */
+public interface MembershipSource {
+  /** All nodes. */
+  GossipLoop.Snapshot all();
+
+  /** The nodes that share view and clients with this one: only itself without Hazelcast. */
+  GossipLoop.Snapshot sharing();
+
+  /** What is misconfigured between this node and others, one sentence each. */
+  List<String> problems();
+}

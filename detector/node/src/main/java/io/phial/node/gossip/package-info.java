@@ -1,0 +1,3 @@
+/** Runs the membership protocol over the network. */
+@org.jspecify.annotations.NullMarked
+package io.phial.node.gossip;

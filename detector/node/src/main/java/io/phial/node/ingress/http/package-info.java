@@ -1,3 +1,0 @@
-/** Beats by plain HTTP requests. */
-@org.jspecify.annotations.NullMarked
-package io.phial.node.ingress.http;

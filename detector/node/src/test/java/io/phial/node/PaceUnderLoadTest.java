@@ -1,0 +1,96 @@
+package io.phial.node;
+
+import static io.phial.node.NodeFixture.await;
+import static io.phial.node.NodeFixture.config;
+import static io.phial.node.NodeFixture.json;
+import static io.phial.node.NodeFixture.told;
+import static io.phial.node.NodeFixture.until;
+import static io.phial.node.NodeFixture.untilLast;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.node.config.ConfigOverride;
+import io.phial.node.config.NodeConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * A node that is really busy slows down the clients that can be told so. Programs of others: one
+ * over HTTP that does as each answer says, and one over MQTT, which nobody can tell.
+ */
+@Timeout(120)
+class PaceUnderLoadTest {
+  private static final NodeConfig CONFIG =
+      config(
+          "n1",
+          Map.of(
+              "mqtt.port",
+              "0",
+              "profiles.service.interval-min",
+              "200ms",
+              "profiles.service.load-priority",
+              "0"));
+  private static PhialNode node;
+
+  @BeforeAll
+  static void start() throws Exception {
+    node = new PhialNode(ConfigOverride.with(CONFIG, "clients.busyMax", 0.05), "test");
+    await(node.start());
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    await(node.stop());
+  }
+
+  @Test
+  void shouldSlowDownWhoFollowsAndJudgeMqttByItsKeepAlive() throws Exception {
+    Program.needModule("paho.mqtt", "python3-paho-mqtt");
+    String http =
+        """
+        import json, time, urllib.request as r
+        url = "http://%s/v1/clients/follower/beat?interval=250ms&profile=service"
+        while True:
+            answer = json.load(r.urlopen(r.Request(url, method="PUT")))
+            time.sleep(answer["intervalMs"] / 1000)
+        """
+            .formatted(node.info().http());
+    String mqtt =
+        """
+        import paho.mqtt.client as m
+        from paho.mqtt.properties import Properties; from paho.mqtt.packettypes import PacketTypes
+        c = m.Client("keeper", protocol=m.MQTTv5)
+        p = Properties(PacketTypes.CONNECT); p.UserProperty = ("phial-profile", "service")
+        c.connect("127.0.0.1", %d, keepalive=1, properties=p); c.loop_forever()
+        """
+            .formatted(node.ports().mqtt());
+    try (Program follower = Program.start(List.of(Program.PYTHON, "-u", "-c", http));
+        Program keeper = Program.start(List.of(Program.PYTHON, "-u", "-c", mqtt))) {
+      untilLast(node, "follower", "ALIVE");
+      untilLast(node, "keeper", "ALIVE");
+      assertThat(interval("follower")).isEqualTo(250);
+      try (UdpClients crowd = new UdpClients()) {
+        // Enough beats to keep the node busier than it wants to be.
+        crowd.connect(node, 4_000, "crowd-", Duration.ofMillis(100));
+        until("a longer interval: " + follower.output(), () -> interval("follower") >= 500);
+      }
+      assertThat(interval("keeper")).isEqualTo(1_000);
+      for (String id : List.of("follower", "keeper")) {
+        // The crowd may hold up these programs themselves: a doubt for a moment is in order.
+        assertThat(told(node, id)).noneMatch(change -> change.endsWith("DEAD"));
+      }
+      follower.signal("KILL");
+      keeper.signal("STOP");
+      untilLast(node, "follower", "DEAD");
+      untilLast(node, "keeper", "DEAD");
+    }
+  }
+
+  private static long interval(String id) throws Exception {
+    return json(node, "/v1/clients/" + id).path("intervalMs").asLong();
+  }
+}

@@ -1,0 +1,202 @@
+package io.phial.node;
+
+import static io.phial.node.NodeFixture.await;
+import static io.phial.node.NodeFixture.config;
+import static io.phial.node.NodeFixture.connect;
+import static io.phial.node.NodeFixture.events;
+import static io.phial.node.NodeFixture.json;
+import static io.phial.node.NodeFixture.told;
+import static io.phial.node.NodeFixture.until;
+import static io.phial.node.NodeFixture.untilLast;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.client.Phial;
+import io.phial.core.registry.Transport;
+import io.phial.core.wire.Endpoint;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.events.VerdictEvent;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.WebSocket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Clients announce that they will be silent, by each protocol: no verdict before the time is over,
+ * DEAD after it when they do not return.
+ */
+@Timeout(120)
+class QuietOverSocketsTest {
+  private static final HttpClient HTTP = HttpClient.newHttpClient();
+  private static final Duration INTERVAL = Duration.ofMillis(200);
+  private static final Duration SILENCE = Duration.ofSeconds(4);
+  private static final NodeConfig CONFIG =
+      config("n1", Map.of("mqtt.port", "0", "websocket.port", "0"));
+  private static PhialNode node;
+
+  @BeforeAll
+  static void start() throws Exception {
+    node = new PhialNode(CONFIG, "test");
+    await(node.start());
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    await(node.stop());
+  }
+
+  /** No doubt before the time has come, and DEAD some time after it. */
+  private static void deadAfterwards(String id, Instant until) throws Exception {
+    untilLast(node, id, "DEAD");
+    assertThat(told(node, id)).containsExactly("UNKNOWN ALIVE", "ALIVE SUSPECT", "SUSPECT DEAD");
+    long doubted =
+        events(node)
+            .filter(event -> event.id().equals(id) && event.to().equals("SUSPECT"))
+            .mapToLong(VerdictEvent::atEpochMillis)
+            .findFirst()
+            .orElseThrow();
+    assertThat(Instant.ofEpochMilli(doubted)).isAfter(until);
+  }
+
+  private static void untilQuiet(String id) throws Exception {
+    until(
+        id + " to be expected later",
+        () -> json(node, "/v1/clients/" + id).path("reason").asText().contains("announced"));
+  }
+
+  @ParameterizedTest
+  @EnumSource(Transport.class)
+  void shouldExcuseAProgramThatEndsAfterItsAnnouncement(Transport transport) throws Exception {
+    String id = "deployed-" + transport;
+    Instant until;
+    try (Phial phial = connect(id, transport, INTERVAL, node)) {
+      untilLast(node, id, "ALIVE");
+      until = Instant.now().plus(SILENCE);
+      assertThat(phial.quietUntil(until)).isTrue();
+      untilQuiet(id);
+    }
+    deadAfterwards(id, until);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Transport.class)
+  void shouldBeatAgainWhenTheTimeHasCome(Transport transport) throws Exception {
+    String id = "asleep-" + transport;
+    try (Phial phial = connect(id, transport, INTERVAL, node)) {
+      untilLast(node, id, "ALIVE");
+      assertThat(phial.quietUntil(Instant.now().plus(SILENCE))).isTrue();
+      untilQuiet(id);
+      long before = phial.standing().acknowledged();
+      until("beats again", () -> phial.standing().acknowledged() >= before + 10);
+      assertThat(told(node, id)).containsExactly("UNKNOWN ALIVE");
+
+      assertThat(phial.quietUntil(Instant.now().plusSeconds(3_600))).isTrue();
+      untilQuiet(id);
+      assertThat(phial.quietUntil(Instant.now())).isTrue();
+      long asleep = phial.standing().acknowledged();
+      until("beats before its time", () -> phial.standing().acknowledged() >= asleep + 3);
+    }
+    untilLast(node, id, "LEFT");
+  }
+
+  private static Phial watcher() {
+    return Phial.builder()
+        .id("watched")
+        .nodes(List.of(node.info().tcp()))
+        .transport(Transport.TCP)
+        .manual()
+        .connect();
+  }
+
+  @Test
+  void shouldWaitForTheNextWhoBeatsForAProgram() throws Exception {
+    Phial first = watcher();
+    first.beat();
+    untilLast(node, "watched", "ALIVE");
+    first.handOver(Duration.ofSeconds(60));
+    untilQuiet("watched");
+    try (Phial next = watcher()) {
+      next.beat();
+      until("the next one is heard", () -> next.standing().acknowledged() > 0);
+      assertThat(told(node, "watched")).containsExactly("UNKNOWN ALIVE");
+    }
+    untilLast(node, "watched", "LEFT");
+  }
+
+  @Test
+  void shouldTakeItFromALineOfText() throws Exception {
+    Endpoint tcp = node.info().tcp();
+    Instant until;
+    try (Socket socket = new Socket(tcp.host(), tcp.port())) {
+      String lines = "HEARTBEAT line interval=200ms\nHEARTBEAT quiet=4s\n";
+      until = Instant.now().plus(SILENCE);
+      socket.getOutputStream().write(lines.getBytes(StandardCharsets.US_ASCII));
+      assertThat(socket.getInputStream().readNBytes(8)).asString().isEqualTo("ACK\nACK\n");
+    }
+    deadAfterwards("line", until);
+  }
+
+  @Test
+  void shouldTakeItFromARequest() throws Exception {
+    String beat = "http://" + node.info().http() + "/v1/clients/cron/beat?interval=200ms&quiet=";
+    Instant until = Instant.now().plus(SILENCE);
+    assertThat(put(beat + "4s").statusCode()).isEqualTo(200);
+    HttpResponse<String> refused = put(beat + "25h");
+    assertThat(refused.statusCode()).isEqualTo(400);
+    assertThat(refused.body()).contains("quiet must be 10ms to 24h");
+    deadAfterwards("cron", until);
+  }
+
+  private static HttpResponse<String> put(String uri) throws Exception {
+    return HTTP.send(
+        HttpRequest.newBuilder(URI.create(uri)).PUT(HttpRequest.BodyPublishers.noBody()).build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  @Test
+  void shouldTakeItFromAWebSocketThatIsClosedThen() throws Exception {
+    String address =
+        "ws://127.0.0.1:" + node.ports().webSocket() + "/v1/beat?id=tab&interval=200ms";
+    WebSocket socket =
+        HTTP.newWebSocketBuilder()
+            .buildAsync(URI.create(address), new WebSocket.Listener() {})
+            .get(20, TimeUnit.SECONDS);
+    untilLast(node, "tab", "ALIVE");
+    Instant until = Instant.now().plus(SILENCE);
+    socket.sendText("QUIET 4s", true).get(20, TimeUnit.SECONDS);
+    untilQuiet("tab");
+    socket.sendClose(1000, "").get(20, TimeUnit.SECONDS);
+    deadAfterwards("tab", until);
+  }
+
+  @Test
+  void shouldTakeItFromPahoThatDisconnectsThen() throws Exception {
+    Program.needModule("paho.mqtt", "python3-paho-mqtt");
+    String body =
+        """
+        import paho.mqtt.client as m
+        c = m.Client("sleeper", protocol=m.MQTTv311)
+        c.connect("127.0.0.1", %d, keepalive=1); c.loop_start()
+        c.publish("phial/quiet/sleeper", "4s", qos=2).wait_for_publish(); c.disconnect()
+        """;
+    Instant until = Instant.now().plus(SILENCE);
+    List<String> python = List.of(Program.PYTHON, "-u", "-c", body.formatted(node.ports().mqtt()));
+    try (Program client = Program.start(python)) {
+      assertThat(client.exit()).as(client.output()).isZero();
+    }
+    deadAfterwards("sleeper", until);
+  }
+}

@@ -1,0 +1,98 @@
+package io.phial.node.access;
+
+import io.phial.node.events.StatusFeed;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+
+/** A cluster of one map; every change of it is a change of a verdict. */
+public final class FakeFeed implements StatusFeed {
+  private final TreeMap<String, Status> present = new TreeMap<>();
+  private final List<Status> changes = new ArrayList<>();
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private int forgotten;
+  private boolean isPartial;
+  private int asked;
+
+  /** May clients be sent to this node? */
+  public volatile boolean isReady = true;
+
+  /** A verdict is given. */
+  public void set(String id, String verdict) {
+    synchronized (this) {
+      Status status = new Status(id, verdict, 1, 0, "set");
+      present.put(id, status);
+      changes.add(status);
+    }
+    listeners.forEach(Runnable::run);
+  }
+
+  /** Whoever has not read so far misses everything until now. */
+  public synchronized void forget() {
+    forgotten = changes.size();
+  }
+
+  /** Some nodes do not answer: only changes tell of clients, until all do. */
+  public synchronized void partial(boolean value) {
+    isPartial = value;
+  }
+
+  /** How often anything was asked. */
+  public synchronized int asked() {
+    return asked;
+  }
+
+  private Future<Present> answer(Stream<Status> statuses) {
+    asked++;
+    return Future.succeededFuture(
+        new Present(isPartial ? List.of() : statuses.toList(), !isPartial));
+  }
+
+  public int listeners() {
+    return listeners.size();
+  }
+
+  @Override
+  public synchronized long position() {
+    return changes.size();
+  }
+
+  @Override
+  public synchronized Changes read(long from, int max) {
+    int begin = (int) Math.max(from, forgotten);
+    int end = Math.min(changes.size(), begin + max);
+    return new Changes(begin - from, List.copyOf(changes.subList(begin, end)), end);
+  }
+
+  @Override
+  public Subscription subscribe(Runnable wake) {
+    listeners.add(wake);
+    return () -> listeners.remove(wake);
+  }
+
+  @Override
+  public synchronized Future<Present> page(String after, int limit) {
+    return answer(present.tailMap(after, false).values().stream().limit(limit));
+  }
+
+  @Override
+  public synchronized Future<Present> alive(String prefix) {
+    return answer(
+        present.values().stream()
+            .filter(status -> status.id().startsWith(prefix) && status.verdict().equals("ALIVE"))
+            .limit(1));
+  }
+
+  @Override
+  public synchronized Future<Present> one(String id) {
+    return answer(Stream.ofNullable(present.get(id)));
+  }
+
+  @Override
+  public Future<Boolean> ready() {
+    return Future.succeededFuture(isReady);
+  }
+}

@@ -1,0 +1,94 @@
+package io.phial.node.access.mqtt;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+
+/** An MQTT client that sends and reads packets as hexadecimal digits. */
+class RawMqtt {
+  final Socket socket;
+  private final DataInputStream in;
+
+  RawMqtt(int port) throws IOException {
+    socket = new Socket(InetAddress.getLoopbackAddress(), port);
+    socket.setSoTimeout(20_000);
+    in = new DataInputStream(socket.getInputStream());
+  }
+
+  static String connect(String id, int level, int keepAlive, String will) {
+    String flags = will.isEmpty() ? "02" : "06";
+    String properties = level == 5 ? "00" : "";
+    String rest =
+        hex16("MQTT")
+            + "%02x".formatted(level)
+            + flags
+            + "%04x".formatted(keepAlive)
+            + properties
+            + hex16(id)
+            + will;
+    return "10" + length(rest) + rest;
+  }
+
+  static String publish(String topic, int qos, String payload) {
+    String rest = hex16(topic) + "0007" + hex(payload);
+    return "%02x".formatted(0x30 | (qos << 1)) + length(rest) + rest;
+  }
+
+  static String subscribe(String filter, int qos) {
+    String rest = "0009" + hex16(filter) + "%02x".formatted(qos);
+    return "82" + length(rest) + rest;
+  }
+
+  static String length(String rest) {
+    int bytes = rest.length() / 2;
+    return bytes < 128
+        ? "%02x".formatted(bytes)
+        : "%02x%02x".formatted((bytes % 128) | 128, bytes / 128);
+  }
+
+  static String hex16(String text) {
+    return "%04x".formatted(text.length()) + hex(text);
+  }
+
+  static String hex(String text) {
+    return HexFormat.of().formatHex(text.getBytes(StandardCharsets.US_ASCII));
+  }
+
+  void send(String hex) throws IOException {
+    socket.getOutputStream().write(HexFormat.of().parseHex(hex));
+  }
+
+  String read(int bytes) throws IOException {
+    return HexFormat.of().formatHex(in.readNBytes(bytes));
+  }
+
+  /** One packet with a length below 16,384. */
+  String packet() throws IOException {
+    int type = in.readUnsignedByte();
+    int first = in.readUnsignedByte();
+    int length = first < 128 ? first : first - 128 + 128 * in.readUnsignedByte();
+    return "%02x".formatted(type) + length("00".repeat(length)) + read(length);
+  }
+
+  /** One PUBLISH as words. */
+  String publication() throws IOException {
+    int type = in.readUnsignedByte();
+    int first = in.readUnsignedByte();
+    int length = first < 128 ? first : first - 128 + 128 * in.readUnsignedByte();
+    byte[] rest = in.readNBytes(length);
+    assertThat(type & 0xF0).isEqualTo(0x30);
+    int topicBytes = (rest[0] << 8) | (rest[1] & 0xFF);
+    String topic = new String(rest, 2, topicBytes, StandardCharsets.UTF_8);
+    String all = new String(rest, StandardCharsets.UTF_8);
+    return ((type & 1) == 1 ? "retained " : "new ") + topic + " " + all;
+  }
+
+  boolean atEnd() throws IOException {
+    return in.read() < 0;
+  }
+}

@@ -1,0 +1,111 @@
+package io.phial.node.access.probe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.registry.ClientSpec;
+import io.phial.node.access.Await;
+import io.phial.node.access.ClientDesk;
+import io.phial.node.access.SlotDesk;
+import io.phial.node.config.ProbeTarget;
+import io.phial.node.config.Protocols;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class ProberTest {
+  private static final int FAILED = 12;
+
+  private final Vertx vertx = Vertx.vertx();
+  private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+  private final List<Socket> waiting = new ArrayList<>();
+
+  @AfterEach
+  void stop() throws Exception {
+    for (Socket socket : waiting) {
+      socket.close();
+    }
+    Await.completed(vertx.close());
+  }
+
+  @Test
+  void shouldGiveUpConnectingWithTheProbe() throws Exception {
+    assumeTrue(Files.isReadable(Path.of("/proc/net/tcp")), "Linux tells who is connecting");
+    try (ServerSocket deaf = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      fill(deaf.getLocalPort());
+      ProbeTarget target =
+          ProbeTarget.parse(
+              "db tcp://127.0.0.1:" + deaf.getLocalPort() + " interval=100ms timeout=100ms");
+      Prober prober = new Prober(vertx, new Protocols.Probes(List.of(target), 64), desk(), meters);
+      Await.completed(prober.start());
+      Await.isTrue(
+          () -> meters.get("phial_probes").tag("outcome", "failed").counter().count() >= FAILED);
+      assertThat(connecting(deaf.getLocalPort())).isLessThan(FAILED / 2);
+      Await.completed(prober.stop());
+    }
+  }
+
+  /** Connects until the queue of the port is full, so that the kernel drops who comes next. */
+  private void fill(int port) throws IOException {
+    while (true) {
+      Socket socket = new Socket();
+      waiting.add(socket);
+      try {
+        socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 200);
+      } catch (SocketTimeoutException e) {
+        return;
+      }
+    }
+  }
+
+  /** Connections to a port that nobody has answered yet (state 02 in proc(5)). */
+  private static long connecting(int port) throws IOException {
+    String to = ":%04X 02 ".formatted(port);
+    long count = 0;
+    for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
+      if (Files.isReadable(Path.of(table))) {
+        count += Files.readAllLines(Path.of(table)).stream().filter(l -> l.contains(to)).count();
+      }
+    }
+    return count;
+  }
+
+  private static SlotDesk desk() {
+    return new SlotDesk() {
+      @Override
+      public Owner ownerOf(String id) {
+        return new Owner.Here();
+      }
+
+      @Override
+      public Future<ClientDesk.Registration> beat(
+          ClientSpec spec, String protocol, byte[] payload) {
+        return Future.failedFuture("nobody answers");
+      }
+
+      @Override
+      public Future<Boolean> silent(String id, int millis) {
+        return Future.succeededFuture(false);
+      }
+
+      @Override
+      public Future<Boolean> goodbye(String id) {
+        return Future.succeededFuture(false);
+      }
+    };
+  }
+}

@@ -1,0 +1,178 @@
+package io.phial.node.clients;
+
+import static io.phial.node.clients.Parts.idOf;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.placement.View;
+import io.phial.core.registry.Capacity;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import io.phial.node.cluster.RecordingStore;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ClientShardTest {
+  private static final long TICK = 10_000_000L;
+  private static final int TASKS = 64;
+
+  private final Parts parts = new Parts("n1", new RecordingStore());
+  private final View view = Parts.view("n1");
+  private final String id = idOf(view, "n1", 0);
+  private final ClientShard shard = parts.clients.ofId(id);
+  private int session;
+  private int beats;
+
+  @BeforeEach
+  void start() {
+    parts.adopt(view);
+    session = parts.register(new ClientSpec(id, 0, 1, Transport.UDP, 200_000_000L, false));
+    for (int i = 0; i < 20; i++) {
+      beat();
+    }
+  }
+
+  private void beat() {
+    parts.pass(Duration.ofMillis(200));
+    parts.datagramBeat(session, ++beats);
+    parts.turn();
+  }
+
+  private void fallBehind() {
+    for (int i = 0; i < TASKS; i++) {
+      shard.offer((clients, now) -> {});
+    }
+    shard.drain(parts.nowNanos, -1);
+  }
+
+  private void tick(Duration time) {
+    for (long ends = parts.nowNanos + time.toNanos(); parts.nowNanos < ends; ) {
+      parts.nowNanos += TICK;
+      shard.tick(parts.nowNanos);
+    }
+  }
+
+  /** How long after its last beat the first client of a shard is suspected. */
+  private static long suspectedNanos(long restingTickNanos) {
+    Parts fresh = new Parts("n1", new RecordingStore());
+    View own = Parts.view("n1");
+    String first = idOf(own, "n1", 0);
+    fresh.adopt(own);
+    for (long left = Duration.ofMinutes(1).toNanos(); left > 0; left -= restingTickNanos) {
+      fresh.nowNanos += restingTickNanos;
+      fresh.clients.all().forEach(all -> all.tick(fresh.nowNanos));
+    }
+    // As late as it can come before the next tick.
+    fresh.nowNanos += restingTickNanos - 1;
+    int given = fresh.register(new ClientSpec(first, 0, 1, Transport.UDP, 200_000_000L, false));
+    for (int i = 1; i <= 3; i++) {
+      fresh.pass(Duration.ofMillis(200));
+      fresh.datagramBeat(given, i);
+      fresh.turn();
+    }
+    long beaten = fresh.nowNanos;
+    while (fresh.verdict(first) == Verdict.ALIVE) {
+      fresh.pass(Duration.ofMillis(10));
+    }
+    return fresh.nowNanos - beaten;
+  }
+
+  @Test
+  void shouldJudgeTheFirstClientAfterARestAsIfItHadTickedAllTheTime() {
+    assertThat(shard.restNanos()).isGreaterThan(10 * TICK);
+    assertThat(suspectedNanos(shard.restNanos())).isEqualTo(suspectedNanos(TICK));
+  }
+
+  @Test
+  void shouldTickRarelyWhileItHoldsNobody() throws Exception {
+    Vertx vertx = Vertx.vertx();
+    ClientShard alone =
+        new ClientShard(
+            ShardOptions.defaults(),
+            Capacity.OWN,
+            1,
+            1_024,
+            (clients, change, now) -> {},
+            new SimpleMeterRegistry());
+    try {
+      await(vertx.deployVerticle(alone));
+      awaitResting(alone, true);
+      ClientSpec spec = new ClientSpec(id, 0, 1, Transport.UDP, 200_000_000L, false);
+      await(alone.ask((clients, now) -> clients.shard().register(spec, now)));
+      awaitResting(alone, false);
+      await(alone.ask((clients, now) -> drop(clients)));
+      awaitResting(alone, true);
+    } finally {
+      await(vertx.close());
+    }
+  }
+
+  private boolean drop(ClientShard clients) {
+    clients.shard().drop(clients.shard().rowOf(id));
+    return true;
+  }
+
+  private static void awaitResting(ClientShard asked, boolean wanted) throws Exception {
+    long ends = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+    while (await(asked.ask((clients, now) -> clients.isResting())) != wanted) {
+      assertThat(System.nanoTime() - ends).as("resting=%s in time", wanted).isNegative();
+      Thread.sleep(5);
+    }
+  }
+
+  private static <T> T await(Future<T> future) throws Exception {
+    return future.toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void shouldSuspectASilentClient() {
+    tick(Duration.ofSeconds(4));
+    assertThat(parts.verdict(id)).isNotEqualTo(Verdict.ALIVE);
+  }
+
+  @Test
+  void shouldNotJudgeWhileTasksWaitThatMayHoldBeats() {
+    fallBehind();
+    tick(Duration.ofSeconds(4));
+    parts.turn();
+    beat();
+    assertThat(parts.told(id)).containsExactly("UNKNOWN ALIVE");
+  }
+
+  @Test
+  void shouldNotHoldUpItsLoopWithAllThatCameWhileItStoodStill() {
+    parts.nowNanos += 3_000_000_000L;
+    int[] ran = {0};
+    for (int i = 0; i < TASKS; i++) {
+      shard.offer(
+          (clients, now) -> {
+            ran[0]++;
+            LockSupport.parkNanos(5_000_000L);
+          });
+    }
+    // The first one finds out that it is late.
+    tick(Duration.ofMillis(20));
+    assertThat(ran[0]).isBetween(1, TASKS - 1);
+    parts.turn();
+    tick(Duration.ofMillis(100));
+    assertThat(ran[0]).isEqualTo(TASKS);
+    assertThat(parts.verdict(id)).isEqualTo(Verdict.ALIVE);
+  }
+
+  @Test
+  void shouldJudgeAfterSomeSecondsHoweverMuchWaits() {
+    fallBehind();
+    for (int i = 0; i < 10; i++) {
+      tick(Duration.ofSeconds(4));
+      fallBehind();
+    }
+    assertThat(parts.verdict(id)).isNotEqualTo(Verdict.ALIVE);
+  }
+}

@@ -1,0 +1,100 @@
+package io.phial.node.clients;
+
+import static io.phial.node.clients.Parts.idOf;
+import static io.phial.node.clients.Parts.tcp;
+import static io.phial.node.clients.Parts.view;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.IntervalTerms;
+import io.phial.core.registry.ShardOptions;
+import io.phial.node.access.ClientDesk.Connected;
+import io.phial.node.access.ClientDesk.Listener;
+import io.phial.node.access.ClientDesk.Registration.Refused;
+import io.phial.node.cluster.RecordingStore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Clients whose connection lives here are told another interval by an overloaded node. */
+class PacedConnectionTest {
+  private static final long SECOND = 1_000_000_000L;
+
+  private final View view = view("n1", "n2");
+  private final String id = idOf(view, "n1", 0);
+  private final ClientSpec spec =
+      tcp(id).withProfile(2, SECOND).withTerms(new IntervalTerms(true, true, 0, false, 0));
+  private final RecordingStore store = new RecordingStore();
+  private final Parts loaded =
+      new Parts(
+          "n1", store, ShardOptions.defaults().withProfiles(Parts.config().clients().profiles()));
+  private final List<Integer> told = new ArrayList<>();
+  private Connected connection;
+
+  @BeforeEach
+  void connect() {
+    loaded.adopt(view);
+    Listener listener =
+        new Listener() {
+          @Override
+          public void refused(ClientSpec client, Refused refusal) {}
+
+          @Override
+          public void interval(ClientSpec client, int millis) {
+            assertThat(client).isEqualTo(spec);
+            told.add(millis);
+          }
+        };
+    connection = loaded.desk.connect(spec, listener);
+    loaded.turn();
+    load(3);
+  }
+
+  private void load(int steps) {
+    loaded.clients.all().forEach(shard -> shard.shard().pacing().loadSteps(steps));
+  }
+
+  private void beatAfter(Duration time) {
+    loaded.pass(time);
+    connection.beat();
+    loaded.turn();
+  }
+
+  private void beatUntilTold() {
+    for (int beat = 0; beat < 8 && told.isEmpty(); beat++) {
+      beatAfter(Duration.ofSeconds(1));
+    }
+  }
+
+  @Test
+  void shouldNeverDoubtAClientForTheIntervalThatItWasTold() {
+    beatUntilTold();
+    assertThat(told).containsExactly(4_000);
+    assertThat(store.records.get(id).spec().intervalNanos())
+        .as("whoever takes over expects it as late")
+        .isEqualTo(4 * SECOND);
+    beatAfter(Duration.ofMillis(3_900));
+    for (int beat = 0; beat < 10; beat++) {
+      beatAfter(Duration.ofSeconds(4));
+    }
+    assertThat(loaded.told(id)).containsExactly("UNKNOWN ALIVE");
+    assertThat(told).as("until it follows").hasSizeBetween(2, 4).containsOnly(4_000);
+  }
+
+  @Test
+  void shouldTellItsIntervalAnewToWhoWasForgottenSince() {
+    beatUntilTold();
+    for (int steps : new int[] {0, 3}) {
+      load(steps);
+      loaded.takeover.forgetAll();
+      loaded.turn();
+      told.clear();
+      connection.beat();
+      loaded.turn();
+      assertThat(told).containsExactly(steps == 0 ? 1_000 : 4_000);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.phial.node.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.node.NodeFixture;
+import io.phial.node.cluster.ClusterLink;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.gossip.GossipLoop;
+import io.vertx.core.Vertx;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A node that is not ready gets no new clients, and where none is ready nobody is heard. */
+class ReadinessTest {
+  private final Vertx vertx = Vertx.vertx();
+  private final RecordingStore store = new RecordingStore();
+  private final Parts parts = new Parts("n1", store);
+  private GossipLoop.Snapshot gossip = gossip(false, true);
+  private final LiveQueries queries =
+      new LiveQueries(
+          vertx,
+          parts.router,
+          parts.clients,
+          new ClusterLink(store, parts.bus, null),
+          Parts.members(() -> gossip, "a problem"),
+          () -> NodeMemory.NONE);
+
+  @AfterEach
+  void close() throws Exception {
+    NodeFixture.await(vertx.close());
+  }
+
+  private static GossipLoop.Snapshot gossip(boolean impaired, boolean majority) {
+    return new GossipLoop.Snapshot(List.of(), impaired, majority, 1);
+  }
+
+  private boolean isReady() {
+    return queries.ready().result().isOk();
+  }
+
+  @Test
+  void shouldNotBeReadyBeforeAViewNamesIt() {
+    assertThat(isReady()).isFalse();
+    parts.adopt(Parts.view("n2", "n3"));
+    assertThat(isReady()).isFalse();
+    parts.adopt(Parts.view("n1", "n2", "n3"));
+    assertThat(isReady()).isTrue();
+  }
+
+  @Test
+  void shouldStayReadyWhenTheStoreIsAwayFromAll() {
+    parts.adopt(Parts.view("n1", "n2", "n3"));
+    store.away = true;
+    assertThat(isReady()).isTrue();
+  }
+
+  @Test
+  void shouldLeaveClientsToTheOthersWhileItIsIllAndTheyAreThere() {
+    parts.adopt(Parts.view("n1", "n2", "n3"));
+    gossip = gossip(true, true);
+    assertThat(isReady()).isFalse();
+    gossip = gossip(true, false);
+    assertThat(isReady()).as("the last one of three").isTrue();
+  }
+}

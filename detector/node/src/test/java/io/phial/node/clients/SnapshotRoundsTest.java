@@ -1,0 +1,115 @@
+package io.phial.node.clients;
+
+import static io.phial.node.NodeFixture.await;
+import static io.phial.node.NodeFixture.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.placement.View;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.gossip.GossipLoop;
+import io.vertx.core.Vertx;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What goes into the snapshot of the clients, and what comes out of it. */
+@Timeout(60)
+class SnapshotRoundsTest {
+  private static final int SLICES = 64;
+
+  @TempDir Path directory;
+
+  private final Vertx vertx = Vertx.vertx();
+  private final RecordingStore store = new RecordingStore();
+  private final Parts parts = new Parts("n1", store);
+  private WarmRestart warm;
+  private Path file;
+
+  @BeforeEach
+  void start() throws Exception {
+    View view = Parts.view("n1");
+    parts.adopt(view);
+    for (int i = 0; i < 5; i++) {
+      parts.register(Parts.udp(Parts.idOf(view, "n1", i)));
+    }
+    file = directory.resolve("clients.snapshot");
+    warm = restarted();
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    await(vertx.close());
+  }
+
+  private WarmRestart restarted() throws Exception {
+    NodeConfig config =
+        Parts.config(Map.of("node.id", "n1", "node.data-dir", directory.toString()));
+    WarmRestart next =
+        new WarmRestart(
+            vertx, config, parts.clients, store, () -> GossipLoop.Snapshot.NONE, parts.meters);
+    await(next.load());
+    return next;
+  }
+
+  private void round() {
+    for (int i = 0; i < SLICES; i++) {
+      warm.step();
+      parts.turn();
+    }
+  }
+
+  /** A round that ends while the last file is being written is passed over. */
+  private int written() throws Exception {
+    until(
+        "the snapshot is written",
+        () -> {
+          round();
+          return Files.exists(file);
+        });
+    return new SnapshotFile(file, 100).read().entries().size();
+  }
+
+  @Test
+  void shouldWriteNoFileThatLacksAPart() throws Exception {
+    assertThat(written()).isEqualTo(5);
+    until(
+        "the failure is counted",
+        () -> {
+          parts.clients.all().forEach(SnapshotRoundsTest::overload);
+          round();
+          return parts.count("phial.snapshots.failed") > 0;
+        });
+    assertThat(written()).isEqualTo(5);
+  }
+
+  private static void overload(ClientShard shard) {
+    while (shard.offer((asked, now) -> {})) {
+      // One more fits in.
+    }
+  }
+
+  @Test
+  void shouldNameTheEraThatTheStoreHas() throws Exception {
+    await(warm.revive());
+    store.marks.put("era", "another".getBytes(StandardCharsets.US_ASCII));
+    written();
+    assertThat(restarted().memory().era()).isEqualTo("another");
+  }
+
+  @Test
+  void shouldTellTheOthersOnlyWhenTheyCanSeeTheRecords() throws Exception {
+    written();
+    store.records.clear();
+    store.waiting = 3;
+    assertThat(await(restarted().revive())).isTrue();
+    assertThat(store.records).hasSize(5);
+    assertThat(store.waiting).isZero();
+  }
+}

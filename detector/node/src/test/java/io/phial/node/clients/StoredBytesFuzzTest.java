@@ -1,0 +1,167 @@
+package io.phial.node.clients;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.phial.core.placement.ViewCodec;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientRecordCodec;
+import io.phial.core.registry.Verdict;
+import io.phial.node.Reach;
+import io.phial.node.access.ClientDesk.Registration;
+import io.phial.node.api.ClientRow;
+import io.phial.node.api.ClientsAnswer;
+import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.Json;
+import io.phial.node.cluster.Records;
+import io.phial.node.events.EventLine;
+import io.phial.node.events.EventOrigin;
+import io.phial.node.events.VerdictEvent;
+import io.phial.testkit.Fuzz;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+/**
+ * What a node reads back from the cluster's store, from files and from other nodes is understood or
+ * refused as declared: a damaged value stops nobody.
+ */
+class StoredBytesFuzzTest {
+  private static final ClientRecord RECORD =
+      new ClientRecord(Parts.udp("sensor-1"), "n1", Verdict.ALIVE, 5, new byte[25], 9);
+  private static final VerdictEvent EVENT =
+      new VerdictEvent(1, VerdictEvent.Kind.CLIENT, "a", "ALIVE", "DEAD", "silent", 8.5, 3);
+
+  @Property(tries = 10_000)
+  void shouldReadRecordsOfClientsOrRefuseThem(@ForAll long seed) {
+    List<byte[]> valid = List.of(ClientRecordCodec.encode(RECORD));
+    Fuzz.check(new Fuzz(seed).bytes(valid), Records::decode, IllegalArgumentException.class);
+  }
+
+  @Property(tries = 2_000)
+  void shouldReadViewsOrRefuseThem(@ForAll long seed) {
+    List<byte[]> valid = List.of(ViewCodec.encode(Parts.view("n1", "n2", "n3")));
+    Fuzz.check(new Fuzz(seed).bytes(valid), Records::decodeView, IllegalArgumentException.class);
+  }
+
+  @Property(tries = 10_000)
+  void shouldReadEventsOrRefuseThem(@ForAll long seed) {
+    EventOrigin origin = new EventOrigin("n1", 7, 8, 9, false);
+    List<byte[]> valid =
+        List.of(
+            EventLine.encode(EVENT).getBytes(UTF_8),
+            EventLine.encode(EVENT.withOrigin(origin)).getBytes(UTF_8));
+    Fuzz.check(
+        new Fuzz(seed).bytes(valid),
+        bytes -> {
+          VerdictEvent event = EventLine.decode(new String(bytes, UTF_8));
+          EventLine.encode(event);
+        },
+        IllegalArgumentException.class);
+  }
+
+  @Property(tries = 10_000)
+  void shouldReadQuestionsAndAnswersOfNodesOrRefuseThem(@ForAll long seed) {
+    List<byte[]> valid =
+        List.of(
+            Json.encode(new ClientsQuery(Verdict.DEAD, 10, "a", true)),
+            "{\"total\":2,\"partial\":true,\"clients\":[{\"id\":\"a\"}]}".getBytes(UTF_8),
+            "{\"id\":\"a\",\"verdict\":\"DEAD\",\"silenceMs\":5}".getBytes(UTF_8),
+            "null".getBytes(UTF_8));
+    byte[] bytes = new Fuzz(seed).bytes(valid);
+    Fuzz.check(
+        bytes,
+        json -> Json.decode(json, ClientsQuery.class).asLocal(),
+        IllegalArgumentException.class);
+    Fuzz.check(
+        bytes,
+        json -> {
+          String id = Json.decode(json, ClientRow.class).id();
+          Json.encode(id + id.length());
+        },
+        IllegalArgumentException.class);
+    Fuzz.check(
+        bytes,
+        json -> {
+          List<ClientRow> rows = Json.decode(json, ClientsAnswer.class).clients();
+          Json.encode(rows);
+        },
+        IllegalArgumentException.class);
+  }
+
+  @Property(tries = 10_000)
+  void shouldReadShortAnswersOfNodesOrRefuseThem(@ForAll long seed) {
+    Reach reach = new Reach("10.0.0.1", 1, 2, 3, 4, 5, 6, 7);
+    List<byte[]> valid =
+        List.of(
+            reach.encode().getBytes(),
+            RegistrationBytes.encode(new Registration.Accepted(77)).getBytes(),
+            RegistrationBytes.encode(new Registration.Accepted(77, 4_000)).getBytes(),
+            RegistrationBytes.encode(new Registration.Refused("busy", 500)).getBytes());
+    byte[] bytes = new Fuzz(seed).bytes(valid);
+    Fuzz.check(bytes, body -> Reach.decode(Buffer.buffer(body)), IllegalArgumentException.class);
+    Fuzz.check(
+        bytes,
+        body -> RegistrationBytes.decode(Buffer.buffer(body)),
+        IllegalArgumentException.class);
+  }
+
+  /** Many together: each with its length in front. */
+  @Property(tries = 10_000)
+  void shouldReadRegistrationsOfNodesOrRefuseThem(@ForAll long seed) {
+    byte[] record = ClientRecordCodec.encode(RECORD);
+    byte[] accepted = RegistrationBytes.encode(new Registration.Accepted(77)).getBytes();
+    List<byte[]> valid = List.of(twice(record), twice(accepted));
+    byte[] bytes = new Fuzz(seed).bytes(valid);
+    Fuzz.check(
+        bytes,
+        body ->
+            RemoteRegistrations.answer(
+                Buffer.buffer(body),
+                spec -> Future.succeededFuture(new Registration.Accepted(spec.session()))),
+        IllegalArgumentException.class);
+    Fuzz.check(
+        bytes,
+        body -> RemoteRegistrations.decodeAnswers(Buffer.buffer(body), 2),
+        IllegalArgumentException.class);
+  }
+
+  private static byte[] twice(byte[] part) {
+    Buffer one = Buffer.buffer().appendUnsignedShort(part.length).appendBytes(part);
+    return one.copy().appendBuffer(one).getBytes();
+  }
+
+  @Property(tries = 5_000)
+  void shouldReadTheMemoryOfNodesOrRefuseIt(@ForAll long seed) {
+    NodeMemory memory =
+        new NodeMemory(7, "era", List.of(new NodeMemory.Row(Parts.node("n1"), "ALIVE", 7)));
+    List<byte[]> valid = memory.encode();
+    Fuzz fuzz = new Fuzz(seed);
+    byte[] own = fuzz.bytes(valid);
+    Fuzz.check(
+        fuzz.bytes(valid), bytes -> NodeMemory.decode(List.of(own, bytes)), IOException.class);
+  }
+
+  @Property(tries = 500)
+  void shouldReadASnapshotFileOrRefuseIt(@ForAll long seed) throws IOException {
+    Path path = Files.createTempFile("phial-fuzz", ".snapshot");
+    try {
+      SnapshotFile file = new SnapshotFile(path, 1_000_000);
+      file.write(5, List.of(ClientRecordCodec.encode(RECORD), new byte[300]));
+      byte[] damaged = new Fuzz(seed).bytes(List.of(Files.readAllBytes(path)));
+      Fuzz.check(
+          damaged,
+          bytes -> {
+            Files.write(path, bytes);
+            file.read();
+          },
+          IOException.class);
+    } finally {
+      Files.delete(path);
+    }
+  }
+}

@@ -1,0 +1,143 @@
+package io.phial.node.clients;
+
+import static io.phial.node.clients.Parts.idOf;
+import static io.phial.node.clients.Parts.node;
+import static io.phial.node.clients.Parts.tcp;
+import static io.phial.node.clients.Parts.udp;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.core.placement.View;
+import io.phial.core.registry.Verdict;
+import io.phial.node.NodeFixture;
+import io.phial.node.cluster.ClusterLink;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.events.EventJournal;
+import io.phial.node.events.EventOrigin;
+import io.phial.node.events.StatusFeed;
+import io.phial.node.events.StatusFeed.Present;
+import io.phial.node.events.StatusFeed.Status;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.gossip.GossipLoop;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What a node says of all clients is whole only when every node that may have some answered. */
+class WholeAnswersTest {
+  private static final Duration SOON = Duration.ofMillis(20);
+
+  private final Vertx vertx = Vertx.vertx();
+  private final RecordingStore store = new RecordingStore();
+  private final Parts first = new Parts("n1", store);
+  private final Parts second = new Parts("n2", store);
+  private final View view = Parts.view("n1", "n2");
+  private final String theirs = idOf(view, "n2", 0);
+  private List<Member> members = List.of();
+  private final LiveQueries queries = queries(first);
+  private final EventJournal journal = new EventJournal(8);
+  private final ClusterStatus status = new ClusterStatus(journal, queries);
+
+  private LiveQueries queries(Parts parts) {
+    return new LiveQueries(
+        vertx,
+        parts.router,
+        parts.clients,
+        new ClusterLink(store, parts.bus, null),
+        Parts.members(this::gossip),
+        () -> NodeMemory.NONE);
+  }
+
+  private GossipLoop.Snapshot gossip() {
+    return new GossipLoop.Snapshot(members, false, true, 1);
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    NodeFixture.await(vertx.close());
+  }
+
+  private void join() {
+    members =
+        Stream.of("n1", "n2")
+            .map(id -> new Member(node(id), 1, MemberState.ALIVE, 0, 0, 0, true, ""))
+            .toList();
+  }
+
+  private Present answer(Future<Present> question) {
+    for (int i = 0; i < 4; i++) {
+      first.pass(SOON);
+      second.pass(SOON);
+    }
+    assertThat(question.isComplete()).isTrue();
+    return question.result();
+  }
+
+  private void assertWhole(boolean isWhole, String... ids) {
+    Present one = answer(status.one(theirs));
+    Present all = answer(status.page("", 10));
+    for (Present present : List.of(one, all)) {
+      assertThat(present.statuses()).extracting(Status::id).containsExactly(ids);
+      assertThat(present.isWhole()).isEqualTo(isWhole);
+    }
+    assertThat(answer(status.page("", 0)).isWhole()).isEqualTo(isWhole);
+  }
+
+  @Test
+  void shouldBeWholeOnceAllNodesOfTheViewAnswer() {
+    queries(second).serve();
+    second.adopt(view);
+    second.desk.connect(tcp(theirs), (client, refused) -> {});
+    assertWhole(false);
+    first.adopt(view);
+    assertWhole(false);
+    join();
+    assertWhole(false);
+    first.bus.others.put("n2", second.bus);
+    assertWhole(true, theirs);
+  }
+
+  @Test
+  void shouldNotBeWholeWhileClientsAreTakenOver() {
+    first.adopt(view);
+    join();
+    first.bus.others.put("n2", second.bus);
+    queries(second).serve();
+    second.router.adopt(view);
+    assertWhole(false);
+    second.takeover.onView(null, view);
+    assertWhole(true);
+  }
+
+  @Test
+  void shouldCountAClientThatWasTakenOverAmongTheLiving() {
+    first.adopt(view);
+    store.records.put(theirs, Parts.record(udp(theirs), "n2", Verdict.ALIVE));
+    first.adopt(Parts.view("n1"));
+    Status unheard = answer(status.alive(theirs)).statuses().get(0);
+    assertThat(unheard.verdict()).isEqualTo("UNKNOWN");
+    assertThat(unheard.lasting().verdict()).isEqualTo("ALIVE");
+  }
+
+  @Test
+  void shouldNotTakeForAChangeWhatTheLogToldLate() {
+    journal.caughtUp(0);
+    long begin = status.position();
+    journal.tell(change(2, "ALIVE"));
+    journal.append(0, change(1, "DEAD"), true);
+    StatusFeed.Changes changes = status.read(begin, 9);
+    assertThat(changes.changes()).extracting(Status::verdict).containsExactly("ALIVE");
+    assertThat(changes.missed()).as("the present has to be asked for").isEqualTo(1);
+    assertThat(status.read(changes.next(), 9).next()).isEqualTo(changes.next());
+  }
+
+  private static VerdictEvent change(long number, String to) {
+    return new VerdictEvent(1, VerdictEvent.Kind.CLIENT, "c", "SUSPECT", to, "why", 0, 0)
+        .withOrigin(new EventOrigin("n2", 1, number, 1, false));
+  }
+}

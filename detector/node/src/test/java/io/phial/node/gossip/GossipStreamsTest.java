@@ -1,0 +1,117 @@
+package io.phial.node.gossip;
+
+import static io.phial.node.NodeFixture.await;
+import static io.phial.node.NodeFixture.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.Frame;
+import io.phial.core.wire.FrameCodec;
+import io.phial.core.wire.UnknownSessions;
+import io.phial.node.NodeFixture;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.NetServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Who has shown no key yet must not keep the other nodes out. */
+@Timeout(60)
+class GossipStreamsTest {
+  private static final int CONNECTIONS_MAX = 64;
+
+  private final Vertx vertx = Vertx.vertx();
+  private final Context loop = vertx.getOrCreateContext();
+  private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+  private final List<Frame> frames = new CopyOnWriteArrayList<>();
+  private final List<Socket> sockets = new ArrayList<>();
+  private GossipStreams streams;
+  private int port;
+
+  @BeforeEach
+  void start() throws Exception {
+    Promise<NetServer> started = Promise.promise();
+    loop.runOnContext(nothing -> open().onComplete(started));
+    port = await(started.future()).actualPort();
+  }
+
+  private Future<NetServer> open() {
+    streams =
+        new GossipStreams(
+            vertx,
+            "n1",
+            CONNECTIONS_MAX,
+            60_000,
+            new FrameCodec("test"),
+            new GossipMeters(meters),
+            (from, frame) -> frames.add(frame),
+            (lost, closed) -> {});
+    return streams.start(new Endpoint("127.0.0.1", NodeFixture.freePort()));
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    for (Socket socket : sockets) {
+      socket.close();
+    }
+    await(vertx.close());
+  }
+
+  private Socket connect() throws IOException {
+    Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+    sockets.add(socket);
+    return socket;
+  }
+
+  private double refused() {
+    return meters.get("phial.gossip.connections.refused").counter().count();
+  }
+
+  private void shouldHearANode() throws Exception {
+    byte[] frame = streams.encode(new UnknownSessions("n2", new int[] {7})).getBytes();
+    connect().getOutputStream().write(frame);
+    until("the frame of a node", () -> frames.size() == 1);
+  }
+
+  @Test
+  void shouldMakeRoomForNodesWhenStrangersOnlyConnect() throws Exception {
+    for (int i = 0; i < 2 * CONNECTIONS_MAX; i++) {
+      connect();
+    }
+    long begun = System.nanoTime();
+    shouldHearANode();
+    assertThat(System.nanoTime() - begun)
+        .as("not only when the strangers' time is over")
+        .isLessThan(GossipStreams.STRANGER_MILLIS * 1_000_000 / 2);
+    assertThat(refused()).isGreaterThanOrEqualTo(CONNECTIONS_MAX);
+  }
+
+  @Test
+  void shouldKeepLittleOfWhatStrangersSend() throws Exception {
+    byte[] half = new byte[FrameCodec.STREAM_BYTES_MAX / 2];
+    ByteBuffer.wrap(half).putInt(FrameCodec.STREAM_BYTES_MAX);
+    int strangers = 50;
+    for (int i = 0; i < strangers; i++) {
+      try {
+        connect().getOutputStream().write(half);
+      } catch (IOException e) {
+        // Closed while it still wrote.
+      }
+    }
+    int kept = 8 * 1024 * 1024 / half.length;
+    until("some to be closed", () -> refused() >= strangers - kept);
+    shouldHearANode();
+  }
+}
