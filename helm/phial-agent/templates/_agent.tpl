@@ -58,7 +58,7 @@ service. It has no start-up probe either, because that would hold your program b
     preStop:
       # Announces your program's end, so that it is seen as LEFT and not as a death.
       exec:
-        command: [java, -Xmx8m, -XX:TieredStopAtLevel=1, -XX:+UseSerialGC, -cp, /opt/phial/phial-agent.jar, io.phial.agent.Leaving]
+        command: [java, -Xmx8m, -XX:TieredStopAtLevel=1, -XX:+UseSerialGC, -cp, /opt/phial/phial-agent.jar, io.phial.agent.PreStopHook]
   resources:
     {{- if $agent.resources }}
     {{- toYaml $agent.resources | nindent 4 }}

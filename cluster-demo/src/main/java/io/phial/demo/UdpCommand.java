@@ -37,7 +37,7 @@ final class UdpCommand implements Callable<Integer> {
             .transport(Transport.UDP)
             .interval(Duration.ofMillis((long) (intervalSeconds * 1000)))
             .connect()) {
-      System.out.println("connecting as " + id + " to " + phial.standing().node());
+      System.out.println("connecting as " + id + " to " + phial.status().node());
       // It beats on the SDK's thread until the process is killed or its input ends.
       new CountDownLatch(1).await();
     }

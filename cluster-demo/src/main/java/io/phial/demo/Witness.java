@@ -141,7 +141,7 @@ final class Witness {
   }
 
   /**
-   * A roll call of clients on all nodes that are up.
+   * A reachability check of clients on all nodes that are up.
    *
    * @param missing those that some node does not list as ALIVE, with what it says
    * @param mute the nodes that gave no whole answer

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -156,22 +156,24 @@ class ProgramsTest {
     }
 
     /** Leads a client to its session, whatever it repeats meanwhile; what it declared. */
-    Registration.Hello register() throws IOException {
+    RegistrationMessage.Hello register() throws IOException {
       return register(0);
     }
 
     /** The same, answering every beat until then with the flags. */
-    Registration.Hello register(int flags) throws IOException {
+    RegistrationMessage.Hello register(int flags) throws IOException {
       while (true) {
         byte[] data = receive();
         if (BeatCodec.kindOf(data, data.length) == BeatCodec.Kind.BEAT) {
           acknowledge(BeatCodec.counter(data), flags);
-        } else if (Registration.decode(data, data.length) instanceof Registration.Hello hello) {
+        } else if (RegistrationMessage.decode(data, data.length)
+            instanceof RegistrationMessage.Hello hello) {
           boolean known = hello.cookie() == COOKIE;
           answer(
               known
-                  ? new Registration.Welcome(hello.nonce(), session, KEY, INTERVAL_MILLIS).encode()
-                  : new Registration.Challenge(hello.nonce(), COOKIE).encode());
+                  ? new RegistrationMessage.Welcome(hello.nonce(), session, KEY, INTERVAL_MILLIS)
+                      .encode()
+                  : new RegistrationMessage.Challenge(hello.nonce(), COOKIE).encode());
           if (known) {
             return hello;
           }
@@ -213,7 +215,7 @@ class ProgramsTest {
     try (UdpNode node = new UdpNode(0x80000abc)) {
       start(programs.udp("program-1", List.of(node.endpoint()), QUICK));
 
-      Registration.Hello hello = node.register();
+      RegistrationMessage.Hello hello = node.register();
       assertThat(hello.id()).isEqualTo("program-1");
       assertThat(hello.intervalMillis()).isEqualTo(200);
       assertThat(hello.incarnation()).isGreaterThan(1_700_000_000_000L);

@@ -1,6 +1,6 @@
 package io.phial.chaos.bench;
 
-import io.phial.client.StandingListener;
+import io.phial.client.ConnectionStatusListener;
 import io.phial.core.wire.Endpoint;
 import io.phial.node.cli.StopSignals;
 import io.phial.node.config.Durations;
@@ -433,7 +433,7 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   /** Hears of all clients. */
-  private final class Listener implements StandingListener {
+  private final class Listener implements ConnectionStatusListener {
     @Override
     public void onAcknowledged(Endpoint node, Duration roundTrip) {
       roundTrip(roundTrip.toNanos());

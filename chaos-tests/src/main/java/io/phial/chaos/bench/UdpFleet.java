@@ -1,9 +1,9 @@
 package io.phial.chaos.bench;
 
+import io.phial.client.ConnectionStatus;
+import io.phial.client.ConnectionStatusListener;
 import io.phial.client.DrivenClient;
 import io.phial.client.Phial;
-import io.phial.client.Standing;
-import io.phial.client.StandingListener;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.Endpoint;
 import java.io.IOException;
@@ -60,7 +60,7 @@ final class UdpFleet implements AutoCloseable {
   private final Map<Integer, Client> bySession = new HashMap<>();
   private final ClientTimingWheel<Client> wakes = new ClientTimingWheel<>(System.nanoTime());
   private final ConcurrentLinkedQueue<Runnable> commands = new ConcurrentLinkedQueue<>();
-  private final StandingListener listener;
+  private final ConnectionStatusListener listener;
   private final LongConsumer lateNanos;
   private final SplittableRandom random;
   private final String payload;
@@ -163,7 +163,7 @@ final class UdpFleet implements AutoCloseable {
     }
 
     void leave(long nowNanos) {
-      if (!gone && protocol.standing().registered()) {
+      if (!gone && protocol.status().registered()) {
         protocol.leave(nowNanos);
         arm(nowNanos);
       }
@@ -171,7 +171,7 @@ final class UdpFleet implements AutoCloseable {
 
     /** It has said goodbye, and comes back as if its program had been started again. */
     private void comeBack(long nowNanos) {
-      Standing last = protocol.standing();
+      ConnectionStatus last = protocol.status();
       pastBeats += last.beats();
       pastAcknowledged += last.acknowledged();
       pastRegistrations += last.registrations();
@@ -232,7 +232,7 @@ final class UdpFleet implements AutoCloseable {
    * @param lateNanos told how late each wake-up of a client came, in nanoseconds
    * @throws UncheckedIOException when a socket cannot be opened
    */
-  UdpFleet(Options options, StandingListener listener, LongConsumer lateNanos) {
+  UdpFleet(Options options, ConnectionStatusListener listener, LongConsumer lateNanos) {
     this(options, UdpFaultOptions.NONE, listener, lateNanos);
   }
 
@@ -240,7 +240,7 @@ final class UdpFleet implements AutoCloseable {
   UdpFleet(
       Options options,
       UdpFaultOptions faultOptions,
-      StandingListener listener,
+      ConnectionStatusListener listener,
       LongConsumer lateNanos) {
     this.options = options;
     this.listener = listener;
@@ -442,11 +442,11 @@ final class UdpFleet implements AutoCloseable {
     for (int i = 0; i < started; i++) {
       Client client = clients[i];
       if (client != null) {
-        Standing standing = client.protocol.standing();
-        registered += standing.registered() && !client.gone ? 1 : 0;
-        beats += standing.beats();
-        acknowledged += standing.acknowledged();
-        registrations += standing.registrations();
+        ConnectionStatus status = client.protocol.status();
+        registered += status.registered() && !client.gone ? 1 : 0;
+        beats += status.beats();
+        acknowledged += status.acknowledged();
+        registrations += status.registrations();
       }
     }
     totals = new Totals(started, registered, beats, acknowledged, registrations, sendsFailed);

@@ -10,7 +10,7 @@ import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.socket.DatagramPacket;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -83,7 +83,7 @@ public final class BeatFlood {
     try (java.net.DatagramSocket socket = new java.net.DatagramSocket()) {
       socket.setSoTimeout(500);
       for (int i = 0; i < sessions.length; i++) {
-        Registration.Welcome welcome = register(socket, "flood-" + i, random.nextLong());
+        RegistrationMessage.Welcome welcome = register(socket, "flood-" + i, random.nextLong());
         sessions[i] = welcome.session();
         keys[i] = welcome.key();
         announceSilence(socket, welcome);
@@ -101,26 +101,27 @@ public final class BeatFlood {
     }
   }
 
-  private Registration.Welcome register(java.net.DatagramSocket socket, String id, long nonce)
-      throws IOException {
+  private RegistrationMessage.Welcome register(
+      java.net.DatagramSocket socket, String id, long nonce) throws IOException {
     int intervalMillis = (int) (1_000L * sessions.length / perSecond);
-    Registration.Hello hello = new Registration.Hello(nonce, 0, incarnation, intervalMillis, id);
+    RegistrationMessage.Hello hello =
+        new RegistrationMessage.Hello(nonce, 0, incarnation, intervalMillis, id);
     for (int i = 0; i < TRIES_MAX; i++) {
-      Registration answer = ask(socket, hello);
-      if (answer instanceof Registration.Welcome welcome && welcome.nonce() == nonce) {
+      RegistrationMessage answer = ask(socket, hello);
+      if (answer instanceof RegistrationMessage.Welcome welcome && welcome.nonce() == nonce) {
         return welcome;
       }
-      if (answer instanceof Registration.Challenge challenge && challenge.nonce() == nonce) {
+      if (answer instanceof RegistrationMessage.Challenge challenge && challenge.nonce() == nonce) {
         hello = hello.withCookie(challenge.cookie());
       }
-      if (answer instanceof Registration.Refused refused) {
+      if (answer instanceof RegistrationMessage.Refused refused) {
         LockSupport.parkNanos(refused.retryAfterMillis() * 1_000_000L);
       }
     }
     throw new IOException(id + " was not registered");
   }
 
-  private void announceSilence(java.net.DatagramSocket socket, Registration.Welcome welcome)
+  private void announceSilence(java.net.DatagramSocket socket, RegistrationMessage.Welcome welcome)
       throws IOException {
     SessionKey key = welcome.key();
     byte[] silence = BeatCodec.announcement(key, welcome.session(), 1, SILENCE_MILLIS);
@@ -133,10 +134,10 @@ public final class BeatFlood {
     throw new IOException("a silence was not acknowledged");
   }
 
-  private @Nullable Registration ask(java.net.DatagramSocket socket, Registration question)
-      throws IOException {
+  private @Nullable RegistrationMessage ask(
+      java.net.DatagramSocket socket, RegistrationMessage question) throws IOException {
     byte[] answer = ask(socket, question.encode());
-    return Registration.decode(answer, answer.length);
+    return RegistrationMessage.decode(answer, answer.length);
   }
 
   /** The answer, empty when none came. */

@@ -125,7 +125,7 @@ final class RoughPath {
 
   // Some register again at any moment, because several answers in a row got lost.
   private boolean allRegistered() {
-    return clients.stream().allMatch(client -> client.standing().registrations() > 0);
+    return clients.stream().allMatch(client -> client.status().registrations() > 0);
   }
 
   private static long count(List<VerdictEvent> events, String to) {

@@ -8,7 +8,7 @@ import io.phial.chaos.sim.ClientTrials.Outcome;
 import io.phial.core.registry.ShardOptions;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
-import io.phial.node.config.CoreOptions;
+import io.phial.node.config.CoreOptionsMapper;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -64,7 +64,7 @@ final class VirtualClients {
 
   void measure(Sheet sheet) throws ConfigException {
     ShardOptions options =
-        CoreOptions.shard(ConfigLoader.load(null, Map.of(), Map.of()).config().clients());
+        CoreOptionsMapper.shard(ConfigLoader.load(null, Map.of(), Map.of()).config().clients());
     List<Outcome> outcomes =
         LongStream.range(seed, seed + seeds)
             .parallel()

@@ -1,7 +1,7 @@
 package io.phial.chaos.detectors;
 
 import io.phial.core.phi.CalibratedModel;
-import io.phial.core.phi.Cohort;
+import io.phial.core.phi.CohortStatistics;
 import io.phial.core.phi.PhiOptions;
 
 /** The detectors there are, with the names and units that every output uses. */
@@ -74,7 +74,7 @@ public enum DetectorKind {
   }
 
   private static Fleet calibrated(PhiOptions options) {
-    CalibratedModel model = new CalibratedModel(options, new Cohort(options));
+    CalibratedModel model = new CalibratedModel(options, new CohortStatistics(options));
     return (intervalNanos, nowNanos) ->
         new CalibratedPhi(model, options.learnPhi(), intervalNanos, nowNanos);
   }

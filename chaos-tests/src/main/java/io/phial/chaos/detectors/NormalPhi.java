@@ -1,6 +1,6 @@
 package io.phial.chaos.detectors;
 
-import io.phial.core.phi.Normal;
+import io.phial.core.phi.NormalDistribution;
 
 /**
  * The phi accrual detector as published: -log10 of the upper tail of a normal distribution with the
@@ -49,7 +49,7 @@ public final class NormalPhi implements Detector {
   public double suspicion(long nowNanos) {
     double y = (silence.lengthNanos(nowNanos) - gaps.mean()) / deviation();
     // A suspicion of exactly 0 is kept for the moment of a beat.
-    return Math.max(0, -Normal.logSurvival(y) / LN10);
+    return Math.max(0, -NormalDistribution.logSurvival(y) / LN10);
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.phial.chaos.detectors;
 
-import io.phial.core.phi.Normal;
+import io.phial.core.phi.NormalDistribution;
 
 /**
  * How many deviations above the mean the upper tail of the normal distribution falls to 10^-phi.
@@ -43,7 +43,7 @@ final class NormalQuantile {
   }
 
   private static double slope(double y) {
-    return LN10 * Math.exp(Normal.logSurvival(y) + 0.5 * y * y + LOG_SQRT_2PI);
+    return LN10 * Math.exp(NormalDistribution.logSurvival(y) + 0.5 * y * y + LOG_SQRT_2PI);
   }
 
   /** Newton's steps inside a bracket that is halved whenever a step leaves it. */
@@ -53,7 +53,7 @@ final class NormalQuantile {
     double high = Math.sqrt(2 * phi * LN10) + 2;
     double y = high - 2;
     for (int n = 0; n < 200; n++) {
-      double error = Normal.logSurvival(y) - log;
+      double error = NormalDistribution.logSurvival(y) - log;
       if (error > 0) {
         low = y;
       } else {

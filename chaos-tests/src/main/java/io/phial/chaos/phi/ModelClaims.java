@@ -5,7 +5,7 @@ import io.phial.chaos.claim.Claim;
 import io.phial.chaos.claim.Ledger;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.phi.CalibratedModel;
-import io.phial.core.phi.Cohort;
+import io.phial.core.phi.CohortStatistics;
 import io.phial.core.phi.PhiOptions;
 import java.time.Duration;
 import java.util.List;
@@ -67,7 +67,7 @@ final class ModelClaims implements ClaimGroup {
 
     Client(SplittableRandom random) {
       PhiOptions options = PhiOptions.defaults().withAnchored(random.nextBoolean());
-      model = new CalibratedModel(options, new Cohort(options));
+      model = new CalibratedModel(options, new CohortStatistics(options));
       // 1 ms to about a day, evenly in the logarithm.
       intervalNanos = (long) (1e6 * Math.pow(10, 7.9 * random.nextDouble()));
       double jitter = 0.6 * random.nextDouble() * random.nextDouble();

@@ -1,10 +1,10 @@
 package io.phial.chaos.sim;
 
 import io.phial.core.member.MemberOptions;
-import io.phial.core.wire.EvidenceKind;
+import io.phial.core.wire.AccusationKind;
 import io.phial.core.wire.Frame;
-import io.phial.core.wire.NodeState;
-import io.phial.core.wire.Standing;
+import io.phial.core.wire.GossipedNodeState;
+import io.phial.core.wire.RosterSyncEntry;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -43,10 +43,12 @@ final class Cluster {
   static Cluster preloaded(long seed, int nodes, MemberOptions options, Climate climate) {
     Cluster cluster = new Cluster(seed, nodes, options, climate, 3);
     World world = cluster.world;
-    List<NodeState> states = new ArrayList<>();
+    List<RosterSyncEntry> states = new ArrayList<>();
     long birth = world.wallSeconds();
     for (SimNode node : world.nodes()) {
-      states.add(new NodeState(node.info, birth, birth, Standing.ALIVE, EvidenceKind.SILENCE));
+      states.add(
+          new RosterSyncEntry(
+              node.info, birth, birth, GossipedNodeState.ALIVE, AccusationKind.SILENCE));
     }
     for (SimNode node : world.nodes()) {
       SimNode teller = world.nodes().get(node.index == 0 ? 1 : 0);

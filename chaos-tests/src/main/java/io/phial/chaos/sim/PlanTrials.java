@@ -2,12 +2,12 @@ package io.phial.chaos.sim;
 
 import io.phial.core.member.MemberOptions;
 import io.phial.core.member.MemberState;
-import io.phial.core.member.MembershipPlan;
+import io.phial.core.member.PerformanceForecast;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 
-/** Holds the formulas of {@link MembershipPlan} against simulated clusters. */
+/** Holds the formulas of {@link PerformanceForecast} against simulated clusters. */
 public final class PlanTrials {
   private static final MemberOptions DEFAULTS = MemberOptions.defaults();
   private static final double YEAR_SECONDS = 365.25 * 86_400;
@@ -33,7 +33,7 @@ public final class PlanTrials {
     double dead = 0;
     for (double loss : new double[] {0, 0.01, 0.1}) {
       List<HangTimer> hangs = hangs(seed, seeds, Climate.LAN.withLoss(loss));
-      MembershipPlan plan = MembershipPlan.of(20, DEFAULTS, loss);
+      PerformanceForecast plan = PerformanceForecast.of(20, DEFAULTS, loss);
       unreachable =
           Math.max(
               unreachable,
@@ -63,7 +63,7 @@ public final class PlanTrials {
   public static double bytes(long seed) {
     double worst = 0;
     for (int nodes : new int[] {3, 5, 50}) {
-      double planned = MembershipPlan.of(nodes, DEFAULTS, 0).bytesPerSecondPerNode();
+      double planned = PerformanceForecast.of(nodes, DEFAULTS, 0).bytesPerSecondPerNode();
       worst = Math.max(worst, error(planned, Trials.bytesPerSecond(seed, nodes)));
     }
     return worst;
@@ -76,7 +76,7 @@ public final class PlanTrials {
    * @param expected how many mistakes to wait for by the plan: the more, the less is left to chance
    */
   public static double mistakes(long seed, double loss, int expected) {
-    double planned = MembershipPlan.of(MISTAKEN_NODES, DEFAULTS, loss).mistakesPerYear();
+    double planned = PerformanceForecast.of(MISTAKEN_NODES, DEFAULTS, loss).mistakesPerYear();
     double seconds = expected * YEAR_SECONDS / planned;
     int counted = count(seed, DEFAULTS, loss, seconds, MemberState.SUSPECT);
     return error(planned, counted * YEAR_SECONDS / seconds);
@@ -96,7 +96,7 @@ public final class PlanTrials {
             1,
             2,
             DEFAULTS.stabilityNanos());
-    double most = MembershipPlan.of(MISTAKEN_NODES, hasty, 0.3).unreachablePerYearMax();
+    double most = PerformanceForecast.of(MISTAKEN_NODES, hasty, 0.3).unreachablePerYearMax();
     int counted = count(seed, hasty, 0.3, seconds, MemberState.UNREACHABLE);
     return counted * YEAR_SECONDS / seconds / most;
   }

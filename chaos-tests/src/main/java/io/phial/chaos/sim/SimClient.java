@@ -57,12 +57,12 @@ final class SimClient {
 
   /** Beats sent so far. */
   long beats() {
-    return sdk.standing().beats();
+    return sdk.status().beats();
   }
 
   /** It has been told that it is registered. */
   boolean isWelcomed() {
-    return sdk.standing().registrations() > 0;
+    return sdk.status().registrations() > 0;
   }
 
   /** It sends nothing any more. */

@@ -1,25 +1,25 @@
 package io.phial.chaos.sim;
 
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.IntervalRequest;
 import io.phial.core.registry.IntervalRule;
-import io.phial.core.registry.IntervalTerms;
-import io.phial.core.registry.Phases;
+import io.phial.core.registry.PhaseSpreader;
 import io.phial.core.registry.Profile;
 import io.phial.core.registry.Profiles;
-import io.phial.core.registry.Sessions;
+import io.phial.core.registry.SessionAllocator;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.VerdictSink;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientSecret;
-import io.phial.core.wire.Registration;
-import io.phial.core.wire.Registration.Challenge;
-import io.phial.core.wire.Registration.Hello;
-import io.phial.core.wire.Registration.Welcome;
+import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.RegistrationMessage;
+import io.phial.core.wire.RegistrationMessage.Challenge;
+import io.phial.core.wire.RegistrationMessage.Hello;
+import io.phial.core.wire.RegistrationMessage.Welcome;
 import io.phial.core.wire.SessionKey;
-import io.phial.core.wire.Usage;
-import io.phial.node.clients.ToldIntervals;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.clients.PendingIntervals;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -36,15 +36,16 @@ final class SimIngress {
   static final int NODES = 3;
 
   private static final long MILLI = World.MILLI;
-  private static final ClientSecret SECRET = ClientSecret.of(new byte[ClientSecret.BYTES]);
+  private static final SessionMasterSecret SECRET =
+      SessionMasterSecret.of(new byte[SessionMasterSecret.BYTES]);
 
   private final Timeline time;
   private final Network lan;
-  private final Sessions sessions;
+  private final SessionAllocator sessions;
   private final Profiles profiles;
   private final Shard shard;
-  private final Phases phases = new Phases();
-  private final List<ToldIntervals> told = new ArrayList<>();
+  private final PhaseSpreader phases = new PhaseSpreader();
+  private final List<PendingIntervals> told = new ArrayList<>();
 
   /** Of each node: the sessions whose clients it tells to register again. */
   private final List<Set<Integer>> strangers = new ArrayList<>();
@@ -52,11 +53,11 @@ final class SimIngress {
   SimIngress(Timeline time, RandomGenerator random, ShardOptions options, VerdictSink sink) {
     this.time = time;
     this.lan = new Network(Climate.LAN, random);
-    this.sessions = new Sessions(random);
+    this.sessions = new SessionAllocator(random);
     this.profiles = options.allProfiles();
     this.shard = new Shard(options, sink, time.now());
     for (int i = 0; i < NODES; i++) {
-      told.add(new ToldIntervals());
+      told.add(new PendingIntervals());
       strangers.add(new HashSet<>());
     }
     tick(options.tickNanos());
@@ -85,7 +86,7 @@ final class SimIngress {
     BeatCodec.Kind kind = BeatCodec.kindOf(data, data.length);
     if (kind == BeatCodec.Kind.BEAT) {
       onBeat(node, data, answer);
-    } else if (Registration.decode(data, data.length) instanceof Hello hello) {
+    } else if (RegistrationMessage.decode(data, data.length) instanceof Hello hello) {
       onHello(node, hello, sender, answer);
     } else {
       throw new IllegalStateException("clients here only register and beat, kind=" + kind);
@@ -103,7 +104,7 @@ final class SimIngress {
         node,
         () -> {
           ClientSpec spec = shard.pacing().underLoad(spec(hello));
-          Sessions.Given given = sessions.give(shard, spec);
+          SessionAllocator.Given given = sessions.give(shard, spec);
           shard.register(spec.withSession(given.current(), spec.intervalNanos()), time.now());
           between(
               node,
@@ -120,8 +121,8 @@ final class SimIngress {
     if (!profile.isAdaptive()) {
       return spec.withProfile(number, declared);
     }
-    boolean background = hello.usage().mode() == Usage.Mode.BACKGROUND;
-    IntervalTerms terms = new IntervalTerms(true, true, hello.intervalMillis(), background, 0);
+    boolean background = hello.usage().mode() == ClientTraits.Mode.BACKGROUND;
+    IntervalRequest terms = new IntervalRequest(true, true, hello.intervalMillis(), background, 0);
     return spec.withProfile(number, IntervalRule.chosenNanos(profile, terms, 0, 0))
         .withTerms(terms);
   }
@@ -154,12 +155,12 @@ final class SimIngress {
     between(
         node,
         () -> {
-          int row = Sessions.rowOf(shard, session);
+          int row = SessionAllocator.rowOf(shard, session);
           if (row != Shard.NONE) {
             shard.onBeat(row, counter, time.now());
           }
           if (row == Shard.NONE
-              || Sessions.isToRenew(session, counter)
+              || SessionAllocator.isToRenew(session, counter)
               || shard.isLost(row, counter)) {
             between(node, () -> strangers.get(node).add(session));
             return;

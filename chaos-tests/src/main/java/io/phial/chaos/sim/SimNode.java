@@ -1,9 +1,9 @@
 package io.phial.chaos.sim;
 
-import io.phial.core.member.FrameBytes;
+import io.phial.core.member.FrameSizes;
 import io.phial.core.member.MemberEvent;
-import io.phial.core.member.MemberOutbox;
 import io.phial.core.member.Membership;
+import io.phial.core.member.MembershipActions;
 import io.phial.core.member.ProbeResult;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /** One node of a world: its process, its sockets, its clock, and what is true about it. */
-final class SimNode implements MemberOutbox {
+final class SimNode implements MembershipActions {
   /** A socket buffer of the usual 212,992 bytes holds about this many small datagrams. */
   private static final int WAITING_MAX = 300;
 
@@ -223,10 +223,10 @@ final class SimNode implements MemberOutbox {
   @Override
   public void datagram(Endpoint to, Frame frame) {
     byte[] encoded = world.encode(frame);
-    if (encoded.length + FrameBytes.SEALING > FrameCodec.DATAGRAM_BYTES_MAX) {
+    if (encoded.length + FrameSizes.SEALING > FrameCodec.DATAGRAM_BYTES_MAX) {
       throw new IllegalStateException("bytes=" + encoded.length + " frame=" + frame);
     }
-    int bytes = encoded.length + FrameBytes.AROUND_DATAGRAM;
+    int bytes = encoded.length + FrameSizes.AROUND_DATAGRAM;
     sentBytes += bytes;
     sentDatagrams++;
     world.onSent(this, bytes);
@@ -247,7 +247,7 @@ final class SimNode implements MemberOutbox {
   @Override
   public void stream(Endpoint to, Frame frame) {
     byte[] encoded = world.encode(frame);
-    int bytes = encoded.length + FrameBytes.AROUND_STREAM;
+    int bytes = encoded.length + FrameSizes.AROUND_STREAM;
     sentBytes += bytes;
     world.onSent(this, bytes);
     SimNode target = world.at(to);

@@ -1,6 +1,6 @@
 package io.phial.chaos.sim;
 
-import io.phial.core.member.MemberTables;
+import io.phial.core.member.MembershipTableSizes;
 import java.util.Arrays;
 
 /** Bytes per second and table sizes stay under their bounds, whatever happens. */
@@ -58,7 +58,7 @@ final class StaysInBounds implements Invariant {
 
   @Override
   public void after(SimNode node) {
-    MemberTables tables = node.membership.tables();
+    MembershipTableSizes tables = node.membership.tables();
     if (!tables.isInBounds(world.options())) {
       world.violated(this, node + " holds " + tables);
     }

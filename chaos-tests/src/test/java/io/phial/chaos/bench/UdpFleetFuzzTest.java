@@ -2,12 +2,12 @@ package io.phial.chaos.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.client.StandingListener;
+import io.phial.client.ConnectionStatusListener;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientSecret;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
+import io.phial.core.wire.SessionMasterSecret;
 import io.phial.testkit.Fuzz;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -20,16 +20,17 @@ import org.junit.jupiter.api.Test;
 /** Whatever a node answers, the fleet goes on. */
 class UdpFleetFuzzTest {
   private static final int SESSION = 77;
-  private static final SessionKey KEY = ClientSecret.of(new byte[16]).keyOf(SESSION);
+  private static final SessionKey KEY = SessionMasterSecret.of(new byte[16]).keyOf(SESSION);
 
   /** What a node could answer to this datagram, whatever it is. */
   private static List<byte[]> answers(byte[] datagram) {
-    if (Registration.decode(datagram, datagram.length) instanceof Registration.Hello hello) {
+    if (RegistrationMessage.decode(datagram, datagram.length)
+        instanceof RegistrationMessage.Hello hello) {
       return List.of(
-          new Registration.Challenge(hello.nonce(), 5).encode(),
-          new Registration.Welcome(hello.nonce(), SESSION, KEY, 1_000).encode(),
-          new Registration.Welcome(hello.nonce(), SESSION, KEY, 1_000, 400).encode(),
-          new Registration.Refused(hello.nonce(), 500, "busy").encode());
+          new RegistrationMessage.Challenge(hello.nonce(), 5).encode(),
+          new RegistrationMessage.Welcome(hello.nonce(), SESSION, KEY, 1_000).encode(),
+          new RegistrationMessage.Welcome(hello.nonce(), SESSION, KEY, 1_000, 400).encode(),
+          new RegistrationMessage.Refused(hello.nonce(), 500, "busy").encode());
     }
     int counter = BeatCodec.counter(datagram);
     return List.of(
@@ -47,7 +48,7 @@ class UdpFleetFuzzTest {
           new UdpFleet.Options(
               List.of(endpoint), 1, "f-", Duration.ofMillis(10), 0, 1, 1_000, 1, 7);
       Fuzz fuzz = new Fuzz(7);
-      try (UdpFleet fleet = new UdpFleet(options, new StandingListener() {}, late -> {})) {
+      try (UdpFleet fleet = new UdpFleet(options, new ConnectionStatusListener() {}, late -> {})) {
         fleet.start();
         DatagramPacket packet = new DatagramPacket(new byte[512], 512);
         for (int asks = 0; fleet.totals().acknowledged() < 20; asks++) {
@@ -59,7 +60,8 @@ class UdpFleetFuzzTest {
           for (int i = 0; i < 20; i++) {
             send(node, packet, fuzz.bytes(valid));
           }
-          send(node, packet, valid.get(asked.length >= Registration.HELLO_BYTES_MIN ? 1 : 0));
+          send(
+              node, packet, valid.get(asked.length >= RegistrationMessage.HELLO_BYTES_MIN ? 1 : 0));
         }
       }
     }

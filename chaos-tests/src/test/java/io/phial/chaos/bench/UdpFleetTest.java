@@ -3,10 +3,10 @@ package io.phial.chaos.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.client.StandingListener;
+import io.phial.client.ConnectionStatusListener;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -79,16 +79,17 @@ class UdpFleetTest {
   private byte[] answer(byte[] data, Map<String, Integer> sessions) {
     int session = BeatCodec.session(data);
     if (session == 0) {
-      if (!(Registration.decode(data, data.length) instanceof Registration.Hello hello)) {
+      if (!(RegistrationMessage.decode(data, data.length)
+          instanceof RegistrationMessage.Hello hello)) {
         return new byte[0];
       }
       if (hello.cookie() == 0) {
-        return new Registration.Challenge(hello.nonce(), 77).encode();
+        return new RegistrationMessage.Challenge(hello.nonce(), 77).encode();
       }
       ids.add(hello.id());
       incarnations.add(hello.incarnation());
       int given = sessions.computeIfAbsent(hello.id(), id -> sessions.size() + 1);
-      return new Registration.Welcome(hello.nonce(), given, keyOf(given), 100).encode();
+      return new RegistrationMessage.Welcome(hello.nonce(), given, keyOf(given), 100).encode();
     }
     kinds.add(BeatCodec.kindOf(data, data.length));
     beats.computeIfAbsent(session, s -> new AtomicLong()).incrementAndGet();
@@ -104,7 +105,7 @@ class UdpFleetTest {
             List.of(endpoint), CLIENTS, "f-", Duration.ofMillis(100), 1_000_000, 2, 5_000, 7, 1);
     AtomicLong late = new AtomicLong();
     try (UdpFleet fleet =
-        new UdpFleet(options, new StandingListener() {}, nanos -> late.incrementAndGet())) {
+        new UdpFleet(options, new ConnectionStatusListener() {}, nanos -> late.incrementAndGet())) {
       fleet.start();
       until(() -> fleet.totals().registered() == CLIENTS);
       until(() -> fleet.totals().acknowledged() >= 3 * CLIENTS);
@@ -136,7 +137,7 @@ class UdpFleetTest {
         new UdpFleet.Options(List.of(endpoint), 20, "f-", Duration.ofMillis(50), 0, 2, 5_000, 7, 1);
     UdpFaultOptions faultOptions = new UdpFaultOptions(0.2, 50, 8);
     try (UdpFleet fleet =
-        new UdpFleet(options, faultOptions, new StandingListener() {}, nanos -> {})) {
+        new UdpFleet(options, faultOptions, new ConnectionStatusListener() {}, nanos -> {})) {
       fleet.start();
       until(() -> fleet.totals().registrations() > 60 && incarnations.size() > 40);
       until(() -> fleet.totals().beats() - fleet.totals().acknowledged() > 20);

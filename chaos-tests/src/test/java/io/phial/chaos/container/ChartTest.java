@@ -3,8 +3,8 @@ package io.phial.chaos.container;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.node.config.Option;
-import io.phial.node.config.Options;
+import io.phial.node.config.Setting;
+import io.phial.node.config.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,7 +111,7 @@ class ChartTest {
     }
     Map<String, Object> config = Manifests.map(schema);
     String profiles = Manifests.map(config.get("patternProperties")).keySet().iterator().next();
-    List<String> known = Options.all().stream().map(Option::name).toList();
+    List<String> known = Settings.all().stream().map(Setting::name).toList();
     assertThat(Manifests.map(config.get("properties")).keySet())
         .containsExactlyInAnyOrderElementsOf(
             known.stream().filter(name -> !name.matches("profiles\\..*\\..*")).toList());

@@ -118,7 +118,7 @@ class ClassicDetectorsTest {
   void shouldInvertTheNormalTailEverywhere() {
     for (double phi = 1e-6; phi < 1e6; phi *= 1.0173) {
       double y = NormalQuantile.ofPhi(phi);
-      double back = -io.phial.core.phi.Normal.logSurvival(y) / Math.log(10);
+      double back = -io.phial.core.phi.NormalDistribution.logSurvival(y) / Math.log(10);
       assertThat(back).isCloseTo(phi, within(1e-8 * Math.max(1, phi)));
     }
   }

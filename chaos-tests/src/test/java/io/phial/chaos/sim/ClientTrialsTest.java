@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.registry.ShardOptions;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
-import io.phial.node.config.CoreOptions;
+import io.phial.node.config.CoreOptionsMapper;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +14,7 @@ class ClientTrialsTest {
   private static final double SECONDS = 300;
 
   private static ShardOptions options(Map<String, String> settings) throws ConfigException {
-    return CoreOptions.shard(ConfigLoader.load(null, Map.of(), settings).config().clients());
+    return CoreOptionsMapper.shard(ConfigLoader.load(null, Map.of(), settings).config().clients());
   }
 
   @Test

@@ -60,9 +60,9 @@ class SimTest {
    * was reachable again. 87: nodes that missed a call were never called again. 2010, 3014 and 3020:
    * chance let some nodes observe nobody, so no beat told them of refutations. 3006: one that was
    * behind waited half a minute for the next comparison of rosters. 227: a partition healed during
-   * the last round of a roll call. 268: in a one-way partition words from the other side passed for
-   * answers to a roll call. 696 and 20757: a second cut began while a roll call still counted
-   * answers from before it.
+   * the last round of a reachability check. 268: in a one-way partition words from the other side
+   * passed for answers to a reachability check. 696 and 20757: a second cut began while a
+   * reachability check still counted answers from before it.
    */
   @ParameterizedTest
   @CsvSource({

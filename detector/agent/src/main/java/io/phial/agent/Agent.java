@@ -1,8 +1,8 @@
 package io.phial.agent;
 
+import io.phial.client.ConnectionStatus;
+import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
-import io.phial.client.Standing;
-import io.phial.client.StandingListener;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
 import java.io.IOException;
@@ -29,9 +29,9 @@ final class Agent implements AutoCloseable {
 
   private final AgentConfig config;
   private final Log log;
-  private final Unregistered unregistered;
-  private final Keeper keeper;
-  private final Peers peers;
+  private final RegistrationFailureLog unregistered;
+  private final LivenessReporter reporter;
+  private final GroupCache peers;
   private final EmbeddedHttpServer api;
   private final @Nullable EmbeddedHttpServer health;
   private final ScheduledThreadPoolExecutor watcher = loop("phial-agent-watch");
@@ -43,28 +43,28 @@ final class Agent implements AutoCloseable {
   Agent(AgentConfig config, Path proc, Log log) throws IOException {
     this.config = config;
     this.log = log;
-    this.unregistered = new Unregistered(log, System.nanoTime());
+    this.unregistered = new RegistrationFailureLog(log, System.nanoTime());
     PushWatch push =
         config.httpPort() == 0 && config.tcpPort() == 0 && config.process().isEmpty()
             ? new PushWatch(System::nanoTime, PUSH_PATIENCE * config.interval().toNanos())
             : null;
     long born = System.currentTimeMillis();
-    this.keeper =
-        new Keeper(
+    this.reporter =
+        new LivenessReporter(
             watches(config, proc, push),
             push,
-            life -> new SdkMouth(config, Math.max(born + life, System.currentTimeMillis()), log),
+            life -> new SdkSender(config, Math.max(born + life, System.currentTimeMillis()), log),
             log,
             config.payload());
     this.peers =
-        new Peers(
-            new NodeClient(config.nodes()),
+        new GroupCache(
+            new NodeApiClient(config.nodes()),
             config.group(),
             config.id(),
             config.poll().toNanos(),
             System::nanoTime,
             task -> poller.execute(() -> guarded(task)));
-    this.api = new LocalApi(config, keeper, peers).bind();
+    this.api = new LocalApi(config, reporter, peers).bind();
     try {
       this.health = config.healthPort() == 0 ? null : healthPort();
     } catch (IOException e) {
@@ -76,7 +76,7 @@ final class Agent implements AutoCloseable {
   }
 
   private EmbeddedHttpServer healthPort() throws IOException {
-    return new HealthPort(keeper, () -> System.nanoTime() - turnNanos, STUCK_NANOS)
+    return new HealthServer(reporter, () -> System.nanoTime() - turnNanos, STUCK_NANOS)
         .bind(config.healthBind(), config.healthPort());
   }
 
@@ -88,8 +88,9 @@ final class Agent implements AutoCloseable {
     return executor;
   }
 
-  private static List<Watch> watches(AgentConfig config, Path proc, @Nullable PushWatch push) {
-    List<Watch> watches = new ArrayList<>();
+  private static List<ProgramWatch> watches(
+      AgentConfig config, Path proc, @Nullable PushWatch push) {
+    List<ProgramWatch> watches = new ArrayList<>();
     Duration timeout = config.timeout();
     if (!config.process().isEmpty()) {
       watches.add(new ProcessWatch(proc, config.process(), ProcessHandle.current().pid()));
@@ -134,20 +135,20 @@ final class Agent implements AutoCloseable {
 
   private void look() {
     turnNanos = System.nanoTime();
-    guarded(keeper::look);
+    guarded(reporter::look);
     guarded(this::tellProblem);
   }
 
   private void tellProblem() {
-    Mouth mouth = keeper.now().mouth();
-    if (mouth != null) {
-      unregistered.see(mouth.standing(), System.nanoTime());
+    HeartbeatSender sender = reporter.now().sender();
+    if (sender != null) {
+      unregistered.see(sender.status(), System.nanoTime());
     }
   }
 
   private void glance() {
     turnNanos = System.nanoTime();
-    guarded(keeper::glance);
+    guarded(reporter::glance);
   }
 
   // An executor stops repeating a task that throws; the agent must go on.
@@ -169,15 +170,15 @@ final class Agent implements AutoCloseable {
    */
   @Override
   public void close() {
-    keeper.ending();
+    reporter.ending();
     long begun = System.nanoTime();
-    while (keeper.isWatching() && System.nanoTime() - begun < OUTLIVED_NANOS) {
+    while (reporter.isWatching() && System.nanoTime() - begun < OUTLIVED_NANOS) {
       LockSupport.parkNanos(GLANCE_MILLIS * 1_000_000);
     }
     tasks.forEach(task -> task.cancel(false));
     watcher.shutdownNow();
     poller.shutdownNow();
-    keeper.stop();
+    reporter.stop();
     api.close();
     if (health != null) {
       health.close();
@@ -185,11 +186,11 @@ final class Agent implements AutoCloseable {
   }
 
   /** Speaks through the SDK. */
-  private static final class SdkMouth implements Mouth, StandingListener {
+  private static final class SdkSender implements HeartbeatSender, ConnectionStatusListener {
     private final Phial phial;
     private final Log log;
 
-    SdkMouth(AgentConfig config, long incarnation, Log log) {
+    SdkSender(AgentConfig config, long incarnation, Log log) {
       this.log = log;
       List<Endpoint> nodes = config.nodes().stream().map(NodeAddress::beats).toList();
       Phial.Builder builder = Phial.builder();
@@ -237,8 +238,8 @@ final class Agent implements AutoCloseable {
     }
 
     @Override
-    public Standing standing() {
-      return phial.standing();
+    public ConnectionStatus status() {
+      return phial.status();
     }
 
     @Override

@@ -2,7 +2,7 @@ package io.phial.agent;
 
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.Usage;
+import io.phial.core.wire.ClientTraits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -192,12 +192,12 @@ record AgentConfig(
     }
 
     private static String profile(String text) {
-      require(text.isEmpty() || Usage.isProfile(text));
+      require(text.isEmpty() || ClientTraits.isProfile(text));
       return text;
     }
 
     private static String zone(String text) {
-      require(text.isEmpty() || Usage.isZone(text));
+      require(text.isEmpty() || ClientTraits.isZone(text));
       return text;
     }
 

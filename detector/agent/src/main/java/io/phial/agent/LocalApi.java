@@ -3,7 +3,7 @@ package io.phial.agent;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.sun.net.httpserver.HttpExchange;
-import io.phial.client.Standing;
+import io.phial.client.ConnectionStatus;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import java.io.IOException;
@@ -21,8 +21,8 @@ final class LocalApi {
   private static final JsonFactory JSON = new JsonFactory();
 
   private final AgentConfig config;
-  private final Keeper keeper;
-  private final Peers peers;
+  private final LivenessReporter reporter;
+  private final GroupCache peers;
 
   /** An answer. */
   private record Answer(int status, String json) {}
@@ -33,9 +33,9 @@ final class LocalApi {
     void write(JsonGenerator json) throws IOException;
   }
 
-  LocalApi(AgentConfig config, Keeper keeper, Peers peers) {
+  LocalApi(AgentConfig config, LivenessReporter reporter, GroupCache peers) {
     this.config = config;
-    this.keeper = keeper;
+    this.reporter = reporter;
     this.peers = peers;
   }
 
@@ -98,17 +98,17 @@ final class LocalApi {
       throw new IllegalArgumentException(
           "payload must be at most 64 printable characters without blanks");
     }
-    keeper.push(payload);
+    reporter.push(payload);
     return self(peers.lastOfSelf());
   }
 
   private Answer leave() {
-    keeper.leave();
+    reporter.leave();
     return self(peers.lastOfSelf());
   }
 
   private Answer ending() {
-    keeper.ending();
+    reporter.ending();
     return self(peers.lastOfSelf());
   }
 
@@ -126,7 +126,7 @@ final class LocalApi {
     return group;
   }
 
-  private Peers.@Nullable Known askedOfSelf() {
+  private GroupCache.@Nullable Known askedOfSelf() {
     try {
       return peers.self();
     } catch (InterruptedException e) {
@@ -135,11 +135,11 @@ final class LocalApi {
     }
   }
 
-  private Answer self(Peers.@Nullable Known known) {
-    Keeper.Now now = keeper.now();
-    Mouth mouth = now.mouth();
-    Standing standing = mouth == null ? null : mouth.standing();
-    Peer verdict = known == null ? null : known.group().of(config.id());
+  private Answer self(GroupCache.@Nullable Known known) {
+    LivenessReporter.Now now = reporter.now();
+    HeartbeatSender sender = now.sender();
+    ConnectionStatus status = sender == null ? null : sender.status();
+    GroupMember verdict = known == null ? null : known.group().of(config.id());
     return object(
         200,
         json -> {
@@ -149,10 +149,10 @@ final class LocalApi {
           json.writeStringField("detail", now.detail());
           json.writeBooleanField("leaving", now.leaving());
           json.writeNumberField("lives", now.lives());
-          json.writeBooleanField("registered", standing != null && standing.registered());
-          json.writeNumberField("beats", standing == null ? 0 : standing.beats());
-          json.writeNumberField("acknowledged", standing == null ? 0 : standing.acknowledged());
-          json.writeStringField("problem", standing == null ? "" : standing.problem());
+          json.writeBooleanField("registered", status != null && status.registered());
+          json.writeNumberField("beats", status == null ? 0 : status.beats());
+          json.writeNumberField("acknowledged", status == null ? 0 : status.acknowledged());
+          json.writeStringField("problem", status == null ? "" : status.problem());
           json.writeStringField("verdict", verdict == null ? "UNKNOWN" : verdict.verdict());
           json.writeNumberField("phi", verdict == null ? 0 : verdict.phi());
           json.writeBooleanField("stale", known == null || known.stale());
@@ -160,7 +160,7 @@ final class LocalApi {
   }
 
   private Answer peers(String group) {
-    Peers.Known known;
+    GroupCache.Known known;
     try {
       known = peers.of(group);
     } catch (InterruptedException e) {
@@ -180,7 +180,7 @@ final class LocalApi {
           json.writeNumberField("total", known.group().total());
           json.writeStringField("node", known.group().node());
           json.writeArrayFieldStart("peers");
-          for (Peer peer : known.group().peers()) {
+          for (GroupMember peer : known.group().peers()) {
             json.writeStartObject();
             json.writeStringField("id", peer.id());
             json.writeStringField("verdict", peer.verdict());

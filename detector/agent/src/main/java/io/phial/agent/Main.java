@@ -46,7 +46,7 @@ public final class Main {
       config = AgentConfig.load(flags, environment);
     } catch (AgentConfig.Refused e) {
       while (inPod) {
-        Standby.stay(e.problems(), e.rest(), err, AGAIN_MILLIS);
+        IdleFallback.stay(e.problems(), e.rest(), err, AGAIN_MILLIS);
       }
       e.problems().forEach(err::println);
       return MISUSED;
@@ -61,7 +61,7 @@ public final class Main {
           err.println(problem);
           return FAILED;
         }
-        Standby.stay(List.of(problem), config, err, AGAIN_MILLIS);
+        IdleFallback.stay(List.of(problem), config, err, AGAIN_MILLIS);
       }
     }
     runUntilStopped(agent);

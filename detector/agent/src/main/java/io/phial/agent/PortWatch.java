@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Nobody listens on a port that was served before: that is harder evidence than silence, because
  * the kernel says it and not a busy program. A second look a moment later confirms it.
  */
-final class PortWatch implements Watch {
+final class PortWatch implements ProgramWatch {
   private static final int STATUS_LINE_BYTES_MAX = 256;
   private static final long CONFIRM_MILLIS = 100;
 
@@ -43,24 +43,24 @@ final class PortWatch implements Watch {
   }
 
   @Override
-  public Sighting look() {
-    Sighting seen = ask();
-    if (seen.is(Sighting.State.ALIVE)) {
+  public WatchResult look() {
+    WatchResult seen = ask();
+    if (seen.is(WatchResult.State.ALIVE)) {
       served = true;
       return seen;
     }
-    if (!seen.is(Sighting.State.ABSENT) || !served) {
+    if (!seen.is(WatchResult.State.ABSENT) || !served) {
       return seen;
     }
     if (!refusedIsGone) {
-      return Sighting.silent(seen.detail());
+      return WatchResult.silent(seen.detail());
     }
     pause();
-    if (!ask().is(Sighting.State.ABSENT)) {
-      return Sighting.silent("port " + port + " was closed for a moment");
+    if (!ask().is(WatchResult.State.ABSENT)) {
+      return WatchResult.silent("port " + port + " was closed for a moment");
     }
     served = false;
-    return Sighting.gone("nobody listens on port " + port + " any more");
+    return WatchResult.gone("nobody listens on port " + port + " any more");
   }
 
   private static void pause() {
@@ -72,13 +72,13 @@ final class PortWatch implements Watch {
   }
 
   /** ABSENT when nobody listens. */
-  private Sighting ask() {
+  private WatchResult ask() {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     try (Socket socket = new Socket()) {
       socket.connect(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) timeout.toMillis());
       if (path == null) {
-        return Sighting.alive("port " + port + " takes connections", 0);
+        return WatchResult.alive("port " + port + " takes connections", 0);
       }
       socket
           .getOutputStream()
@@ -91,9 +91,10 @@ final class PortWatch implements Watch {
                   .getBytes(StandardCharsets.US_ASCII));
       return judge(statusLine(socket, deadlineNanos));
     } catch (ConnectException e) {
-      return Sighting.absent("nobody listens on port " + port);
+      return WatchResult.absent("nobody listens on port " + port);
     } catch (IOException e) {
-      return Sighting.silent("no answer on port " + port + " within " + timeout.toMillis() + " ms");
+      return WatchResult.silent(
+          "no answer on port " + port + " within " + timeout.toMillis() + " ms");
     }
   }
 
@@ -116,13 +117,13 @@ final class PortWatch implements Watch {
     return line.toString(StandardCharsets.US_ASCII);
   }
 
-  private Sighting judge(String line) {
+  private WatchResult judge(String line) {
     if (line.matches("HTTP/1\\.[01] [23]\\d\\d.*\\r?")) {
-      return Sighting.alive("port " + port + " answers " + line.substring(9, 12), 0);
+      return WatchResult.alive("port " + port + " answers " + line.substring(9, 12), 0);
     }
     if (line.matches("HTTP/1\\.[01] \\d{3}.*\\r?")) {
-      return Sighting.silent("port " + port + " answers " + line.substring(9, 12));
+      return WatchResult.silent("port " + port + " answers " + line.substring(9, 12));
     }
-    return Sighting.silent("port " + port + " does not answer in HTTP");
+    return WatchResult.silent("port " + port + " does not answer in HTTP");
   }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * "stat", fields 3 (state) and 22 (start time). The oldest process of the name is the program; its
  * start time tells it from another one with the same number.
  */
-final class ProcessWatch implements Watch {
+final class ProcessWatch implements ProgramWatch {
   private static final int STATE = 0;
   private static final int START_TIME = 19;
   private static final String FLAG = AgentOption.PROCESS.flag();
@@ -41,7 +41,7 @@ final class ProcessWatch implements Watch {
   }
 
   @Override
-  public Sighting look() {
+  public WatchResult look() {
     if (seen == null) {
       seen = find();
     }
@@ -49,12 +49,12 @@ final class ProcessWatch implements Watch {
   }
 
   @Override
-  public Sighting glance() {
+  public WatchResult glance() {
     Seen known = seen;
-    return known == null ? Sighting.absent("no process " + name) : judge(known);
+    return known == null ? WatchResult.absent("no process " + name) : judge(known);
   }
 
-  private Sighting judge(Seen known) {
+  private WatchResult judge(Seen known) {
     List<String> stat = stat(known.pid);
     boolean same =
         stat.size() > START_TIME
@@ -62,12 +62,12 @@ final class ProcessWatch implements Watch {
             && !"ZX".contains(stat.get(STATE));
     if (!same) {
       seen = null;
-      return Sighting.gone("process " + known.pid + " (" + name + ") is gone");
+      return WatchResult.gone("process " + known.pid + " (" + name + ") is gone");
     }
     if ("Tt".contains(stat.get(STATE))) {
-      return Sighting.silent("process " + known.pid + " is stopped");
+      return WatchResult.silent("process " + known.pid + " is stopped");
     }
-    return Sighting.alive("process " + known.pid, known.startTicks);
+    return WatchResult.alive("process " + known.pid, known.startTicks);
   }
 
   private @Nullable Seen find() {

@@ -6,7 +6,7 @@ import java.util.function.LongSupplier;
  * The program pushes its own beats. Each push is passed on at once, so that its rhythm is judged
  * and not ours; this only remembers when the last one came. Thread-safe.
  */
-final class PushWatch implements Watch {
+final class PushWatch implements ProgramWatch {
   private final LongSupplier clock;
   private final long patienceNanos;
   private boolean pushed;
@@ -28,12 +28,12 @@ final class PushWatch implements Watch {
   }
 
   @Override
-  public synchronized Sighting look() {
+  public synchronized WatchResult look() {
     if (!pushed) {
-      return Sighting.absent("no beat was pushed yet");
+      return WatchResult.absent("no beat was pushed yet");
     }
     long silence = clock.getAsLong() - pushedNanos;
     String detail = "last beat pushed " + silence / 1_000_000 + " ms ago";
-    return silence < patienceNanos ? Sighting.alive(detail, 0) : Sighting.silent(detail);
+    return silence < patienceNanos ? WatchResult.alive(detail, 0) : WatchResult.silent(detail);
   }
 }

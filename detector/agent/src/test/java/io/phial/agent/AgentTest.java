@@ -109,7 +109,7 @@ class AgentTest {
         assertThat(send("GET", port, "/v1/beat", "").statusCode()).isEqualTo(405);
         assertThat(send("GET", port, "/v1/peers?grp=x", "").statusCode()).isEqualTo(400);
         assertThat(send("GET", port, "/v1/peers?group=never", "").statusCode()).isEqualTo(503);
-        assertThat(Leaving.tell(Integer.toString(port))).isTrue();
+        assertThat(PreStopHook.tell(Integer.toString(port))).isTrue();
       }
     }
   }

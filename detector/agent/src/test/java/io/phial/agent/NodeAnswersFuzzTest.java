@@ -18,9 +18,11 @@ class NodeAnswersFuzzTest {
     List<byte[]> valid =
         List.of(ANSWER.getBytes(StandardCharsets.UTF_8), "null".getBytes(StandardCharsets.UTF_8));
     Fuzz.check(
-        new Fuzz(seed).bytes(valid), bytes -> NodeClient.parse(bytes, "n1"), IOException.class);
+        new Fuzz(seed).bytes(valid), bytes -> NodeApiClient.parse(bytes, "n1"), IOException.class);
     Fuzz.check(
-        new Fuzz(seed).bytes(valid), bytes -> NodeClient.parseOne(bytes, "n1"), IOException.class);
+        new Fuzz(seed).bytes(valid),
+        bytes -> NodeApiClient.parseOne(bytes, "n1"),
+        IOException.class);
   }
 
   /** From a file or a label of somebody's pod. */

@@ -3,7 +3,7 @@ package io.phial.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.phial.agent.Sighting.State;
+import io.phial.agent.WatchResult.State;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -43,7 +43,7 @@ class WatchesTest {
     process(30, "java", "java -jar /app/orders.jar", "S", 500);
     process(31, "wo) rker", "/app/orders.jar --child", "S", 400);
     process(32, "java", "java -jar /app/other.jar", "S", 300);
-    assertThat(watch.look()).isEqualTo(Sighting.alive("process 31", 400));
+    assertThat(watch.look()).isEqualTo(WatchResult.alive("process 31", 400));
     end(30);
     assertThat(watch.glance().state()).isEqualTo(State.ALIVE);
     end(31);
@@ -58,7 +58,7 @@ class WatchesTest {
     process(8, "java", "java -jar phial-agent.jar --process=/app", "S", 101);
     assertThat(watch.look().state()).isEqualTo(State.ABSENT);
     process(10, "app", "/opt/app --process other", "S", 102);
-    assertThat(watch.look()).isEqualTo(Sighting.alive("process 10", 102));
+    assertThat(watch.look()).isEqualTo(WatchResult.alive("process 10", 102));
   }
 
   @Test
@@ -70,7 +70,7 @@ class WatchesTest {
     assertThat(watch.look().state()).isEqualTo(State.SILENT);
     process(7, "app", "app", "S", 101);
     assertThat(watch.look().state()).isEqualTo(State.GONE);
-    assertThat(watch.look()).isEqualTo(Sighting.alive("process 7", 101));
+    assertThat(watch.look()).isEqualTo(WatchResult.alive("process 7", 101));
     process(7, "app", "app", "Z", 101);
     assertThat(watch.look().state()).isEqualTo(State.GONE);
     assertThat(watch.look().state()).isEqualTo(State.ABSENT);
@@ -91,10 +91,10 @@ class WatchesTest {
     int port = server.getAddress().getPort();
     PortWatch http = new PortWatch(port, "/health", TIMEOUT, true);
     PortWatch tcp = new PortWatch(port, null, TIMEOUT, false);
-    assertThat(http.look()).isEqualTo(Sighting.alive("port " + port + " answers 200", 0));
+    assertThat(http.look()).isEqualTo(WatchResult.alive("port " + port + " answers 200", 0));
     assertThat(tcp.look().state()).isEqualTo(State.ALIVE);
     status[0] = 503;
-    assertThat(http.look()).isEqualTo(Sighting.silent("port " + port + " answers 503"));
+    assertThat(http.look()).isEqualTo(WatchResult.silent("port " + port + " answers 503"));
     server.stop(0);
     assertThat(http.look().state()).isEqualTo(State.GONE);
     assertThat(http.look().state()).isEqualTo(State.ABSENT);

@@ -1,15 +1,15 @@
 package io.phial.bench;
 
+import io.phial.core.wire.AccusationKind;
 import io.phial.core.wire.AesGcmSeal;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientSecret;
-import io.phial.core.wire.EvidenceKind;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.KeyRing;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.ReplayGuard;
 import io.phial.core.wire.Rumour;
+import io.phial.core.wire.SessionMasterSecret;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +35,8 @@ import org.openjdk.jmh.annotations.Warmup;
 public class WireBenchmark {
   private static final int SESSIONS = 1 << 10;
 
-  private final ClientSecret secret = ClientSecret.of(new byte[ClientSecret.BYTES]);
+  private final SessionMasterSecret secret =
+      SessionMasterSecret.of(new byte[SessionMasterSecret.BYTES]);
   private final byte[][] beats = new byte[SESSIONS][];
   private final FrameCodec codec = new FrameCodec("bench");
   private final FrameCodec sealing = sealed();
@@ -51,7 +52,7 @@ public class WireBenchmark {
 
   private static List<Rumour> rumours(String subject, String observer) {
     return List.of(
-        new Rumour.Accusation(subject, 1_700_000_000, observer, EvidenceKind.SILENCE, 3, 70, 900),
+        new Rumour.Accusation(subject, 1_700_000_000, observer, AccusationKind.SILENCE, 3, 70, 900),
         new Rumour.Vouch(subject, 1_700_000_000, observer, 71),
         new Rumour.ProbeRequest(subject, 1_700_000_000, observer));
   }

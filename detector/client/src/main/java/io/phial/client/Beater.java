@@ -18,7 +18,7 @@ sealed interface Beater permits UdpBeater, TcpBeater {
    * The program is going to be silent. Beats announce that until nodes have acknowledged it, and
    * stop until its end. One that is over already ends the one before.
    */
-  void quiet(Silence next, long nowNanos);
+  void quiet(AnnouncedSilence next, long nowNanos);
 
   /** When {@link #onWake} has something to do. */
   long wakeAtNanos();
@@ -46,5 +46,5 @@ sealed interface Beater permits UdpBeater, TcpBeater {
   boolean isDone();
 
   /** How the client stands. */
-  Standing standing();
+  ConnectionStatus status();
 }

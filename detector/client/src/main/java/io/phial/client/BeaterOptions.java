@@ -4,8 +4,8 @@ import static io.phial.core.Bounds.check;
 
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Usage;
 import java.util.List;
 
 /**
@@ -31,7 +31,7 @@ record BeaterOptions(
     boolean leavesInterval,
     long incarnation,
     boolean manual,
-    Usage usage,
+    ClientTraits usage,
     long backgroundNanosMax,
     int answerEvery,
     String payload) {
@@ -86,14 +86,14 @@ record BeaterOptions(
         false,
         incarnation,
         false,
-        Usage.NONE,
+        ClientTraits.NONE,
         240_000 * MILLI,
         1,
         "");
   }
 
   /** The same with what few programs choose. */
-  BeaterOptions with(boolean manual, Usage usage, long backgroundNanosMax, int answerEvery) {
+  BeaterOptions with(boolean manual, ClientTraits usage, long backgroundNanosMax, int answerEvery) {
     return copy(leavesInterval, manual, usage, backgroundNanosMax, answerEvery, payload);
   }
 
@@ -110,7 +110,7 @@ record BeaterOptions(
   private BeaterOptions copy(
       boolean leavesInterval,
       boolean manual,
-      Usage usage,
+      ClientTraits usage,
       long backgroundNanosMax,
       int answerEvery,
       String payload) {

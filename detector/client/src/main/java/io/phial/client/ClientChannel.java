@@ -11,13 +11,13 @@ abstract class ClientChannel {
   private final BeatLoop loop;
   private final CountDownLatch ended = new CountDownLatch(1);
   private volatile boolean closed;
-  private volatile Standing standing;
+  private volatile ConnectionStatus status;
   private long timerNanos;
   private boolean timed;
 
-  ClientChannel(BeatLoop loop, Standing initial) {
+  ClientChannel(BeatLoop loop, ConnectionStatus initial) {
     this.loop = loop;
-    this.standing = initial;
+    this.status = initial;
   }
 
   /** The state machine. */
@@ -36,8 +36,8 @@ abstract class ClientChannel {
     return loop;
   }
 
-  Standing standing() {
-    return standing;
+  ConnectionStatus status() {
+    return status;
   }
 
   /** Counted down when the client is gone. */
@@ -97,7 +97,7 @@ abstract class ClientChannel {
       // Whatever it was, the client goes on: nobody else would wake it again.
       BeatLoop.report(e);
     }
-    standing = beater().standing();
+    status = beater().status();
     if (beater().isDone()) {
       abandon();
       return;

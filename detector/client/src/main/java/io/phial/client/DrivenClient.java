@@ -46,12 +46,15 @@ public final class DrivenClient {
   }
 
   DrivenClient(
-      BeaterOptions options, StandingListener listener, RandomGenerator random, Network network) {
+      BeaterOptions options,
+      ConnectionStatusListener listener,
+      RandomGenerator random,
+      Network network) {
     this.beater = new UdpBeater(options, listener, random, new Outbox(network));
   }
 
   /** Addresses are the caller's business, so all are known here. */
-  private record Outbox(Network network) implements UdpOutbox {
+  private record Outbox(Network network) implements UdpBeaterActions {
     @Override
     public void datagram(int node, byte[] data) {
       network.send(node, data);
@@ -118,7 +121,7 @@ public final class DrivenClient {
   }
 
   /** How it stands with the cluster now. */
-  public Standing standing() {
-    return beater.standing();
+  public ConnectionStatus status() {
+    return beater.status();
   }
 }

@@ -4,11 +4,11 @@ import io.phial.core.wire.Endpoint;
 import java.time.Duration;
 
 /** Keeps what the program's listener throws away from the state machine. */
-final class GuardedListener implements StandingListener {
-  private final StandingListener listener;
+final class GuardedListener implements ConnectionStatusListener {
+  private final ConnectionStatusListener listener;
   private final Runnable onFirstRegistered;
 
-  GuardedListener(StandingListener listener, Runnable onFirstRegistered) {
+  GuardedListener(ConnectionStatusListener listener, Runnable onFirstRegistered) {
     this.listener = listener;
     this.onFirstRegistered = onFirstRegistered;
   }

@@ -3,8 +3,8 @@ package io.phial.client;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.BeatLine;
+import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Usage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *         .interval(Duration.ofSeconds(30))
  *         .profile("im")
  *         .listener(
- *             new StandingListener() {
+ *             new ConnectionStatusListener() {
  *               @Override
  *               public void onRedirected(Endpoint from, Endpoint to) {
  *                 log("beats go to " + to);
@@ -84,15 +84,15 @@ public final class Phial implements AutoCloseable {
   }
 
   /** How it stands with the cluster now. */
-  public Standing standing() {
-    return channel.standing();
+  public ConnectionStatus status() {
+    return channel.status();
   }
 
   /**
    * Waits for the first registration. Not needed before anything, but a good place to find out that
    * an address is wrong.
    *
-   * @return false when the limit was reached first; {@link Standing#problem} tells why
+   * @return false when the limit was reached first; {@link ConnectionStatus#problem} tells why
    */
   public boolean awaitRegistered(Duration limit) throws InterruptedException {
     return registered.await(limit.toNanos(), TimeUnit.NANOSECONDS);
@@ -135,7 +135,8 @@ public final class Phial implements AutoCloseable {
     }
     CountDownLatch announced = new CountDownLatch(1);
     long end = left.isNegative() ? 0 : until.toEpochMilli();
-    Silence silence = new Silence(end, System::currentTimeMillis, announced::countDown);
+    AnnouncedSilence silence =
+        new AnnouncedSilence(end, System::currentTimeMillis, announced::countDown);
     channel.submit(() -> channel.beater().quiet(silence, System.nanoTime()));
     try {
       return !channel.loop().isLoopThread()
@@ -246,7 +247,7 @@ public final class Phial implements AutoCloseable {
     private Transport transport = Transport.UDP;
     private @Nullable Duration interval;
     private @Nullable Long incarnation;
-    private StandingListener listener = new StandingListener() {};
+    private ConnectionStatusListener listener = new ConnectionStatusListener() {};
     private RandomGenerator random = new SplittableRandom();
     private boolean manual;
     private String profile = "";
@@ -296,7 +297,7 @@ public final class Phial implements AutoCloseable {
      * @throws IllegalArgumentException when it is not 1 to 16 of a-z, 0-9 and -
      */
     public Builder profile(String value) {
-      if (!Usage.isProfile(value)) {
+      if (!ClientTraits.isProfile(value)) {
         throw new IllegalArgumentException("profile must be 1 to 16 of a-z, 0-9 and -");
       }
       profile = value;
@@ -311,7 +312,7 @@ public final class Phial implements AutoCloseable {
      * @throws IllegalArgumentException when it is not 1 to 64 of A-Z, a-z, 0-9 and . _ -
      */
     public Builder zone(String value) {
-      if (!Usage.isZone(value)) {
+      if (!ClientTraits.isZone(value)) {
         throw new IllegalArgumentException("zone must be 1 to 64 of A-Z, a-z, 0-9 and . _ -");
       }
       zone = value;
@@ -356,7 +357,7 @@ public final class Phial implements AutoCloseable {
     }
 
     /** Is told how the client stands. */
-    public Builder listener(StandingListener value) {
+    public Builder listener(ConnectionStatusListener value) {
       listener = value;
       return this;
     }
@@ -375,7 +376,7 @@ public final class Phial implements AutoCloseable {
     public Phial connect() {
       BeaterOptions options = options();
       CountDownLatch registered = new CountDownLatch(1);
-      StandingListener guarded = new GuardedListener(listener, registered::countDown);
+      ConnectionStatusListener guarded = new GuardedListener(listener, registered::countDown);
       BeatLoop loop = BeatLoop.shared();
       ClientChannel channel =
           switch (transport) {
@@ -414,7 +415,8 @@ public final class Phial implements AutoCloseable {
     }
 
     private BeaterOptions options() {
-      Usage usage = new Usage(profile, Usage.Mode.UNSAID, Usage.UNSAID, zone);
+      ClientTraits usage =
+          new ClientTraits(profile, ClientTraits.Mode.UNSAID, ClientTraits.UNSAID, zone);
       Duration promised = interval == null ? Duration.ofSeconds(1) : interval;
       long life = incarnation == null ? Incarnations.next(id) : incarnation;
       BeaterOptions options =

@@ -38,13 +38,13 @@ final class TcpBeater implements Beater {
 
   private final BeaterOptions options;
   private final RandomGenerator random;
-  private final TcpOutbox out;
-  private final Tally tally;
+  private final TcpBeaterActions out;
+  private final ConnectionStatusTracker tally;
   private final Backoff backoff;
-  private final Schedule schedule;
-  private final Unacknowledged waiting = new Unacknowledged();
-  private final Patience patience = new Patience();
-  private final Hints hints = new Hints();
+  private final BeatSchedule schedule;
+  private final UnacknowledgedBeats waiting = new UnacknowledgedBeats();
+  private final ConnectionTimeouts patience = new ConnectionTimeouts();
+  private final RedirectPolicy hints = new RedirectPolicy();
   private final StringBuilder line = new StringBuilder();
 
   private State state = State.PAUSING;
@@ -55,29 +55,32 @@ final class TcpBeater implements Beater {
   private boolean wanted;
   private long wantedNanos;
   private String payload = "";
-  private final Pace pace;
-  private final Declaration declaration;
+  private final IntervalPolicy pace;
+  private final ClientDeclaration declaration;
   private long writtenNanos;
   private long silenceNanos;
   // Some node has this client in its books: its end is worth a connection of its own.
   private boolean known;
   // What the program announced, until it is over.
-  private @Nullable Silence silence;
+  private @Nullable AnnouncedSilence silence;
   private boolean leaving;
   private String stranger = ""; // What the peer said that no node would say.
   private byte @Nullable [] lastWord;
   private long lastWordDueNanos;
 
   TcpBeater(
-      BeaterOptions options, StandingListener listener, RandomGenerator random, TcpOutbox out) {
+      BeaterOptions options,
+      ConnectionStatusListener listener,
+      RandomGenerator random,
+      TcpBeaterActions out) {
     this.options = options;
     this.random = random;
     this.out = out;
-    this.tally = new Tally(options.nodes(), listener);
+    this.tally = new ConnectionStatusTracker(options.nodes(), listener);
     this.backoff = new Backoff(random);
-    this.schedule = new Schedule(options.intervalNanos());
-    this.pace = new Pace(options);
-    this.declaration = new Declaration(options, pace);
+    this.schedule = new BeatSchedule(options.intervalNanos());
+    this.pace = new IntervalPolicy(options);
+    this.declaration = new ClientDeclaration(options, pace);
   }
 
   @Override
@@ -110,7 +113,7 @@ final class TcpBeater implements Beater {
   }
 
   @Override
-  public void quiet(Silence next, long nowNanos) {
+  public void quiet(AnnouncedSilence next, long nowNanos) {
     boolean wasSilent = silence != null && silence.isKnown();
     silence = next;
     waiting.announcing(false);
@@ -126,7 +129,7 @@ final class TcpBeater implements Beater {
 
   /** True while nothing is to be sent; sees to what follows the end of a silence. */
   private boolean isSilent() {
-    Silence said = silence;
+    AnnouncedSilence said = silence;
     if (said == null || !said.isOver()) {
       return said != null && said.isKnown();
     }
@@ -148,7 +151,7 @@ final class TcpBeater implements Beater {
   }
 
   /** The node would only find a connection that says nothing, and it may not last that long. */
-  private void onAnnounced(Silence said, long nowNanos) {
+  private void onAnnounced(AnnouncedSilence said, long nowNanos) {
     said.acknowledged(1);
     out.disconnect();
     state = leaving ? State.DONE : State.PAUSING;
@@ -268,7 +271,7 @@ final class TcpBeater implements Beater {
       onAck(nowNanos);
     } else if (IntervalLine.decode(text) > 0) {
       follow(IntervalLine.decode(text) * MILLI, nowNanos);
-    } else if (Hints.isHint(text)) {
+    } else if (RedirectPolicy.isHint(text)) {
       onMoved(hints.follow(text, tally.endpoint(), nowNanos), nowNanos);
     } else if (text.startsWith("ERR ")) {
       // The node closes the connection if it means it; then the pause is as long as it asks for.
@@ -308,7 +311,7 @@ final class TcpBeater implements Beater {
       tally.registered(tally.node(), schedule.intervalNanos());
     }
     tally.acknowledged(tally.node(), roundTripNanos);
-    Silence said = silence;
+    AnnouncedSilence said = silence;
     if (waiting.isAnnounced() && said != null) {
       onAnnounced(said, nowNanos);
       return;
@@ -454,7 +457,7 @@ final class TcpBeater implements Beater {
 
   @Override
   public void gone(String how, long nowNanos) {
-    end(ascii(Declaration.gone(how) + "\n"), nowNanos);
+    end(ascii(ClientDeclaration.gone(how) + "\n"), nowNanos);
   }
 
   @Override
@@ -502,7 +505,7 @@ final class TcpBeater implements Beater {
   }
 
   @Override
-  public Standing standing() {
-    return tally.standing(schedule.intervalNanos());
+  public ConnectionStatus status() {
+    return tally.status(schedule.intervalNanos());
   }
 }

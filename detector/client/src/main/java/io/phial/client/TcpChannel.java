@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** The one connection of one client. */
-final class TcpChannel extends ClientChannel implements TcpOutbox {
+final class TcpChannel extends ClientChannel implements TcpBeaterActions {
   private static final int UNSENT_BYTES_MAX = 4_096;
 
   private final TcpBeater beater;
@@ -22,8 +22,13 @@ final class TcpChannel extends ClientChannel implements TcpOutbox {
   private int wanted = -1;
 
   TcpChannel(
-      BeatLoop loop, BeaterOptions options, StandingListener listener, RandomGenerator random) {
-    super(loop, new Tally(options.nodes(), listener).standing(options.intervalNanos()));
+      BeatLoop loop,
+      BeaterOptions options,
+      ConnectionStatusListener listener,
+      RandomGenerator random) {
+    super(
+        loop,
+        new ConnectionStatusTracker(options.nodes(), listener).status(options.intervalNanos()));
     this.beater = new TcpBeater(options, listener, random, this);
     this.addresses = new NodeAddresses(loop, options.nodes(), this::onLookedUp);
   }

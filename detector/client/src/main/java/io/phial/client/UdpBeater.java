@@ -4,10 +4,10 @@ import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.phial.core.wire.BeatCodec;
+import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.IntervalCode;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
-import io.phial.core.wire.Usage;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -35,11 +35,11 @@ final class UdpBeater implements Beater {
 
   private final BeaterOptions options;
   private final RandomGenerator random;
-  private final UdpOutbox out;
-  private final Tally tally;
+  private final UdpBeaterActions out;
+  private final ConnectionStatusTracker tally;
   private final UdpRegistration registration;
-  private final Schedule schedule;
-  private final RoundTrip roundTrip = new RoundTrip();
+  private final BeatSchedule schedule;
+  private final RoundTripEstimator roundTrip = new RoundTripEstimator();
 
   private int session;
   private SessionKey key = new SessionKey(0, 0);
@@ -62,7 +62,7 @@ final class UdpBeater implements Beater {
   private long answeredNanos;
 
   // What the program announced, until it is over; by slot, which of the last beats said so.
-  private @Nullable Silence silence;
+  private @Nullable AnnouncedSilence silence;
   private int announcements;
   private boolean leaving;
   private boolean backgroundLater;
@@ -78,15 +78,18 @@ final class UdpBeater implements Beater {
   private boolean done;
 
   UdpBeater(
-      BeaterOptions options, StandingListener listener, RandomGenerator random, UdpOutbox out) {
+      BeaterOptions options,
+      ConnectionStatusListener listener,
+      RandomGenerator random,
+      UdpBeaterActions out) {
     this.options = options;
     this.random = random;
     this.out = out;
-    this.tally = new Tally(options.nodes(), listener);
+    this.tally = new ConnectionStatusTracker(options.nodes(), listener);
     this.registration = new UdpRegistration(options, tally, random, out);
-    this.schedule = new Schedule(options.intervalNanos());
+    this.schedule = new BeatSchedule(options.intervalNanos());
     this.foregroundNanos = options.intervalNanos();
-    this.inBackground = options.usage().mode() == Usage.Mode.BACKGROUND;
+    this.inBackground = options.usage().mode() == ClientTraits.Mode.BACKGROUND;
   }
 
   @Override
@@ -119,8 +122,9 @@ final class UdpBeater implements Beater {
       return;
     }
     if (BeatCodec.session(data) == 0) {
-      Registration answer = Registration.decode(data, length);
-      if (answer instanceof Registration.Welcome welcome && registration.isAwaited(welcome)) {
+      RegistrationMessage answer = RegistrationMessage.decode(data, length);
+      if (answer instanceof RegistrationMessage.Welcome welcome
+          && registration.isAwaited(welcome)) {
         if (closing) {
           onLateWelcome(welcome, nowNanos);
         } else {
@@ -134,7 +138,7 @@ final class UdpBeater implements Beater {
     }
   }
 
-  private void onWelcome(int node, Registration.Welcome welcome, long nowNanos) {
+  private void onWelcome(int node, RegistrationMessage.Welcome welcome, long nowNanos) {
     int from = node < 0 ? registration.node() : node;
     registration.succeed();
     key = welcome.key();
@@ -162,7 +166,7 @@ final class UdpBeater implements Beater {
   }
 
   /** It was registered while it said goodbye, or had no session to say it with. */
-  private void onLateWelcome(Registration.Welcome welcome, long nowNanos) {
+  private void onLateWelcome(RegistrationMessage.Welcome welcome, long nowNanos) {
     registration.succeed();
     if (session != welcome.session()) {
       session = welcome.session();
@@ -212,7 +216,7 @@ final class UdpBeater implements Beater {
   }
 
   private void onAnnounced(long nowNanos) {
-    Silence said = silence;
+    AnnouncedSilence said = silence;
     if (said == null || said.isKnown()) {
       return;
     }
@@ -233,7 +237,7 @@ final class UdpBeater implements Beater {
   }
 
   @Override
-  public void quiet(Silence next, long nowNanos) {
+  public void quiet(AnnouncedSilence next, long nowNanos) {
     if (closing || done) {
       return;
     }
@@ -249,7 +253,7 @@ final class UdpBeater implements Beater {
 
   /** True while nothing is to be sent; sees to what follows the end of a silence. */
   private boolean isSilent(long nowNanos) {
-    Silence said = silence;
+    AnnouncedSilence said = silence;
     if (said == null) {
       return false;
     }
@@ -410,7 +414,7 @@ final class UdpBeater implements Beater {
 
   @Override
   public void background(boolean value, long nowNanos) {
-    Usage.Mode mode = value ? Usage.Mode.BACKGROUND : Usage.Mode.FOREGROUND;
+    ClientTraits.Mode mode = value ? ClientTraits.Mode.BACKGROUND : ClientTraits.Mode.FOREGROUND;
     if (closing || done) {
       return;
     }
@@ -430,7 +434,7 @@ final class UdpBeater implements Beater {
       schedule.interval(wantedNanos, nowNanos);
       beatsSinceWelcome = 0;
     }
-    registration.changed(new Usage("", mode, Usage.UNSAID), nowNanos);
+    registration.changed(new ClientTraits("", mode, ClientTraits.UNSAID), nowNanos);
   }
 
   @Override
@@ -489,7 +493,7 @@ final class UdpBeater implements Beater {
   }
 
   @Override
-  public Standing standing() {
-    return tally.standing(schedule.intervalNanos());
+  public ConnectionStatus status() {
+    return tally.status(schedule.intervalNanos());
   }
 }

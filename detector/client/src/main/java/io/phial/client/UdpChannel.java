@@ -1,6 +1,6 @@
 package io.phial.client;
 
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** One datagram socket of one client. */
-final class UdpChannel extends ClientChannel implements UdpOutbox {
+final class UdpChannel extends ClientChannel implements UdpBeaterActions {
   private static final int READS_MAX = 16;
 
   /** Where sockets come from. */
@@ -25,11 +25,14 @@ final class UdpChannel extends ClientChannel implements UdpOutbox {
   private final NodeAddresses addresses;
   // What waits for a node's name to be looked up: the newest datagram only.
   private final byte[] @Nullable [] waiting;
-  private final ByteBuffer buffer = ByteBuffer.allocate(2 * Registration.HELLO_BYTES_MIN);
+  private final ByteBuffer buffer = ByteBuffer.allocate(2 * RegistrationMessage.HELLO_BYTES_MIN);
   private @Nullable DatagramChannel socket;
 
   UdpChannel(
-      BeatLoop loop, BeaterOptions options, StandingListener listener, RandomGenerator random) {
+      BeatLoop loop,
+      BeaterOptions options,
+      ConnectionStatusListener listener,
+      RandomGenerator random) {
     this(loop, options, listener, random, DatagramChannel::open);
   }
 
@@ -37,10 +40,12 @@ final class UdpChannel extends ClientChannel implements UdpOutbox {
   UdpChannel(
       BeatLoop loop,
       BeaterOptions options,
-      StandingListener listener,
+      ConnectionStatusListener listener,
       RandomGenerator random,
       Source source) {
-    super(loop, new Tally(options.nodes(), listener).standing(options.intervalNanos()));
+    super(
+        loop,
+        new ConnectionStatusTracker(options.nodes(), listener).status(options.intervalNanos()));
     this.source = source;
     this.beater = new UdpBeater(options, listener, random, this);
     this.waiting = new byte[options.nodes().size()][];

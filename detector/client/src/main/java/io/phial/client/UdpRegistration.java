@@ -2,9 +2,9 @@ package io.phial.client;
 
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 
-import io.phial.core.wire.Registration;
-import io.phial.core.wire.Registration.Hello;
-import io.phial.core.wire.Usage;
+import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.RegistrationMessage;
+import io.phial.core.wire.RegistrationMessage.Hello;
 import java.util.random.RandomGenerator;
 
 /**
@@ -23,12 +23,12 @@ final class UdpRegistration {
   private static final long PATIENCE_NANOS_MIN = 200_000_000L;
 
   private final BeaterOptions options;
-  private final Tally tally;
+  private final ConnectionStatusTracker tally;
   private final RandomGenerator random;
-  private final UdpOutbox out;
+  private final UdpBeaterActions out;
   private final Backoff backoff;
 
-  private Usage usage;
+  private ClientTraits usage;
   private boolean running;
   private boolean pausing;
   private boolean proven;
@@ -42,7 +42,11 @@ final class UdpRegistration {
   private int attempts;
   private long dueNanos;
 
-  UdpRegistration(BeaterOptions options, Tally tally, RandomGenerator random, UdpOutbox out) {
+  UdpRegistration(
+      BeaterOptions options,
+      ConnectionStatusTracker tally,
+      RandomGenerator random,
+      UdpBeaterActions out) {
     this.options = options;
     this.tally = tally;
     this.random = random;
@@ -58,7 +62,7 @@ final class UdpRegistration {
   }
 
   /** Registers anew with what has changed; a registration under way begins again. */
-  void changed(Usage now, long nowNanos) {
+  void changed(ClientTraits now, long nowNanos) {
     usage = now.after(usage);
     running = false;
     start(nowNanos);
@@ -134,16 +138,16 @@ final class UdpRegistration {
     dueNanos = nowNanos + nanos;
   }
 
-  boolean isAwaited(Registration answer) {
+  boolean isAwaited(RegistrationMessage answer) {
     return running && answer.nonce() == hello.nonce();
   }
 
-  void onAnswer(int from, Registration answer, long nowNanos) {
+  void onAnswer(int from, RegistrationMessage answer, long nowNanos) {
     if (!isAwaited(answer)) {
       return;
     }
     int answerer = from < 0 ? node : from;
-    if (answer instanceof Registration.Challenge challenge) {
+    if (answer instanceof RegistrationMessage.Challenge challenge) {
       proven = true;
       there = answerer == node;
       if (!pausing) {
@@ -156,7 +160,7 @@ final class UdpRegistration {
       // Also good at other nodes that see the same address.
       hello = hello.withCookie(challenge.cookie());
       out.datagram(answerer, hello.encode());
-    } else if (answer instanceof Registration.Refused refused && !pausing) {
+    } else if (answer instanceof RegistrationMessage.Refused refused && !pausing) {
       proven = false;
       long retryNanos =
           Math.min(refused.retryAfterMillis() * 1_000_000L, BeaterOptions.RETRY_AFTER_NANOS_MAX);

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientSecret;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
+import io.phial.core.wire.SessionMasterSecret;
 import io.phial.testkit.Fuzz;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -20,18 +20,19 @@ import net.jqwik.api.Property;
 class AnswersFuzzTest {
   private static final long SECOND = 1_000_000_000L;
   private static final int SESSION = 77;
-  private static final SessionKey KEY = ClientSecret.of(new byte[16]).keyOf(SESSION);
+  private static final SessionKey KEY = SessionMasterSecret.of(new byte[16]).keyOf(SESSION);
   private static final List<Endpoint> NODES =
       List.of(new Endpoint("127.0.0.1", 1), new Endpoint("127.0.0.1", 2));
 
   /** What a node could answer to this datagram, whatever it is. */
   private static List<byte[]> answers(byte[] datagram) {
-    if (Registration.decode(datagram, datagram.length) instanceof Registration.Hello hello) {
+    if (RegistrationMessage.decode(datagram, datagram.length)
+        instanceof RegistrationMessage.Hello hello) {
       return List.of(
-          new Registration.Challenge(hello.nonce(), 5).encode(),
-          new Registration.Welcome(hello.nonce(), SESSION, KEY, 1_000).encode(),
-          new Registration.Welcome(hello.nonce(), SESSION, KEY, 1_000, 400).encode(),
-          new Registration.Refused(hello.nonce(), 500, "busy").encode());
+          new RegistrationMessage.Challenge(hello.nonce(), 5).encode(),
+          new RegistrationMessage.Welcome(hello.nonce(), SESSION, KEY, 1_000).encode(),
+          new RegistrationMessage.Welcome(hello.nonce(), SESSION, KEY, 1_000, 400).encode(),
+          new RegistrationMessage.Refused(hello.nonce(), 500, "busy").encode());
     }
     int counter = BeatCodec.counter(datagram);
     return List.of(
@@ -43,8 +44,8 @@ class AnswersFuzzTest {
   @Property(tries = 300)
   void shouldBearAnyAnswerToDatagrams(@ForAll long seed) {
     List<byte[]> sent = new ArrayList<>();
-    UdpOutbox outbox =
-        new UdpOutbox() {
+    UdpBeaterActions outbox =
+        new UdpBeaterActions() {
           @Override
           public void datagram(int node, byte[] data) {
             sent.add(data);
@@ -75,13 +76,13 @@ class AnswersFuzzTest {
       beater.onWake(now);
     }
     assertThat(beater.isDone()).isFalse();
-    assertThat(beater.standing().interval()).isPositive();
+    assertThat(beater.status().interval()).isPositive();
   }
 
   @Property(tries = 300)
   void shouldBearAnyAnswerOverAConnection(@ForAll long seed) {
-    TcpOutbox outbox =
-        new TcpOutbox() {
+    TcpBeaterActions outbox =
+        new TcpBeaterActions() {
           @Override
           public void connect(int node) {}
 

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientSecret;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
+import io.phial.core.wire.SessionMasterSecret;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,7 +22,7 @@ class DistanceTest {
   private static final long MILLI = 1_000_000L;
   private static final long SECOND = 1_000 * MILLI;
   private static final int SESSION = 77;
-  private static final ClientSecret SECRET = ClientSecret.of(new byte[16]);
+  private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);
 
   /** What a node holds a client DEAD after when it saw the end of its connection. */
   private static final long RECONNECT_GRACE_NANOS = 3 * SECOND;
@@ -72,7 +72,7 @@ class DistanceTest {
 
   private long untilRegistered(Beater beater) {
     long before = now;
-    while (!beater.standing().registered() && now - before < 60 * SECOND) {
+    while (!beater.status().registered() && now - before < 60 * SECOND) {
       runUntil(beater, now + MILLI);
     }
     return now - before;
@@ -80,10 +80,10 @@ class DistanceTest {
 
   /** How long the client takes to notice that its node is gone. */
   private long untilItLeaves(Beater beater) {
-    int port = beater.standing().node().port();
+    int port = beater.status().node().port();
     gone[port - 1] = true;
     long before = now;
-    while (beater.standing().node().port() == port && now - before < 60 * SECOND) {
+    while (beater.status().node().port() == port && now - before < 60 * SECOND) {
       runUntil(beater, now + MILLI);
     }
     return now - before;
@@ -91,8 +91,8 @@ class DistanceTest {
 
   private TcpBeater tcp(long seed, int nodes, long intervalNanos) {
     TcpBeater[] made = new TcpBeater[1];
-    TcpOutbox out =
-        new TcpOutbox() {
+    TcpBeaterActions out =
+        new TcpBeaterActions() {
           @Override
           public void connect(int node) {
             int mine = ++connection;
@@ -139,8 +139,8 @@ class DistanceTest {
 
   private UdpBeater udp(long seed, long intervalNanos) {
     UdpBeater[] made = new UdpBeater[1];
-    UdpOutbox out =
-        new UdpOutbox() {
+    UdpBeaterActions out =
+        new UdpBeaterActions() {
           @Override
           public void datagram(int node, byte[] data) {
             asked.add(node);
@@ -168,9 +168,10 @@ class DistanceTest {
     if (BeatCodec.session(data) != 0) {
       return BeatCodec.ack(SECRET.keyOf(SESSION), SESSION, BeatCodec.counter(data), 0, 0);
     }
-    long nonce = ((Registration.Hello) Registration.decode(data, data.length)).nonce();
+    long nonce =
+        ((RegistrationMessage.Hello) RegistrationMessage.decode(data, data.length)).nonce();
     int millis = (int) (intervalNanos / MILLI);
-    return new Registration.Welcome(nonce, SESSION, SECRET.keyOf(SESSION), millis).encode();
+    return new RegistrationMessage.Welcome(nonce, SESSION, SECRET.keyOf(SESSION), millis).encode();
   }
 
   @Test
@@ -214,7 +215,7 @@ class DistanceTest {
     asked.clear();
     runUntil(beater, now + 60 * SECOND);
     assertThat(asked).isEmpty();
-    assertThat(beater.standing().acknowledged())
+    assertThat(beater.status().acknowledged())
         .isGreaterThan(Math.min(50_000 / intervalMillis, 15 * 50_000 / roundTripMillis));
     assertThat(untilItLeaves(beater)).isLessThan(6 * SECOND);
   }
@@ -228,9 +229,9 @@ class DistanceTest {
     runUntil(beater, now + 10 * SECOND);
     asked.clear();
     recorder.drain();
-    long beats = beater.standing().beats();
+    long beats = beater.status().beats();
     runUntil(beater, now + 60 * SECOND);
-    assertThat(asked).hasSize((int) (beater.standing().beats() - beats)).hasSizeGreaterThan(50);
+    assertThat(asked).hasSize((int) (beater.status().beats() - beats)).hasSizeGreaterThan(50);
     assertThat(recorder.drain()).allMatch(line -> line.startsWith("acknowledged"));
     assertThat(untilItLeaves(beater)).isLessThan(6 * SECOND);
   }

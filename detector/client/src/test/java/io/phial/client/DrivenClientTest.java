@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientSecret;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
+import io.phial.core.wire.SessionMasterSecret;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class DrivenClientTest {
   private static final long SECOND = 1_000_000_000L;
-  private static final ClientSecret SECRET = ClientSecret.of(new byte[16]);
+  private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);
   private static final int SESSION = 77;
 
   private static Phial.Builder described() {
@@ -29,10 +29,11 @@ class DrivenClientTest {
   }
 
   private static byte[] answer(byte[] said) {
-    if (Registration.decode(said, said.length) instanceof Registration.Hello hello) {
+    if (RegistrationMessage.decode(said, said.length) instanceof RegistrationMessage.Hello hello) {
       return hello.cookie() == 0
-          ? new Registration.Challenge(hello.nonce(), 5).encode()
-          : new Registration.Welcome(hello.nonce(), SESSION, SECRET.keyOf(SESSION), 1_000).encode();
+          ? new RegistrationMessage.Challenge(hello.nonce(), 5).encode()
+          : new RegistrationMessage.Welcome(hello.nonce(), SESSION, SECRET.keyOf(SESSION), 1_000)
+              .encode();
     }
     return BeatCodec.ack(SECRET.keyOf(SESSION), SESSION, BeatCodec.counter(said), 0, 0);
   }
@@ -52,8 +53,8 @@ class DrivenClientTest {
       now += Math.max(0, client.wakeAtNanos() - now);
       client.wake(now);
     }
-    assertThat(client.standing().registered()).isTrue();
-    assertThat(client.standing().beats()).isGreaterThan(30);
+    assertThat(client.status().registered()).isTrue();
+    assertThat(client.status().beats()).isGreaterThan(30);
     assertThat(client.isOver()).isFalse();
     client.leave(now);
     byte[] goodbye = answer(sent.removeLast());
@@ -65,8 +66,9 @@ class DrivenClientTest {
     ArrayDeque<byte[]> sent = new ArrayDeque<>();
     builder.driven((node, datagram) -> sent.add(datagram)).start(1);
     byte[] hello = sent.remove();
-    Registration said = Objects.requireNonNull(Registration.decode(hello, hello.length));
-    return ((Registration.Hello) said).incarnation();
+    RegistrationMessage said =
+        Objects.requireNonNull(RegistrationMessage.decode(hello, hello.length));
+    return ((RegistrationMessage.Hello) said).incarnation();
   }
 
   @Test

@@ -20,7 +20,7 @@ class LateAckTest {
   private final ArrayDeque<Long> beatsNanos = new ArrayDeque<>();
   private long now = Long.MAX_VALUE - 100 * MILLI;
 
-  private final class Outbox implements TcpOutbox {
+  private final class Outbox implements TcpBeaterActions {
     @Override
     public void connect(int node) {
       done.add("connect " + node);

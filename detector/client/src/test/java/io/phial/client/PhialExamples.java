@@ -32,7 +32,7 @@ final class PhialExamples {
             .interval(Duration.ofSeconds(30))
             .profile("im")
             .listener(
-                new StandingListener() {
+                new ConnectionStatusListener() {
                   @Override
                   public void onRedirected(Endpoint from, Endpoint to) {
                     log("beats go to " + to);

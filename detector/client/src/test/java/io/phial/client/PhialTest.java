@@ -49,7 +49,7 @@ class PhialTest {
             .interval(Duration.ofSeconds(1))
             .connect()) {
       assertThat(phial.id()).isEqualTo("worker-7");
-      assertThat(phial.standing().registered()).isFalse();
+      assertThat(phial.status().registered()).isFalse();
     }
   }
 
@@ -80,8 +80,8 @@ class PhialTest {
   void shouldBeatOnWhateverAListenerThrows(Class<? extends Throwable> failure) throws Exception {
     CountDownLatch told = new CountDownLatch(3);
     Throwable thrown = failure.getDeclaredConstructor().newInstance();
-    StandingListener broken =
-        new StandingListener() {
+    ConnectionStatusListener broken =
+        new ConnectionStatusListener() {
           @Override
           public void onSilent(Endpoint node, int unacknowledged) {
             told.countDown();
@@ -110,7 +110,7 @@ class PhialTest {
 
   @Test
   void shouldSkipWhatAStallSwallowed() {
-    Schedule schedule = new Schedule(10);
+    BeatSchedule schedule = new BeatSchedule(10);
     schedule.start(100);
     schedule.advance(100);
     assertThat(schedule.nextNanos()).isEqualTo(110);

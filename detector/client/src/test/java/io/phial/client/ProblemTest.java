@@ -28,12 +28,12 @@ class ProblemTest {
   }
 
   private static String problem(Phial phial, String expected) throws InterruptedException {
-    while (!phial.standing().problem().contains(expected)) {
+    while (!phial.status().problem().contains(expected)) {
       // Ends by the time limit of the test.
       Thread.sleep(10);
     }
     assertThat(phial.awaitRegistered(Duration.ZERO)).isFalse();
-    return phial.standing().problem();
+    return phial.status().problem();
   }
 
   @Test

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Notes what a client was told, and where its outputs went. */
-final class Recorder implements StandingListener {
+final class Recorder implements ConnectionStatusListener {
   final List<String> told = new ArrayList<>();
 
   @Override

@@ -3,9 +3,9 @@ package io.phial.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientSecret;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
+import io.phial.core.wire.SessionMasterSecret;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * ClientTrials} found it: the client kept the long one and was DEAD every half a minute.
  */
 class StaleIntervalTest {
-  private static final ClientSecret SECRET = ClientSecret.of(new byte[16]);
+  private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);
   private static final int SESSION = 77;
 
   private final ArrayDeque<byte[]> sent = new ArrayDeque<>();
@@ -45,13 +45,13 @@ class StaleIntervalTest {
   @Test
   void shouldNotFollowWhatWasAgreedBeforeItsRegistration() {
     client.start(now);
-    long nonce = Registration.decode(sent.peek(), sent.remove().length).nonce();
-    answer(new Registration.Welcome(nonce, SESSION, SECRET.keyOf(SESSION), 1_000).encode());
+    long nonce = RegistrationMessage.decode(sent.peek(), sent.remove().length).nonce();
+    answer(new RegistrationMessage.Welcome(nonce, SESSION, SECRET.keyOf(SESSION), 1_000).encode());
     for (int beat = 1; beat <= 4; beat++) {
       beatAndTell(30_000);
-      assertThat(client.standing().interval()).hasSeconds(1);
+      assertThat(client.status().interval()).hasSeconds(1);
     }
     beatAndTell(30_000);
-    assertThat(client.standing().interval()).hasSeconds(30);
+    assertThat(client.status().interval()).hasSeconds(30);
   }
 }

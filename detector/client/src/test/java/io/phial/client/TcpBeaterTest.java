@@ -35,8 +35,8 @@ class TcpBeaterTest {
 
   private TcpBeater beater(long seed, boolean manual) {
     List<Endpoint> nodes = List.of(new Endpoint("127.0.0.1", 1), new Endpoint("127.0.0.1", 2));
-    TcpOutbox outbox =
-        new TcpOutbox() {
+    TcpBeaterActions outbox =
+        new TcpBeaterActions() {
           @Override
           public void connect(int node) {
             done.add("connect " + node);
@@ -76,7 +76,7 @@ class TcpBeaterTest {
     assertThat(drain())
         .containsExactly(
             "connect 0", "HEARTBEAT a interval=1000ms incarnation=5 can=moved,interval");
-    assertThat(beater.standing().registered()).isFalse();
+    assertThat(beater.status().registered()).isFalse();
     bytes("AC");
     bytes("K\n");
     assertThat(recorder.drain()).containsExactly("registered 1 1000", "acknowledged 1 0");
@@ -127,12 +127,12 @@ class TcpBeaterTest {
     assertThat(declared)
         .contains("HEARTBEAT", "HEARTBEAT interval=30875ms mode=background")
         .doesNotContain("disconnect");
-    long slow = beater.standing().interval().toMillis();
+    long slow = beater.status().interval().toMillis();
     assertThat(slow).isGreaterThan(60_000);
     beater.background(false, now);
     beater.onWake(now);
     assertThat(drain()).containsExactly("HEARTBEAT interval=1000ms mode=foreground");
-    assertThat(beater.standing().interval().toMillis()).isEqualTo(1_000);
+    assertThat(beater.status().interval().toMillis()).isEqualTo(1_000);
   }
 
   @Test
@@ -142,7 +142,7 @@ class TcpBeaterTest {
     beater.onConnected(now);
     bytes("ACK\n");
     beater.background(true, now);
-    while (beater.standing().interval().toMillis() <= 90_000) {
+    while (beater.status().interval().toMillis() <= 90_000) {
       now = beater.wakeAtNanos();
       beater.onWake(now);
       bytes("ACK\n");
@@ -155,7 +155,7 @@ class TcpBeaterTest {
       beater.onConnected(now);
       bytes("ACK\n");
     }
-    long found = beater.standing().interval().toMillis();
+    long found = beater.status().interval().toMillis();
     assertThat(found).isBetween(1_000L, 59_999L);
     assertThat(drain())
         .as("and says so")

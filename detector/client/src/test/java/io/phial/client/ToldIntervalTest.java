@@ -24,7 +24,7 @@ class ToldIntervalTest {
   private String network = "";
   private TcpBeater beater = connected(DECLARED, 1);
 
-  private final class Outbox implements TcpOutbox {
+  private final class Outbox implements TcpBeaterActions {
     @Override
     public void connect(int node) {}
 
@@ -74,7 +74,7 @@ class ToldIntervalTest {
   }
 
   private long keptMillis() {
-    return beater.standing().interval().toMillis();
+    return beater.status().interval().toMillis();
   }
 
   @Test

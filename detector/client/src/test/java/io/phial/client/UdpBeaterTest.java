@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientSecret;
+import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Registration;
-import io.phial.core.wire.Usage;
+import io.phial.core.wire.RegistrationMessage;
+import io.phial.core.wire.SessionMasterSecret;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -20,12 +20,12 @@ import org.junit.jupiter.api.Test;
 class UdpBeaterTest {
   private static final long MILLI = 1_000_000L;
   private static final long SECOND = 1_000 * MILLI;
-  private static final ClientSecret SECRET = ClientSecret.of(new byte[16]);
+  private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);
   private static final int SESSION = 77;
 
   private record Sent(int node, byte[] data) {}
 
-  private static final class Outbox implements UdpOutbox {
+  private static final class Outbox implements UdpBeaterActions {
     final ArrayDeque<Sent> sent = new ArrayDeque<>();
 
     @Override
@@ -66,7 +66,7 @@ class UdpBeaterTest {
             new Endpoint("127.0.0.1", 3));
     return new UdpBeater(
         BeaterOptions.of("a", nodes, Transport.UDP, SECOND, 5)
-            .with(false, Usage.NONE, SECOND, answerEvery),
+            .with(false, ClientTraits.NONE, SECOND, answerEvery),
         recorder,
         new SplittableRandom(seed),
         outbox);
@@ -74,26 +74,27 @@ class UdpBeaterTest {
 
   @Test
   void shouldRegisterThroughAChallenge() {
-    Registration.Hello first = nextHello(0);
+    RegistrationMessage.Hello first = nextHello(0);
     assertThat(first.cookie()).isZero();
     assertThat(first.id()).isEqualTo("a");
     assertThat(first.incarnation()).isEqualTo(5);
     assertThat(first.intervalMillis()).isEqualTo(1_000);
 
-    receive(0, new Registration.Challenge(first.nonce(), 99).encode());
-    Registration.Hello second = nextHello(0);
+    receive(0, new RegistrationMessage.Challenge(first.nonce(), 99).encode());
+    RegistrationMessage.Hello second = nextHello(0);
     assertThat(second).isEqualTo(first.withCookie(99));
 
     welcome(0, second, SESSION, 2_000);
     assertThat(recorder.drain()).containsExactly("registered 1 2000");
-    assertThat(beater.standing().registered()).isTrue();
+    assertThat(beater.status().registered()).isTrue();
   }
 
   @Test
   void shouldIgnoreAnswersToSomebodyElse() {
-    Registration.Hello hello = nextHello(0);
-    receive(0, new Registration.Challenge(hello.nonce() + 1, 99).encode());
-    receive(0, new Registration.Welcome(hello.nonce() + 1, 4, SECRET.keyOf(4), 1_000).encode());
+    RegistrationMessage.Hello hello = nextHello(0);
+    receive(0, new RegistrationMessage.Challenge(hello.nonce() + 1, 99).encode());
+    receive(
+        0, new RegistrationMessage.Welcome(hello.nonce() + 1, 4, SECRET.keyOf(4), 1_000).encode());
     assertThat(outbox.sent).isEmpty();
     assertThat(recorder.drain()).isEmpty();
   }
@@ -116,7 +117,7 @@ class UdpBeaterTest {
 
   @Test
   void shouldTakeAWelcomeThatComesLate() {
-    Registration.Hello hello = nextHello(0);
+    RegistrationMessage.Hello hello = nextHello(0);
     passTime();
     nextHello(1);
     welcome(0, hello, SESSION, 1_000);
@@ -125,7 +126,7 @@ class UdpBeaterTest {
 
   @Test
   void shouldAskWhoIsThereSomeTimesAndThenTheNextWithTheSameCookie() {
-    receive(0, new Registration.Challenge(nextHello(0).nonce(), 99).encode());
+    receive(0, new RegistrationMessage.Challenge(nextHello(0).nonce(), 99).encode());
     nextHello(0);
     long before = now;
     // The welcome is lost: each further hello is a sign of life to who has registered it.
@@ -140,8 +141,8 @@ class UdpBeaterTest {
 
   @Test
   void shouldPauseWhenRefused() {
-    Registration.Hello hello = nextHello(0);
-    receive(0, new Registration.Refused(hello.nonce(), 5_000, "full").encode());
+    RegistrationMessage.Hello hello = nextHello(0);
+    receive(0, new RegistrationMessage.Refused(hello.nonce(), 5_000, "full").encode());
     assertThat(recorder.drain()).containsExactly("refused 1 full 5000");
     long before = now;
     passTime();
@@ -166,7 +167,7 @@ class UdpBeaterTest {
       assertThat(now - first).isEqualTo((i - 1) * SECOND);
     }
     assertThat(recorder.drain()).hasSize(8).allMatch(line -> line.equals("acknowledged 1 3"));
-    assertThat(beater.standing().acknowledged()).isEqualTo(8);
+    assertThat(beater.status().acknowledged()).isEqualTo(8);
   }
 
   @Test
@@ -201,7 +202,7 @@ class UdpBeaterTest {
     assertThat(recorder.drain()).hasSize(3).allMatch(line -> line.startsWith("acknowledged 1"));
     // News come without being asked for; and one answer that is missing has the next beat ask.
     ack(0, 9, 0, 2_000);
-    assertThat(beater.standing().interval().toMillis()).isEqualTo(2_000);
+    assertThat(beater.status().interval().toMillis()).isEqualTo(2_000);
     passUntilBeat(0, SESSION, 10);
     passUntilBeat(1, SESSION, 10);
     passUntilBeat(0, SESSION, 11);
@@ -217,7 +218,7 @@ class UdpBeaterTest {
     assertThat(recorder.drain()).containsExactly("silent 1 2", "redirected 1 2");
     nextBeat(1);
     passUntilBeat(1);
-    assertThat(beater.standing().node().port()).isEqualTo(2);
+    assertThat(beater.status().node().port()).isEqualTo(2);
   }
 
   @Test
@@ -225,9 +226,9 @@ class UdpBeaterTest {
     register();
     passTime();
     ack(0, nextBeat(0), BeatCodec.REGISTER_AGAIN, 0);
-    Registration.Hello hello = nextHello(0);
+    RegistrationMessage.Hello hello = nextHello(0);
     assertThat(hello.incarnation()).isEqualTo(5);
-    assertThat(beater.standing().registered()).isFalse();
+    assertThat(beater.status().registered()).isFalse();
     welcome(0, hello, SESSION + 1, 1_000);
     passUntilBeat(0, SESSION + 1, 1);
   }
@@ -274,7 +275,7 @@ class UdpBeaterTest {
     passTime();
     ack(0, nextBeat(0), BeatCodec.GO_ELSEWHERE, 2_000);
     assertThat(recorder.drain()).contains("redirected 1 2");
-    assertThat(beater.standing().interval().toMillis()).isEqualTo(2_000);
+    assertThat(beater.status().interval().toMillis()).isEqualTo(2_000);
     passUntilBeat(1);
     long before = now;
     ack(1, 6, 0, 2_000);
@@ -392,7 +393,7 @@ class UdpBeaterTest {
 
   @Test
   void shouldSayGoodbyeWhenItIsRegisteredMeanwhile() {
-    Registration.Hello hello = provenHello();
+    RegistrationMessage.Hello hello = provenHello();
     beater.goodbye(now);
     assertThat(beater.isDone()).as("a node may be registering it").isFalse();
     welcome(0, hello, SESSION, 1_000);
@@ -406,16 +407,16 @@ class UdpBeaterTest {
 
   @Test
   void shouldNotWaitForeverToBeRegistered() {
-    Registration.Hello hello = provenHello();
+    RegistrationMessage.Hello hello = provenHello();
     beater.goodbye(now);
-    receive(0, new Registration.Challenge(hello.nonce(), 98).encode());
+    receive(0, new RegistrationMessage.Challenge(hello.nonce(), 98).encode());
     assertThat(outbox.sent).as("no registration after the end").isEmpty();
     passTime();
     assertThat(beater.isDone()).isTrue();
   }
 
-  private Registration.Hello provenHello() {
-    receive(0, new Registration.Challenge(nextHello(0).nonce(), 99).encode());
+  private RegistrationMessage.Hello provenHello() {
+    receive(0, new RegistrationMessage.Challenge(nextHello(0).nonce(), 99).encode());
     return nextHello(0);
   }
 
@@ -428,7 +429,7 @@ class UdpBeaterTest {
       now += Math.max(1, other.wakeAtNanos() - now);
       other.onWake(now);
     }
-    assertThat(other.standing().registered()).isFalse();
+    assertThat(other.status().registered()).isFalse();
     assertThat(other.isDone()).isFalse();
   }
 
@@ -437,10 +438,11 @@ class UdpBeaterTest {
     recorder.drain();
   }
 
-  private void welcome(int node, Registration.Hello hello, int session, int intervalMillis) {
+  private void welcome(int node, RegistrationMessage.Hello hello, int session, int intervalMillis) {
     receive(
         node,
-        new Registration.Welcome(hello.nonce(), session, SECRET.keyOf(session), intervalMillis)
+        new RegistrationMessage.Welcome(
+                hello.nonce(), session, SECRET.keyOf(session), intervalMillis)
             .encode());
   }
 
@@ -481,10 +483,10 @@ class UdpBeaterTest {
     receive(node, BeatCodec.ack(SECRET.keyOf(SESSION), SESSION, counter, flags, intervalMillis));
   }
 
-  private Registration.Hello nextHello(int node) {
+  private RegistrationMessage.Hello nextHello(int node) {
     Sent sent = outbox.sent.remove();
     assertThat(sent.node).isEqualTo(node);
-    return (Registration.Hello) Registration.decode(sent.data, sent.data.length);
+    return (RegistrationMessage.Hello) RegistrationMessage.decode(sent.data, sent.data.length);
   }
 
   private int nextBeat(int node) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -39,10 +39,11 @@ class UdpChannelTest {
     return List.of(new Endpoint("127.0.0.1", node.getLocalPort()));
   }
 
-  private Registration.Hello hello() throws IOException {
+  private RegistrationMessage.Hello hello() throws IOException {
     DatagramPacket packet = new DatagramPacket(new byte[512], 512);
     node.receive(packet);
-    return (Registration.Hello) Registration.decode(packet.getData(), packet.getLength());
+    return (RegistrationMessage.Hello)
+        RegistrationMessage.decode(packet.getData(), packet.getLength());
   }
 
   @Test

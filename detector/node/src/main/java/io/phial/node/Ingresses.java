@@ -1,13 +1,13 @@
 package io.phial.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.wire.ClientSecret;
 import io.phial.core.wire.Endpoint;
-import io.phial.node.access.ClientDesk;
-import io.phial.node.access.Elsewhere;
-import io.phial.node.access.SlotDesk;
-import io.phial.node.access.grpc.GrpcIngress;
-import io.phial.node.access.http.HttpBeats;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.access.AlternativeEndpoints;
+import io.phial.node.access.BeatSink;
+import io.phial.node.access.SessionlessBeatSink;
+import io.phial.node.access.grpc.GrpcHealthServer;
+import io.phial.node.access.http.HttpIngress;
 import io.phial.node.access.mqtt.MqttIngress;
 import io.phial.node.access.mqtt.MqttIngressOptions;
 import io.phial.node.access.probe.Prober;
@@ -21,11 +21,11 @@ import io.phial.node.api.HttpApi;
 import io.phial.node.clients.ClientMonitor;
 import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.Protocols;
+import io.phial.node.config.ProtocolSettings;
 import io.phial.node.config.Secret;
 import io.phial.node.config.StartException;
 import io.phial.node.events.StatusFeed;
-import io.phial.node.sockets.Sockets;
+import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -57,18 +57,18 @@ final class Ingresses {
   private static final int WAITING_PER_PENDING = 4;
 
   private final NodeConfig config;
-  private final Protocols protocols;
+  private final ProtocolSettings protocols;
   private final String bind;
   private final NodeBus bus;
-  private final Sockets sockets;
+  private final ServerSocketSetup sockets;
   private final TcpIngress tcp;
   private final UdpIngress udp;
-  private final HttpBeats http;
+  private final HttpIngress http;
   private final @Nullable WebSocketIngress webSocket;
   private final @Nullable MqttIngress mqtt;
-  private final @Nullable GrpcIngress grpc;
+  private final @Nullable GrpcHealthServer grpc;
   private final @Nullable Prober prober;
-  private Future<List<Reach>> others = Future.succeededFuture(List.of());
+  private Future<List<ClientEndpoints>> others = Future.succeededFuture(List.of());
 
   Ingresses(
       Vertx vertx, NodeConfig config, ClientMonitor clients, NodeBus bus, MeterRegistry meters) {
@@ -76,40 +76,40 @@ final class Ingresses {
     this.protocols = config.protocols();
     this.bind = config.node().bind();
     this.bus = bus;
-    ClientDesk beats = clients.beats();
-    SlotDesk sessionless = clients.sessionlessBeats();
+    BeatSink beats = clients.beats();
+    SessionlessBeatSink sessionless = clients.sessionlessBeats();
     StatusFeed status = clients.status();
-    sockets = Sockets.of(vertx, protocols.sockets(), meters);
+    sockets = ServerSocketSetup.of(vertx, protocols.sockets(), meters);
     tcp = new TcpIngress(vertx, tcpOptions(), sockets, config.tcp().tlsPort(), beats, meters);
     udp = new UdpIngress(udpOptions(), secrets(), beats, meters);
     http =
-        new HttpBeats(vertx, sessionless, payloadBytesMax(), config.http().forwardsMax(), meters);
-    Protocols.WebSocket ws = protocols.webSocket();
+        new HttpIngress(vertx, sessionless, payloadBytesMax(), config.http().forwardsMax(), meters);
+    ProtocolSettings.WebSocket ws = protocols.webSocket();
     webSocket =
         isOff(ws.port(), ws.tlsPort())
             ? null
             : new WebSocketIngress(vertx, options(ws), sockets, ws.tlsPort(), beats, meters);
-    Protocols.Mqtt m = protocols.mqtt();
+    ProtocolSettings.Mqtt m = protocols.mqtt();
     mqtt =
         isOff(m.port(), m.tlsPort())
             ? null
             : new MqttIngress(vertx, options(m), sockets, m.tlsPort(), beats, status, meters);
-    Protocols.Grpc g = protocols.grpc();
+    ProtocolSettings.Grpc g = protocols.grpc();
     grpc =
-        g.port() == Protocols.OFF
+        g.port() == ProtocolSettings.OFF
             ? null
-            : new GrpcIngress(
+            : new GrpcHealthServer(
                 vertx, bind, g.port(), g.connectionsMax(), g.watchesMax(), status, meters);
-    Protocols.Probes probes = protocols.probes();
+    ProtocolSettings.Probes probes = protocols.probes();
     prober = probes.targets().isEmpty() ? null : new Prober(vertx, probes, sessionless, meters);
   }
 
   /** How many event loops the protocols in use take, so that they crowd nobody else's. */
-  static int loops(Protocols config) {
+  static int loops(ProtocolSettings config) {
     int loops = config.probes().targets().isEmpty() ? 0 : 1;
     loops += isOff(config.webSocket().port(), config.webSocket().tlsPort()) ? 0 : 1;
     loops += isOff(config.mqtt().port(), config.mqtt().tlsPort()) ? 0 : 1;
-    return loops + (config.grpc().port() == Protocols.OFF ? 0 : 1);
+    return loops + (config.grpc().port() == ProtocolSettings.OFF ? 0 : 1);
   }
 
   /** Beats over HTTP share the port of the API. */
@@ -144,8 +144,8 @@ final class Ingresses {
     return Future.all(opening).onSuccess(opened -> LOG.info("listening {}", ports())).mapEmpty();
   }
 
-  Reach ports() {
-    return new Reach(
+  ClientEndpoints ports() {
+    return new ClientEndpoints(
         config.node().advertise(),
         webSocket == null ? 0 : webSocket.port(),
         mqtt == null ? 0 : mqtt.port(),
@@ -162,17 +162,18 @@ final class Ingresses {
 
   /** Tells clients that this node is leaving and, if redirects are on, where these peers are. */
   void drain(List<String> peers) {
-    List<Future<@Nullable Reach>> answers =
+    List<Future<@Nullable ClientEndpoints>> answers =
         peers.stream()
             .limit(config.clients().redirect() ? OTHERS_MAX : 0)
             .map(peer -> bus.request(peer, PORTS, Buffer.buffer(), ASK))
-            .map(answer -> answer.map(Reach::decode).otherwiseEmpty())
+            .map(answer -> answer.map(ClientEndpoints::decode).otherwiseEmpty())
             .toList();
     others =
         Future.join(answers)
             .map(done -> answers.stream().map(Future::result).filter(Objects::nonNull).toList());
     udp.draining(true);
-    others.onSuccess(known -> tcp.drain(elsewhere(known, Reach::tcp, Reach::tcpTls)));
+    others.onSuccess(
+        known -> tcp.drain(elsewhere(known, ClientEndpoints::tcp, ClientEndpoints::tcpTls)));
     if (mqtt != null) {
       others.onSuccess(known -> mqtt.drain(toMqtt(known)));
     }
@@ -184,10 +185,12 @@ final class Ingresses {
         .mapEmpty();
   }
 
-  private Future<Void> stop(List<Reach> known) {
+  private Future<Void> stop(List<ClientEndpoints> known) {
     List<Future<Void>> stopping = new ArrayList<>();
     if (webSocket != null) {
-      stopping.add(webSocket.stop(elsewhere(known, Reach::webSocket, Reach::webSocketTls)));
+      stopping.add(
+          webSocket.stop(
+              elsewhere(known, ClientEndpoints::webSocket, ClientEndpoints::webSocketTls)));
     }
     if (mqtt != null) {
       stopping.add(mqtt.stop(toMqtt(known)));
@@ -201,16 +204,19 @@ final class Ingresses {
     return Future.join(stopping).mapEmpty();
   }
 
-  private static Elsewhere toMqtt(List<Reach> known) {
-    return elsewhere(known, Reach::mqtt, Reach::mqttTls);
+  private static AlternativeEndpoints toMqtt(List<ClientEndpoints> known) {
+    return elsewhere(known, ClientEndpoints::mqtt, ClientEndpoints::mqttTls);
   }
 
-  private static Elsewhere elsewhere(
-      List<Reach> known, ToIntFunction<Reach> plain, ToIntFunction<Reach> secure) {
-    return new Elsewhere(references(known, plain), references(known, secure));
+  private static AlternativeEndpoints elsewhere(
+      List<ClientEndpoints> known,
+      ToIntFunction<ClientEndpoints> plain,
+      ToIntFunction<ClientEndpoints> secure) {
+    return new AlternativeEndpoints(references(known, plain), references(known, secure));
   }
 
-  private static List<String> references(List<Reach> known, ToIntFunction<Reach> port) {
+  private static List<String> references(
+      List<ClientEndpoints> known, ToIntFunction<ClientEndpoints> port) {
     return known.stream()
         .filter(node -> port.applyAsInt(node) > 0)
         .map(node -> new Endpoint(node.host(), port.applyAsInt(node)).toString())
@@ -218,7 +224,7 @@ final class Ingresses {
   }
 
   private static boolean isOff(int port, int tlsPort) {
-    return port == Protocols.OFF && tlsPort == Protocols.OFF;
+    return port == ProtocolSettings.OFF && tlsPort == ProtocolSettings.OFF;
   }
 
   private int payloadBytesMax() {
@@ -250,7 +256,7 @@ final class Ingresses {
         datagrams.unsentBytesMax());
   }
 
-  private WebSocketIngressOptions options(Protocols.WebSocket ws) {
+  private WebSocketIngressOptions options(ProtocolSettings.WebSocket ws) {
     return new WebSocketIngressOptions(
         bind,
         ws.port(),
@@ -260,7 +266,7 @@ final class Ingresses {
         BEAT_GAP_NANOS);
   }
 
-  private MqttIngressOptions options(Protocols.Mqtt m) {
+  private MqttIngressOptions options(ProtocolSettings.Mqtt m) {
     return new MqttIngressOptions(
         bind,
         m.port(),
@@ -273,16 +279,16 @@ final class Ingresses {
         BEAT_GAP_NANOS);
   }
 
-  private ClientSecret secrets() {
+  private SessionMasterSecret secrets() {
     return secret(config.clients().secret())
         .beside(config.clients().secretsAccepted().stream().map(Ingresses::secret).toList());
   }
 
   // A configured secret may have any length; the key of the MACs has one.
-  private static ClientSecret secret(Secret configured) {
+  private static SessionMasterSecret secret(Secret configured) {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(configured.bytes());
-      return ClientSecret.of(Arrays.copyOf(digest, ClientSecret.BYTES));
+      return SessionMasterSecret.of(Arrays.copyOf(digest, SessionMasterSecret.BYTES));
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every Java platform has SHA-256", e);
     }

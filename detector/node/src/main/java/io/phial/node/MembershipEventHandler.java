@@ -7,9 +7,9 @@ import io.phial.core.wire.Frame;
 import io.phial.node.clients.ClientMonitor;
 import io.phial.node.cluster.ClusterStore;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.ViewKind;
-import io.phial.node.events.EventDesk;
-import io.phial.node.events.TransitionLog;
+import io.phial.node.config.ViewStoreKind;
+import io.phial.node.events.EventLogService;
+import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
@@ -25,7 +25,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
   private final MembershipSource members;
   private final ClusterStore store;
   private final ViewService view;
-  private final EventDesk events;
+  private final EventLogService events;
   private final ClientMonitor clients;
   private volatile boolean rejoining;
   private boolean paused = true;
@@ -35,7 +35,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
       MembershipSource members,
       ClusterStore store,
       ViewService view,
-      EventDesk events,
+      EventLogService events,
       ClientMonitor clients) {
     this.config = config;
     this.members = members;
@@ -52,7 +52,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
       return;
     }
     VerdictEvent verdict = VerdictEvent.of(event, System.currentTimeMillis());
-    TransitionLog.log(verdict);
+    TransitionLogger.log(verdict);
     events.onNodeVerdict(verdict);
     if (event.to() == MemberState.DEAD) {
       store.memberDead(event.node().id(), event.incarnation());
@@ -74,7 +74,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
   // The others declared this node dead and judge its clients by now, so what it knows is stale.
   private void onOwnDeath(MemberEvent event) {
     LOG.warn("this node was declared dead and returns incarnation={}", event.incarnation());
-    if (config.cluster().view() == ViewKind.EMBEDDED) {
+    if (config.cluster().view() == ViewStoreKind.EMBEDDED) {
       return; // nobody took its clients over
     }
     rejoining = true;

@@ -6,11 +6,11 @@ import io.phial.core.wire.NodeInfo;
 import io.phial.node.api.HealthApi;
 import io.phial.node.api.HttpApi;
 import io.phial.node.clients.ClientMonitor;
-import io.phial.node.cluster.ClusterLink;
+import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
-import io.phial.node.events.EventDesk;
 import io.phial.node.events.EventJournal;
+import io.phial.node.events.EventLogService;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.view.ViewService;
@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  * One Phial node: its parts, and the order in which they start and stop. Thread-safe; call {@link
  * #start} and {@link #stop} once each.
  */
-public final class PhialNode implements RunningNode {
+public final class PhialNode implements NodeLifecycle {
   private final NodeConfig config;
   private final Metrics metrics;
   private final Vertx vertx;
   private final GossipService gossip;
-  private final ClusterLink cluster;
+  private final ClusterBackend cluster;
   private final ViewService view;
-  private final EventDesk events;
+  private final EventLogService events;
   private final ClientMonitor clients;
   private final Ingresses ingresses;
   private final HttpApi api;
@@ -49,9 +49,9 @@ public final class PhialNode implements RunningNode {
     MeterRegistry meters = metrics.registry();
     vertx = NodeVertx.open(config);
     gossip = new GossipService(vertx, config, meters);
-    cluster = ClusterLink.of(config, gossip::incarnation, gossip::isKnown, vertx, meters);
+    cluster = ClusterBackend.of(config, gossip::incarnation, gossip::isKnown, vertx, meters);
     view = new ViewService(vertx, config.node().id(), cluster.store(), gossip);
-    events = new EventDesk(vertx, config, cluster, gossip, view.slots(), meters);
+    events = new EventLogService(vertx, config, cluster, gossip, view.slots(), meters);
     clients = new ClientMonitor(vertx, config, gossip, cluster, view.slots(), events, meters);
     api = new HttpApi(vertx, bind, config.http(), clients.queries(), events.journal(), metrics);
     health = new HealthApi(vertx, bind, config.health().port(), clients.queries(), metrics);
@@ -140,7 +140,7 @@ public final class PhialNode implements RunningNode {
   }
 
   /** The ports for connections of clients, once started. */
-  Reach ports() {
+  ClientEndpoints ports() {
     return ingresses.ports();
   }
 

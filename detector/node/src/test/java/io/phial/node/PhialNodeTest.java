@@ -80,7 +80,7 @@ class PhialNodeTest {
     try (Phial phial = connect(id, transport, INTERVAL, node)) {
       assertThat(phial.awaitRegistered(Duration.ofSeconds(20))).isTrue();
       untilLast(node, id, "ALIVE");
-      until("beats", () -> phial.standing().acknowledged() >= 3);
+      until("beats", () -> phial.status().acknowledged() >= 3);
     }
     untilLast(node, id, "LEFT");
     assertThat(told(node, id).get(0)).isEqualTo("UNKNOWN ALIVE");

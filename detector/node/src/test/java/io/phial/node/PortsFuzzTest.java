@@ -15,11 +15,11 @@ import ch.qos.logback.core.read.ListAppender;
 import io.phial.client.Phial;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientSecret;
+import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
-import io.phial.core.wire.Usage;
+import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.config.LogFormat;
 import io.phial.node.config.LogLevel;
 import io.phial.node.config.NodeConfig;
@@ -106,8 +106,8 @@ class PortsFuzzTest {
         .isNotEmpty()
         .allMatch(line -> line.endsWith(" 0.0"));
     for (Phial witness : WITNESSES) {
-      long before = witness.standing().acknowledged();
-      until("acknowledged", () -> witness.standing().acknowledged() > before);
+      long before = witness.status().acknowledged();
+      until("acknowledged", () -> witness.status().acknowledged() > before);
       assertThat(told(node, witness.id())).containsExactly("UNKNOWN ALIVE");
     }
   }
@@ -165,11 +165,11 @@ class PortsFuzzTest {
   }
 
   private static List<byte[]> datagrams(long nonce) {
-    SessionKey key = ClientSecret.of(new byte[16]).keyOf(0x12345678);
-    Usage usage = new Usage("im", Usage.Mode.BACKGROUND, 240);
+    SessionKey key = SessionMasterSecret.of(new byte[16]).keyOf(0x12345678);
+    ClientTraits usage = new ClientTraits("im", ClientTraits.Mode.BACKGROUND, 240);
     return List.of(
-        new Registration.Hello(nonce, 0, 7, 1_000, "fuzz-udp", usage).encode(),
-        new Registration.Challenge(nonce, 3).encode(),
+        new RegistrationMessage.Hello(nonce, 0, 7, 1_000, "fuzz-udp", usage).encode(),
+        new RegistrationMessage.Challenge(nonce, 3).encode(),
         BeatCodec.beat(key, 0x12345678, 7),
         BeatCodec.beat(key, 0x12345678, 7, new byte[] {1, 2, 3, 4}),
         BeatCodec.announcement(key, 0x12345678, 7, 60_000),

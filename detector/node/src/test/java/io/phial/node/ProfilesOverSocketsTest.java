@@ -9,9 +9,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.client.Phial;
 import io.phial.core.registry.Transport;
+import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Registration;
-import io.phial.core.wire.Usage;
+import io.phial.core.wire.RegistrationMessage;
 import io.phial.node.config.NodeConfig;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -52,12 +52,13 @@ class ProfilesOverSocketsTest {
 
   @Test
   void shouldTellADatagramClientItsIntervalAndFirstBeat() throws Exception {
-    Registration.Welcome foreground =
-        register("udp-1", 1_000, new Usage("im", Usage.Mode.UNSAID, Usage.UNSAID));
+    RegistrationMessage.Welcome foreground =
+        register(
+            "udp-1", 1_000, new ClientTraits("im", ClientTraits.Mode.UNSAID, ClientTraits.UNSAID));
     assertThat(foreground.intervalMillis()).as("the shortest of im").isEqualTo(20_000);
     assertThat(foreground.firstBeatMillis()).isBetween(0, 19_999);
-    Registration.Welcome background =
-        register("udp-1", 1_000, new Usage("im", Usage.Mode.BACKGROUND, 100));
+    RegistrationMessage.Welcome background =
+        register("udp-1", 1_000, new ClientTraits("im", ClientTraits.Mode.BACKGROUND, 100));
     assertThat(background.session()).isEqualTo(foreground.session());
     assertThat(background.intervalMillis()).as("0.9 of the NAT limit").isEqualTo(90_000);
     JsonNode row = client("udp-1");
@@ -69,14 +70,15 @@ class ProfilesOverSocketsTest {
   @Test
   void shouldTakeTheLongestHello() throws Exception {
     String id = "i".repeat(128);
-    Usage usage = new Usage("p".repeat(16), Usage.Mode.BACKGROUND, 100, "z".repeat(64));
+    ClientTraits usage =
+        new ClientTraits("p".repeat(16), ClientTraits.Mode.BACKGROUND, 100, "z".repeat(64));
     assertThat(register(id, 1_000, usage).session()).isNotZero();
     assertThat(client(id).get("verdict").asText()).isEqualTo("ALIVE");
   }
 
   @Test
   void shouldLeaveOldDatagramClientsAsTheyWere() throws Exception {
-    Registration.Welcome welcome = register("udp-2", 1_500, Usage.NONE);
+    RegistrationMessage.Welcome welcome = register("udp-2", 1_500, ClientTraits.NONE);
     assertThat(welcome.intervalMillis()).isEqualTo(1_500);
     assertThat(welcome.firstBeatMillis()).isEqualTo(-1);
     assertThat(client("udp-2").has("profile")).isFalse();
@@ -120,8 +122,8 @@ class ProfilesOverSocketsTest {
         Phial.builder().nodes(List.of(node.info().tcp())).transport(Transport.TCP).profile("im");
     try (Phial left = described.id("sdk-1").connect();
         Phial declared = described.id("sdk-2").interval(Duration.ofSeconds(1)).connect()) {
-      until("48 s", () -> left.standing().interval().toSeconds() == 48);
-      until("20 s, the shortest of im", () -> declared.standing().interval().toSeconds() == 20);
+      until("48 s", () -> left.status().interval().toSeconds() == 48);
+      until("20 s, the shortest of im", () -> declared.status().interval().toSeconds() == 20);
       assertThat(client("sdk-1").get("intervalMs").asLong()).isEqualTo(48_000);
       assertThat(client("sdk-2").get("intervalMs").asLong()).isEqualTo(20_000);
     }
@@ -166,7 +168,7 @@ class ProfilesOverSocketsTest {
 
   @Test
   void shouldDoubtThatAWholeZoneDiedAtOnce() throws Exception {
-    Usage rack = Usage.NONE.withZone("rack-7");
+    ClientTraits rack = ClientTraits.NONE.withZone("rack-7");
     int clients = 120;
     for (int n = 0; n < clients; n++) {
       if (n % 2 == 0) {
@@ -184,24 +186,25 @@ class ProfilesOverSocketsTest {
     assertThat(reason).contains("in zone rack-7 are silent");
   }
 
-  private static Registration.Welcome register(String id, int intervalMillis, Usage usage)
-      throws Exception {
+  private static RegistrationMessage.Welcome register(
+      String id, int intervalMillis, ClientTraits usage) throws Exception {
     try (DatagramSocket socket = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       socket.setSoTimeout(20_000);
-      var hello = new Registration.Hello(42, 0, 7, intervalMillis, id, usage);
-      var challenge = (Registration.Challenge) ask(socket, hello.encode());
-      return (Registration.Welcome) ask(socket, hello.withCookie(challenge.cookie()).encode());
+      var hello = new RegistrationMessage.Hello(42, 0, 7, intervalMillis, id, usage);
+      var challenge = (RegistrationMessage.Challenge) ask(socket, hello.encode());
+      return (RegistrationMessage.Welcome)
+          ask(socket, hello.withCookie(challenge.cookie()).encode());
     }
   }
 
-  private static Registration ask(DatagramSocket socket, byte[] data) throws Exception {
+  private static RegistrationMessage ask(DatagramSocket socket, byte[] data) throws Exception {
     Endpoint udp = node.info().udp();
     InetSocketAddress to = new InetSocketAddress(udp.host(), udp.port());
     socket.send(new DatagramPacket(data, data.length, to));
     DatagramPacket answer = new DatagramPacket(new byte[256], 256);
     socket.receive(answer);
     byte[] received = Arrays.copyOf(answer.getData(), answer.getLength());
-    return Registration.decode(received, received.length);
+    return RegistrationMessage.decode(received, received.length);
   }
 
   private static HttpResponse<String> put(String idAndQuery, String body) throws Exception {

@@ -99,15 +99,15 @@ class QuietOverSocketsTest {
       untilLast(node, id, "ALIVE");
       assertThat(phial.quietUntil(Instant.now().plus(SILENCE))).isTrue();
       untilQuiet(id);
-      long before = phial.standing().acknowledged();
-      until("beats again", () -> phial.standing().acknowledged() >= before + 10);
+      long before = phial.status().acknowledged();
+      until("beats again", () -> phial.status().acknowledged() >= before + 10);
       assertThat(told(node, id)).containsExactly("UNKNOWN ALIVE");
 
       assertThat(phial.quietUntil(Instant.now().plusSeconds(3_600))).isTrue();
       untilQuiet(id);
       assertThat(phial.quietUntil(Instant.now())).isTrue();
-      long asleep = phial.standing().acknowledged();
-      until("beats before its time", () -> phial.standing().acknowledged() >= asleep + 3);
+      long asleep = phial.status().acknowledged();
+      until("beats before its time", () -> phial.status().acknowledged() >= asleep + 3);
     }
     untilLast(node, id, "LEFT");
   }
@@ -130,7 +130,7 @@ class QuietOverSocketsTest {
     untilQuiet("watched");
     try (Phial next = watcher()) {
       next.beat();
-      until("the next one is heard", () -> next.standing().acknowledged() > 0);
+      until("the next one is heard", () -> next.status().acknowledged() > 0);
       assertThat(told(node, "watched")).containsExactly("UNKNOWN ALIVE");
     }
     untilLast(node, "watched", "LEFT");

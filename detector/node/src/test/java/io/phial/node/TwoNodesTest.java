@@ -92,7 +92,7 @@ class TwoNodesTest {
     JsonNode row = json(first, "/v1/clients/" + id);
     assertThat(row.at("/home").asText()).isEqualTo("n2");
     until("beats at the owner", () -> json(second, "/v1/clients/" + id).at("/beats").asInt() >= 5);
-    assertThat(phial.standing().registrations()).isEqualTo(1);
+    assertThat(phial.status().registrations()).isEqualTo(1);
 
     phial.close();
     for (PhialNode node : List.of(first, second)) {
@@ -150,11 +150,11 @@ class TwoNodesTest {
     Phial phial = client(id, Transport.UDP, INTERVAL, first);
     untilLast(second, id, "ALIVE");
     second.forgetClients();
-    until("registered again", () -> phial.standing().registrations() >= 2);
+    until("registered again", () -> phial.status().registrations() >= 2);
     until(
         "judged again",
         () -> json(second, "/v1/clients/" + id).at("/verdict").asText().equals("ALIVE"));
-    until("acknowledged", () -> phial.standing().registered());
+    until("acknowledged", () -> phial.status().registered());
   }
 
   @Test

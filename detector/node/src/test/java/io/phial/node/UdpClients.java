@@ -17,7 +17,7 @@ final class UdpClients implements AutoCloseable {
   }
 
   long registered() {
-    return clients.stream().filter(client -> client.standing().registered()).count();
+    return clients.stream().filter(client -> client.status().registered()).count();
   }
 
   @Override

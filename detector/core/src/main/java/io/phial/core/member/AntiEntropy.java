@@ -25,16 +25,17 @@ final class AntiEntropy {
 
   private final MemberOptions options;
   private final Roster roster;
-  private final Voice voice;
+  private final GossipSender gossipSender;
   private final RandomGenerator random;
   private long dueNanos;
   private long exchangedNanos;
   private int quickRounds;
 
-  AntiEntropy(MemberOptions options, Roster roster, Voice voice, RandomGenerator random) {
+  AntiEntropy(
+      MemberOptions options, Roster roster, GossipSender gossipSender, RandomGenerator random) {
     this.options = options;
     this.roster = roster;
-    this.voice = voice;
+    this.gossipSender = gossipSender;
     this.random = random;
   }
 
@@ -75,19 +76,19 @@ final class AntiEntropy {
       pause = quickNanos();
     }
     dueNanos = nowNanos + spread(pause);
-    Peer partner = partner();
+    RosterEntry partner = partner();
     if (partner != null) {
-      long digest = roster.digest(voice.incarnation());
-      voice.send(partner.node.gossip(), new Frame.Digest(voice.speaker(), digest));
+      long digest = roster.digest(gossipSender.incarnation());
+      gossipSender.send(partner.node.gossip(), new Frame.Digest(gossipSender.speaker(), digest));
     }
   }
 
   /** Rosters that differ are exchanged in full, once a second at most. */
-  void onDigest(Peer peer, long digest, long nowNanos) {
+  void onDigest(RosterEntry peer, long digest, long nowNanos) {
     boolean due = nowNanos - exchangedNanos >= 2 * options.intervalNanos();
-    if (due && digest != roster.digest(voice.incarnation())) {
+    if (due && digest != roster.digest(gossipSender.incarnation())) {
       exchangedNanos = nowNanos;
-      voice.sync(peer.node.gossip(), true);
+      gossipSender.sync(peer.node.gossip(), true);
     }
   }
 
@@ -102,11 +103,11 @@ final class AntiEntropy {
     return nanos - nanos / 8 + random.nextLong(nanos / 4);
   }
 
-  private @Nullable Peer partner() {
-    List<Peer> peers = roster.peers();
+  private @Nullable RosterEntry partner() {
+    List<RosterEntry> peers = roster.peers();
     int from = peers.isEmpty() ? 0 : random.nextInt(peers.size());
     for (int i = 0; i < peers.size(); i++) {
-      Peer peer = peers.get((from + i) % peers.size());
+      RosterEntry peer = peers.get((from + i) % peers.size());
       if (peer.state == MemberState.ALIVE) {
         return peer;
       }

@@ -39,7 +39,7 @@ final class LocalHealth {
   private static final double LOSS_MAX = 0.55;
 
   private final MemberOptions options;
-  private final Duties duties;
+  private final ObserverAssignments assignments;
   private boolean starting = true;
   private boolean lonely = true;
   private boolean recovering;
@@ -50,9 +50,9 @@ final class LocalHealth {
   private long judgeNanos;
   private Ill ill = Ill.STARTING;
 
-  LocalHealth(MemberOptions options, Duties duties) {
+  LocalHealth(MemberOptions options, ObserverAssignments assignments) {
     this.options = options;
-    this.duties = duties;
+    this.assignments = assignments;
   }
 
   Ill ill() {
@@ -69,14 +69,14 @@ final class LocalHealth {
   }
 
   /** True when this node may accuse that one of silence. */
-  boolean mayAccuse(Peer peer, long nowNanos) {
+  boolean mayAccuse(RosterEntry peer, long nowNanos) {
     return !isImpaired()
         && !isDraining(nowNanos)
         && !hasJustDefended(peer, nowNanos)
         && isPrimed(peer.watch, nowNanos);
   }
 
-  private boolean isPrimed(@Nullable Watch watch, long nowNanos) {
+  private boolean isPrimed(@Nullable PeerObservation watch, long nowNanos) {
     return watch != null
         && (watch.beats >= MemberOptions.PRIMED_BEATS
             || nowNanos - watch.observedNanos
@@ -84,8 +84,8 @@ final class LocalHealth {
   }
 
   /** A refutation is a sign of life; accusing again at once would only make a quarrel. */
-  private boolean hasJustDefended(Peer peer, long nowNanos) {
-    Watch watch = peer.watch;
+  private boolean hasJustDefended(RosterEntry peer, long nowNanos) {
+    PeerObservation watch = peer.watch;
     return watch != null
         && watch.defended
         && nowNanos - watch.defendedNanos < options.suspectSilenceNanosMin();
@@ -138,10 +138,10 @@ final class LocalHealth {
 
   private boolean hasStarted(long nowNanos) {
     long beats = (nowNanos - startNanos) / options.intervalNanos();
-    int observed = duties.observed().size();
+    int observed = assignments.observed().size();
     int primed = 0;
-    for (Peer peer : duties.observed()) {
-      Watch watch = peer.watch;
+    for (RosterEntry peer : assignments.observed()) {
+      PeerObservation watch = peer.watch;
       primed += watch != null && watch.beats >= MemberOptions.PRIMED_BEATS ? 1 : 0;
     }
     if (observed == 0) {
@@ -153,10 +153,10 @@ final class LocalHealth {
   }
 
   private boolean hasRecovered(long nowNanos) {
-    List<Peer> targets = duties.targets();
+    List<RosterEntry> targets = assignments.targets();
     int echoed = 0;
-    for (Peer peer : targets) {
-      Watch watch = peer.watch;
+    for (RosterEntry peer : targets) {
+      PeerObservation watch = peer.watch;
       echoed += watch != null && watch.echoedSequence >= recoverSequence ? 1 : 0;
     }
     if (2 * (echoed + 1) > targets.size() + 1) {
@@ -164,26 +164,26 @@ final class LocalHealth {
     }
     // Most may be down for good. After some beats one round trip shows that it is not this node; a
     // sole peer that is down never answers, and its silence is worth telling. To make anybody DEAD
-    // of silence takes a roll call besides.
+    // of silence takes a reachability check besides.
     boolean waited = nowNanos - recoverNanos >= RECOVERING_BEATS * options.intervalNanos();
     return waited && (echoed > 0 || targets.size() == 1);
   }
 
   /** With a single peer one cannot tell which of both is ill. */
   private boolean isDeaf(long nowNanos) {
-    for (Peer peer : duties.observed()) {
+    for (RosterEntry peer : assignments.observed()) {
       if (peer.silenceNanos(nowNanos) < options.suspectSilenceNanosMin()) {
         return false;
       }
     }
-    return duties.observed().size() >= 2;
+    return assignments.observed().size() >= 2;
   }
 
   private boolean isLossy() {
     double loss = 0;
     int observed = 0;
-    for (Peer peer : duties.observed()) {
-      Watch watch = peer.watch;
+    for (RosterEntry peer : assignments.observed()) {
+      PeerObservation watch = peer.watch;
       if (watch != null && watch.beats > 0) {
         loss += watch.loss;
         observed++;
@@ -196,8 +196,8 @@ final class LocalHealth {
     long interval = options.intervalNanos();
     int hearing = 0;
     int unheard = 0;
-    for (Peer peer : duties.targets()) {
-      Watch watch = peer.watch;
+    for (RosterEntry peer : assignments.targets()) {
+      PeerObservation watch = peer.watch;
       boolean heard = peer.heard && nowNanos - peer.heardNanos < HEARD_BEATS * interval;
       boolean settled = nowNanos - peer.stateNanos > (ECHO_LAG_MAX + 2) * interval;
       if (watch != null && heard && settled) {

@@ -5,7 +5,7 @@ import static io.phial.core.Bounds.check;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.NodeState;
+import io.phial.core.wire.RosterSyncEntry;
 import io.phial.core.wire.Rumour;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,26 +18,26 @@ import org.jspecify.annotations.Nullable;
  * The gossip membership of one node: a deterministic state machine. Not thread-safe.
  *
  * <p>Inputs are frames, probe results, lost connections and ticks, each with the time of a
- * monotonic clock; outputs go to the {@link MemberOutbox}. The same inputs give the same outputs.
- * {@code docs/membership.md} tells the whole story.
+ * monotonic clock; outputs go to the {@link MembershipActions}. The same inputs give the same
+ * outputs. {@code docs/membership.md} tells the whole story.
  */
 public final class Membership {
   private static final int GREETINGS_MAX = 16;
 
   private final MemberOptions options;
   private final RandomGenerator random;
-  private final MemberOutbox outbox;
-  private final Joining joining;
+  private final MembershipActions outbox;
+  private final JoinProtocol joining;
   private final Roster roster;
-  private final Voice voice;
-  private final Duties duties;
+  private final GossipSender gossipSender;
+  private final ObserverAssignments assignments;
   private final LocalHealth health;
-  private final RollCall rollCall;
-  private final Reach reach;
-  private final Judge judge;
-  private final FrailJudge frailJudge;
-  private final News news;
-  private final Pulse pulse;
+  private final ReachabilityCheck reachability;
+  private final ReachableShare reach;
+  private final NodeJudge judge;
+  private final LossyPeerDetector lossyPeers;
+  private final RumourHandler news;
+  private final HeartbeatExchange heartbeats;
   private final AntiEntropy antiEntropy;
   private boolean running;
   private boolean left;
@@ -50,23 +50,23 @@ public final class Membership {
       NodeInfo self,
       long incarnation,
       RandomGenerator random,
-      MemberOutbox outbox) {
+      MembershipActions outbox) {
     check(incarnation >= 0, "incarnation", "0 or more", incarnation);
     this.options = options;
     this.random = random;
     this.outbox = outbox;
     roster = new Roster(options, self, incarnation, outbox);
-    duties = new Duties(options, roster, outbox);
-    voice = new Voice(options, self, incarnation, roster, random, outbox);
-    health = new LocalHealth(options, duties);
-    rollCall = new RollCall(options, roster, voice, random);
-    reach = new Reach(options, roster, rollCall);
-    judge = new Judge(options, roster, voice, health, reach, outbox);
-    frailJudge = new FrailJudge(options, roster, voice, health, judge);
-    news = new News(options, roster, voice, judge, frailJudge, outbox);
-    pulse = new Pulse(options, roster, duties, voice, health);
-    antiEntropy = new AntiEntropy(options, roster, voice, random);
-    joining = new Joining(options, roster, voice, random);
+    assignments = new ObserverAssignments(options, roster, outbox);
+    gossipSender = new GossipSender(options, self, incarnation, roster, random, outbox);
+    health = new LocalHealth(options, assignments);
+    reachability = new ReachabilityCheck(options, roster, gossipSender, random);
+    reach = new ReachableShare(options, roster, reachability);
+    judge = new NodeJudge(options, roster, gossipSender, health, reach, outbox);
+    lossyPeers = new LossyPeerDetector(options, roster, gossipSender, health, judge);
+    news = new RumourHandler(options, roster, gossipSender, judge, lossyPeers, outbox);
+    heartbeats = new HeartbeatExchange(options, roster, assignments, gossipSender, health);
+    antiEntropy = new AntiEntropy(options, roster, gossipSender, random);
+    joining = new JoinProtocol(options, roster, gossipSender, random);
   }
 
   /** Begins to join by the given seeds (own address among them is ignored). */
@@ -85,8 +85,8 @@ public final class Membership {
     running = true;
     lastInputNanos = nowNanos;
     health.start(!joining.hasSeeds() && !more, nowNanos);
-    voice.health(health.ill().code);
-    pulse.start(nowNanos + random.nextLong(options.intervalNanos()));
+    gossipSender.health(health.ill().code);
+    heartbeats.start(nowNanos + random.nextLong(options.intervalNanos()));
     antiEntropy.start(nowNanos);
     joining.start(nowNanos);
   }
@@ -103,7 +103,7 @@ public final class Membership {
     }
     advance(nowNanos);
     if (frame instanceof Frame.ShortBeat shortBeat) {
-      Frame.Beat beat = pulse.expand(shortBeat, nowNanos);
+      Frame.Beat beat = heartbeats.expand(shortBeat, nowNanos);
       if (beat == null) {
         greet(from);
       } else {
@@ -112,7 +112,7 @@ public final class Membership {
     } else if (frame instanceof Frame.Spoken spoken) {
       onSpoken(from, spoken, frame instanceof Frame.Beat, nowNanos);
     }
-    voice.flush(nowNanos);
+    gossipSender.flush(nowNanos);
   }
 
   private void onSpoken(Endpoint from, Frame.Spoken frame, boolean echoWanted, long nowNanos) {
@@ -121,9 +121,10 @@ public final class Membership {
       onInquiry(from, inquiry);
       return;
     }
-    if (by.id().equals(voice.self().id())) {
-      if (frame instanceof Frame.Join join && !join.node().gossip().equals(voice.self().gossip())) {
-        outbox.idTaken(voice.self(), join.node());
+    if (by.id().equals(gossipSender.self().id())) {
+      if (frame instanceof Frame.Join join
+          && !join.node().gossip().equals(gossipSender.self().gossip())) {
+        outbox.idTaken(gossipSender.self(), join.node());
       }
       return;
     }
@@ -139,11 +140,11 @@ public final class Membership {
     } else if (frame instanceof Frame.Sync sync) {
       onStates(by, sync.states(), nowNanos);
     }
-    Peer peer = recognise(from, by, nowNanos);
+    RosterEntry peer = recognise(from, by, nowNanos);
     if (peer == null) {
       return;
     }
-    if (peer.state == MemberState.UNREACHABLE && !peer.observed && !peer.isFrailOnly()) {
+    if (peer.state == MemberState.UNREACHABLE && !peer.observed && !peer.isLossyOnly()) {
       // Its observers may have changed their minds unheard; its own word settles it.
       tellOff(peer, from, nowNanos);
     }
@@ -156,67 +157,68 @@ public final class Membership {
       for (Rumour rumour : gossiping.rumours()) {
         news.onRumour(by, from, rumour, nowNanos);
       }
-      duties.update(nowNanos);
+      assignments.update(nowNanos);
     }
   }
 
   /** A node that starts asks who is there, and hears if another one lives under its id. */
   private void onInquiry(Endpoint from, Frame.Inquiry inquiry) {
     NodeInfo owner = null;
-    if (inquiry.from().id().equals(voice.self().id())) {
-      owner = voice.self();
+    if (inquiry.from().id().equals(gossipSender.self().id())) {
+      owner = gossipSender.self();
     } else {
-      Peer known = roster.get(inquiry.from().id());
+      RosterEntry known = roster.get(inquiry.from().id());
       boolean lives =
           known != null && (known.state == MemberState.ALIVE || known.state == MemberState.SUSPECT);
       // An impaired node accuses nobody, so it may list crashed nodes as alive for ever.
       owner = lives && !isImpaired() ? known.node : null;
     }
-    Frame.InquiryReply reply = Discovery.answer(voice.speaker(), voice.self(), inquiry, owner);
+    Frame.InquiryReply reply =
+        PreJoinDiscovery.answer(gossipSender.speaker(), gossipSender.self(), inquiry, owner);
     if (reply.holder() != null) {
       outbox.idTaken(reply.holder(), inquiry.node());
     }
-    voice.send(from, reply);
+    gossipSender.send(from, reply);
   }
 
   private void onJoin(Endpoint from, Frame.Join join, long nowNanos) {
     Frame.Speaker by = join.from();
-    Peer known = roster.get(by.id());
+    RosterEntry known = roster.get(by.id());
     boolean stranger = known == null || by.birth() > known.birth;
-    Peer peer = news.onJoin(join.node(), by.birth(), by.incarnation(), nowNanos);
+    RosterEntry peer = news.onJoin(join.node(), by.birth(), by.incarnation(), nowNanos);
     if (peer != null && peer.watch != null) {
       // It asks because it knows nobody, or does not know this node's short name.
       peer.watch.acquainted = false;
       peer.watch.introducedSequence = -1;
     }
     if (stranger || peer == null) {
-      voice.reply(peer == null ? from : peer.node.gossip(), by.id(), nowNanos);
+      gossipSender.reply(peer == null ? from : peer.node.gossip(), by.id(), nowNanos);
     } else {
       // Not to where it was: it may come from elsewhere, with a clock that went back.
-      voice.replyShort(join.node().gossip(), peer);
+      gossipSender.replyShort(join.node().gossip(), peer);
     }
-    duties.update(nowNanos);
+    assignments.update(nowNanos);
   }
 
-  private void onStates(Frame.Speaker by, List<NodeState> states, long nowNanos) {
+  private void onStates(Frame.Speaker by, List<RosterSyncEntry> states, long nowNanos) {
     long before = antiEntropy.digest();
-    for (NodeState state : states) {
+    for (RosterSyncEntry state : states) {
       news.onState(by, state, nowNanos);
     }
     antiEntropy.onStates(before, nowNanos);
-    duties.update(nowNanos);
+    assignments.update(nowNanos);
   }
 
   /** The row of who speaks, brought up to date; null when it must not be listened to now. */
-  private @Nullable Peer recognise(Endpoint from, Frame.Speaker by, long nowNanos) {
-    Peer peer = roster.get(by.id());
+  private @Nullable RosterEntry recognise(Endpoint from, Frame.Speaker by, long nowNanos) {
+    RosterEntry peer = roster.get(by.id());
     if (peer == null) {
       greet(from);
       return null;
     }
     if (by.incarnation() < peer.incarnation && by.birth() < peer.birth) {
       // An earlier process of this name, or one whose clock went back.
-      voice.tell(from, new Rumour.Alive(peer.node, peer.birth, peer.incarnation));
+      gossipSender.tell(from, new Rumour.Alive(peer.node, peer.birth, peer.incarnation));
       return null;
     }
     if (by.birth() > peer.birth) {
@@ -239,69 +241,69 @@ public final class Membership {
   private void greet(Endpoint to) {
     if (greetings < GREETINGS_MAX) {
       greetings++;
-      voice.send(to, new Frame.Join(voice.speaker(), voice.self()));
+      gossipSender.send(to, new Frame.Join(gossipSender.speaker(), gossipSender.self()));
     }
   }
 
   /** Someone held gone speaks: it is told at once, and can return. */
-  private void tellOff(Peer peer, Endpoint to, long nowNanos) {
-    Watch watch = roster.watch(peer);
+  private void tellOff(RosterEntry peer, Endpoint to, long nowNanos) {
+    PeerObservation watch = roster.watch(peer);
     if (!watch.told || nowNanos - watch.toldNanos >= options.intervalNanos() / 2) {
       watch.told = true;
       watch.toldNanos = nowNanos;
-      voice.tell(to, News.gone(peer));
+      gossipSender.tell(to, RumourHandler.gone(peer));
     }
   }
 
-  private void onOther(Peer peer, Frame.Spoken frame, long nowNanos) {
+  private void onOther(RosterEntry peer, Frame.Spoken frame, long nowNanos) {
     if (frame instanceof Frame.Echo echo) {
       peer.health = (byte) echo.health();
-      pulse.onEcho(peer, echo.echoSequence(), echo.echoHoldNanos(), nowNanos);
+      heartbeats.onEcho(peer, echo.echoSequence(), echo.echoHoldNanos(), nowNanos);
     } else if (frame instanceof Frame.Gossip gossip) {
       peer.health = (byte) gossip.health();
     } else if (frame instanceof Frame.Call call) {
-      rollCall.onCall(peer, call.answer(), nowNanos);
+      reachability.onCall(peer, call.answer(), nowNanos);
     } else if (frame instanceof Frame.Digest digest) {
       antiEntropy.onDigest(peer, digest.digest(), nowNanos);
     } else if (frame instanceof Frame.Sync sync && sync.answer()) {
-      voice.sync(peer.node.gossip(), false);
+      gossipSender.sync(peer.node.gossip(), false);
     } else if (frame instanceof Frame.Leave) {
       onLeave(peer, nowNanos);
     }
   }
 
   private void onBeat(
-      Peer peer, Endpoint from, Frame.Beat beat, boolean echoWanted, long nowNanos) {
+      RosterEntry peer, Endpoint from, Frame.Beat beat, boolean echoWanted, long nowNanos) {
     peer.health = (byte) beat.health();
-    Watch watch = roster.watch(peer);
-    pulse.onEcho(peer, beat.echoSequence(), beat.echoHoldNanos(), nowNanos);
-    pulse.learn(peer, beat.from());
+    PeerObservation watch = roster.watch(peer);
+    heartbeats.onEcho(peer, beat.echoSequence(), beat.echoHoldNanos(), nowNanos);
+    heartbeats.learn(peer, beat.from());
     if (beat.sequence() <= watch.sequence) {
       return;
     }
-    duties.lookAtOnce(peer, nowNanos);
+    assignments.lookAtOnce(peer, nowNanos);
     long silence = peer.silenceNanos(nowNanos);
     boolean learn = peer.state == MemberState.ALIVE && peer.phi(nowNanos) < options.suspectPhi();
     watch.onBeat(beat.sequence(), nowNanos, learn, health.isDraining(nowNanos));
-    pulse.echo(peer, echoWanted);
+    heartbeats.echo(peer, echoWanted);
     news.tellEpitaph(peer);
     if (!peer.observed) {
       return;
     }
     judge.withdraw(peer);
-    if (peer.state == MemberState.UNREACHABLE && !peer.isFrailOnly()) {
+    if (peer.state == MemberState.UNREACHABLE && !peer.isLossyOnly()) {
       // It tells everybody that it is back, those too who do not observe it.
-      voice.tell(from, News.gone(peer));
+      gossipSender.tell(from, RumourHandler.gone(peer));
     }
     if (peer.state != MemberState.ALIVE) {
-      roster.relent(peer, peer.phi(nowNanos), Reasons.beatsAgain(silence), nowNanos);
+      roster.relent(peer, peer.phi(nowNanos), NodeReasonText.beatsAgain(silence), nowNanos);
     }
   }
 
-  private void onLeave(Peer peer, long nowNanos) {
-    roster.move(peer, MemberState.LEFT, 0, Reasons.goodbye(), nowNanos);
-    voice.passOn(News.gone(peer));
-    duties.update(nowNanos);
+  private void onLeave(RosterEntry peer, long nowNanos) {
+    roster.move(peer, MemberState.LEFT, 0, NodeReasonText.goodbye(), nowNanos);
+    gossipSender.passOn(RumourHandler.gone(peer));
+    assignments.update(nowNanos);
   }
 
   /** Takes the result of a probe. */
@@ -310,7 +312,7 @@ public final class Membership {
       return;
     }
     advance(nowNanos);
-    Peer peer = roster.get(nodeId);
+    RosterEntry peer = roster.get(nodeId);
     if (peer == null || peer.isGone() || !peer.observed) {
       return;
     }
@@ -318,9 +320,9 @@ public final class Membership {
       onAccepted(peer, nowNanos);
     } else if (result == ProbeResult.REFUSED && mayAccuseOfRefusal()) {
       judge.onRefused(peer, nowNanos);
-      duties.update(nowNanos);
+      assignments.update(nowNanos);
     }
-    voice.flush(nowNanos);
+    gossipSender.flush(nowNanos);
   }
 
   private boolean mayAccuseOfRefusal() {
@@ -329,10 +331,10 @@ public final class Membership {
     return ill != LocalHealth.Ill.STARTING && ill != LocalHealth.Ill.RECOVERING;
   }
 
-  private void onAccepted(Peer peer, long nowNanos) {
-    Watch watch = roster.watch(peer);
+  private void onAccepted(RosterEntry peer, long nowNanos) {
+    PeerObservation watch = roster.watch(peer);
     watch.closed = false;
-    Vote own = watch.votes.get(voice.self().id());
+    ObserverVote own = watch.votes.get(gossipSender.self().id());
     if (own != null && own.isRefused()) {
       judge.withdraw(peer);
       judge.judge(peer, nowNanos);
@@ -350,17 +352,17 @@ public final class Membership {
       return;
     }
     advance(nowNanos);
-    Peer peer = roster.get(nodeId);
+    RosterEntry peer = roster.get(nodeId);
     if (peer == null || peer.isGone() || !peer.observed) {
       return;
     }
-    Watch watch = roster.watch(peer);
+    PeerObservation watch = roster.watch(peer);
     // After a silence it may be the idle connection of a node that is cut off.
     watch.closed = closed && watch.silenceNanos(nowNanos) < options.suspectSilenceNanosMin();
     watch.closedNanos = nowNanos;
     judge.probe(peer, nowNanos);
     judge.toOtherObservers(
-        peer, new Rumour.ProbeRequest(peer.id(), peer.incarnation, voice.self().id()));
+        peer, new Rumour.ProbeRequest(peer.id(), peer.incarnation, gossipSender.self().id()));
   }
 
   /** Does what is due. Call every {@link MemberOptions#tickNanos}. */
@@ -370,25 +372,25 @@ public final class Membership {
     }
     advance(nowNanos);
     greetings = 0;
-    duties.update(nowNanos);
+    assignments.update(nowNanos);
     boolean wasImpaired = health.isImpaired();
-    health.update(pulse.nextSequence(), nowNanos);
-    voice.health(health.ill().code);
+    health.update(heartbeats.nextSequence(), nowNanos);
+    gossipSender.health(health.ill().code);
     if (wasImpaired && !health.isImpaired()) {
       antiEntropy.hurry(nowNanos);
     }
     // By index: a verdict may add to the list, and tidy() alone takes from it.
     for (int i = 0; i < roster.watches().size(); i++) {
-      Peer peer = roster.watches().get(i).peer;
+      RosterEntry peer = roster.watches().get(i).peer;
       judge.judge(peer, nowNanos);
-      frailJudge.judge(peer, nowNanos);
+      lossyPeers.judge(peer, nowNanos);
     }
-    duties.update(nowNanos);
-    rollCall.onTick(nowNanos);
-    pulse.beat(nowNanos);
+    assignments.update(nowNanos);
+    reachability.onTick(nowNanos);
+    heartbeats.beat(nowNanos);
     joining.onTick(nowNanos);
     antiEntropy.onTick(nowNanos);
-    voice.flush(nowNanos);
+    gossipSender.flush(nowNanos);
   }
 
   /** Notices when this node itself stood still since its last input. */
@@ -396,9 +398,9 @@ public final class Membership {
     long gap = nowNanos - lastInputNanos;
     lastInputNanos = nowNanos;
     if (gap > options.stallNanos()) {
-      health.recover(pulse.nextSequence(), nowNanos);
-      voice.health(health.ill().code);
-      for (Peer peer : roster.peers()) {
+      health.recover(heartbeats.nextSequence(), nowNanos);
+      gossipSender.health(health.ill().code);
+      for (RosterEntry peer : roster.peers()) {
         peer.shift(gap - options.tickNanos());
         if (peer.watch != null) {
           peer.watch.votes.clear();
@@ -415,9 +417,9 @@ public final class Membership {
     if (!running) {
       return;
     }
-    for (Peer peer : roster.peers()) {
+    for (RosterEntry peer : roster.peers()) {
       if (!peer.isGone()) {
-        voice.send(peer.node.gossip(), new Frame.Leave(voice.speaker()));
+        gossipSender.send(peer.node.gossip(), new Frame.Leave(gossipSender.speaker()));
       }
     }
     running = false;
@@ -429,15 +431,15 @@ public final class Membership {
     List<Member> members = new ArrayList<>();
     members.add(
         new Member(
-            voice.self(),
-            voice.incarnation(),
+            gossipSender.self(),
+            gossipSender.incarnation(),
             left ? MemberState.LEFT : MemberState.ALIVE,
             0,
             0,
             0,
             false,
             "this node" + (isImpaired() ? ", impaired: " + health.ill() : "")));
-    for (Peer peer : roster.peers()) {
+    for (RosterEntry peer : roster.peers()) {
       members.add(
           new Member(
               peer.node,
@@ -455,7 +457,7 @@ public final class Membership {
 
   /** This node's incarnation; grows when it refutes. */
   public long incarnation() {
-    return voice.incarnation();
+    return gossipSender.incarnation();
   }
 
   /** True while this node must not accuse anyone: starting, just stalled, or hearing nobody. */
@@ -479,12 +481,16 @@ public final class Membership {
   }
 
   /** How full its tables are. */
-  public MemberTables tables() {
+  public MembershipTableSizes tables() {
     int votes = 0;
     for (int i = 0; i < roster.watches().size(); i++) {
       votes = Math.max(votes, roster.watches().get(i).votes.size());
     }
-    return new MemberTables(
-        roster.peers().size(), roster.gone(), voice.rumours(), roster.watches().size(), votes);
+    return new MembershipTableSizes(
+        roster.peers().size(),
+        roster.gone(),
+        gossipSender.rumours(),
+        roster.watches().size(),
+        votes);
   }
 }

@@ -1,9 +1,9 @@
 package io.phial.core.member;
 
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.GossipedNodeState;
 import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.NodeState;
-import io.phial.core.wire.Standing;
+import io.phial.core.wire.RosterSyncEntry;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,49 +13,49 @@ import org.jspecify.annotations.Nullable;
 /** All nodes that are known, in the order in which they were met. */
 final class Roster {
   private final MemberOptions options;
-  private final MemberOutbox outbox;
-  private final Peer self;
-  private final Map<String, Peer> byId = new HashMap<>();
-  private final Map<Endpoint, Peer> byAddress = new HashMap<>();
+  private final MembershipActions outbox;
+  private final RosterEntry self;
+  private final Map<String, RosterEntry> byId = new HashMap<>();
+  private final Map<Endpoint, RosterEntry> byAddress = new HashMap<>();
 
   /** Itself first, then all others. */
-  private final List<Peer> all = new ArrayList<>();
+  private final List<RosterEntry> all = new ArrayList<>();
 
   /** Others about which more than the row is kept. */
-  private final List<Watch> watches = new ArrayList<>();
+  private final List<PeerObservation> watches = new ArrayList<>();
 
   private int expected = 1;
   private int gone;
   private long version;
   private long turnedAway;
 
-  Roster(MemberOptions options, NodeInfo node, long incarnation, MemberOutbox outbox) {
+  Roster(MemberOptions options, NodeInfo node, long incarnation, MembershipActions outbox) {
     this.options = options;
     this.outbox = outbox;
-    self = new Peer(node, incarnation, incarnation, 0);
+    self = new RosterEntry(node, incarnation, incarnation, 0);
     all.add(self);
   }
 
   /** This node's own row: for drawing observers only. */
-  Peer self() {
+  RosterEntry self() {
     return self;
   }
 
   /** Itself first, then all others. */
-  List<Peer> all() {
+  List<RosterEntry> all() {
     return all;
   }
 
   /** All others. */
-  List<Peer> peers() {
+  List<RosterEntry> peers() {
     return all.subList(1, all.size());
   }
 
-  List<Watch> watches() {
+  List<PeerObservation> watches() {
     return watches;
   }
 
-  @Nullable Peer get(String id) {
+  @Nullable RosterEntry get(String id) {
     return byId.get(id);
   }
 
@@ -79,12 +79,12 @@ final class Roster {
   }
 
   /** A new row; null when the roster is full. */
-  @Nullable Peer add(NodeInfo node, long birth, long incarnation, long nowNanos) {
+  @Nullable RosterEntry add(NodeInfo node, long birth, long incarnation, long nowNanos) {
     if (all.size() >= MemberOptions.NODES_MAX) {
       turnedAway++;
       return null;
     }
-    Peer peer = new Peer(node, birth, incarnation, nowNanos);
+    RosterEntry peer = new RosterEntry(node, birth, incarnation, nowNanos);
     byId.put(node.id(), peer);
     all.add(peer);
     expected++;
@@ -93,23 +93,23 @@ final class Roster {
   }
 
   /** A newly met node takes part from now on. */
-  void introduce(Peer peer) {
+  void introduce(RosterEntry peer) {
     outbox.event(
         new MemberEvent(peer.node, peer.incarnation, null, MemberState.ALIVE, 0, peer.reason()));
   }
 
   /** It is not silent: ALIVE, unless it is too hard to reach. */
-  void relent(Peer peer, double phi, String reason, long nowNanos) {
-    Watch watch = peer.watch;
-    if (peer.state == MemberState.UNREACHABLE && watch != null && watch.frailty.agreed) {
-      watch.frailty.sole = true;
+  void relent(RosterEntry peer, double phi, String reason, long nowNanos) {
+    PeerObservation watch = peer.watch;
+    if (peer.state == MemberState.UNREACHABLE && watch != null && watch.lossState.agreed) {
+      watch.lossState.sole = true;
     } else {
       move(peer, MemberState.ALIVE, phi, reason, nowNanos);
     }
   }
 
   /** A node was met that is gone already: no news. */
-  void bury(Peer peer, MemberState as, String reason) {
+  void bury(RosterEntry peer, MemberState as, String reason) {
     peer.state = as;
     peer.reason = reason;
     expected--;
@@ -119,7 +119,7 @@ final class Roster {
   }
 
   /** All transitions go through here. */
-  void move(Peer peer, MemberState to, double phi, String reason, long nowNanos) {
+  void move(RosterEntry peer, MemberState to, double phi, String reason, long nowNanos) {
     MemberState from = peer.state;
     if (from == to || (peer.isGone() && to != MemberState.ALIVE)) {
       throw new IllegalStateException("node=" + peer.id() + " from=" + from + " to=" + to);
@@ -144,14 +144,14 @@ final class Roster {
    *
    * @return who held the address before and still does by what is known here, or null
    */
-  @Nullable Peer settle(Peer peer) {
-    Peer before = byAddress.put(peer.node.gossip(), peer);
+  @Nullable RosterEntry settle(RosterEntry peer) {
+    RosterEntry before = byAddress.put(peer.node.gossip(), peer);
     boolean same = before == peer || before == null;
     return same || !before.node.gossip().equals(peer.node.gossip()) ? null : before;
   }
 
   /** A node is reached elsewhere now. */
-  void moveTo(Peer peer, NodeInfo node) {
+  void moveTo(RosterEntry peer, NodeInfo node) {
     if (byAddress.get(peer.node.gossip()) == peer) {
       byAddress.remove(peer.node.gossip());
     }
@@ -160,10 +160,10 @@ final class Roster {
   }
 
   /** More than the row is kept about this one from now on. */
-  Watch watch(Peer peer) {
-    Watch current = peer.watch;
+  PeerObservation watch(RosterEntry peer) {
+    PeerObservation current = peer.watch;
     if (current == null) {
-      current = new Watch(peer);
+      current = new PeerObservation(peer);
       peer.watch = current;
       watches.add(current);
     }
@@ -171,19 +171,19 @@ final class Roster {
   }
 
   /** The observers of a node; computed again only when the roster has changed. */
-  List<Peer> observersOf(Peer subject) {
-    Watch watch = subject == self ? selfWatch() : watch(subject);
+  List<RosterEntry> observersOf(RosterEntry subject) {
+    PeerObservation watch = subject == self ? selfWatch() : watch(subject);
     if (watch.observersVersion != version) {
       watch.observersVersion = version;
-      watch.observers = Observers.of(subject, all, options.observers());
+      watch.observers = ObserverSelection.of(subject, all, options.observers());
     }
     return watch.observers;
   }
 
-  private Watch selfWatch() {
-    Watch own = self.watch;
+  private PeerObservation selfWatch() {
+    PeerObservation own = self.watch;
     if (own == null) {
-      own = new Watch(self);
+      own = new PeerObservation(self);
       self.watch = own;
     }
     return own;
@@ -202,22 +202,22 @@ final class Roster {
   }
 
   /** What is told of a node. */
-  static NodeState state(Peer peer) {
-    Standing standing =
+  static RosterSyncEntry state(RosterEntry peer) {
+    GossipedNodeState standing =
         switch (peer.state) {
-          case ALIVE, SUSPECT -> Standing.ALIVE;
-          case UNREACHABLE -> Standing.UNREACHABLE;
-          case DEAD -> Standing.DEAD;
-          case LEFT -> Standing.LEFT;
+          case ALIVE, SUSPECT -> GossipedNodeState.ALIVE;
+          case UNREACHABLE -> GossipedNodeState.UNREACHABLE;
+          case DEAD -> GossipedNodeState.DEAD;
+          case LEFT -> GossipedNodeState.LEFT;
         };
-    return new NodeState(peer.node, peer.birth, peer.incarnation, standing, peer.evidence);
+    return new RosterSyncEntry(peer.node, peer.birth, peer.incarnation, standing, peer.evidence);
   }
 
   /** A digest of who takes part, the same for the same roster whatever its order. */
   long digest(long ownIncarnation) {
     long sum = mix(self.hash, ownIncarnation);
     for (int i = 1; i < all.size(); i++) {
-      Peer peer = all.get(i);
+      RosterEntry peer = all.get(i);
       if (!peer.isGone()) {
         sum += mix(peer.hash, peer.incarnation);
       }
@@ -226,12 +226,12 @@ final class Roster {
   }
 
   private static long mix(long hash, long incarnation) {
-    return Observers.draw(hash, incarnation);
+    return ObserverSelection.draw(hash, incarnation);
   }
 
   /** Forgets nodes that are gone for too long. */
   void forget(long nowNanos) {
-    for (Peer peer : List.copyOf(peers())) {
+    for (RosterEntry peer : List.copyOf(peers())) {
       long keep =
           peer.state == MemberState.DEAD
               ? MemberOptions.deadNanosMax()
@@ -243,13 +243,13 @@ final class Roster {
   }
 
   /** Makes room when too many are gone; the latest is still spoken of. */
-  private void forgetOldestBut(Peer latest) {
+  private void forgetOldestBut(RosterEntry latest) {
     if (gone <= MemberOptions.GONE_MAX) {
       return;
     }
-    Peer oldest = null;
+    RosterEntry oldest = null;
     for (int i = 1; i < all.size(); i++) {
-      Peer peer = all.get(i);
+      RosterEntry peer = all.get(i);
       boolean older = oldest == null || peer.stateNanos - oldest.stateNanos < 0;
       oldest = peer.isGone() && peer != latest && older ? peer : oldest;
     }
@@ -259,11 +259,11 @@ final class Roster {
     remove(oldest);
   }
 
-  private void remove(Peer peer) {
+  private void remove(RosterEntry peer) {
     byId.remove(peer.id());
     all.remove(peer);
     byAddress.remove(peer.node.gossip(), peer);
-    Watch watch = peer.watch;
+    PeerObservation watch = peer.watch;
     if (watch != null) {
       watches.remove(watch);
       peer.watch = null;

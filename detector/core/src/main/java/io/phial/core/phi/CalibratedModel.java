@@ -12,8 +12,8 @@ package io.phial.core.phi;
  * where R is the survival of loss runs and S* the survival of lateness of the client's classes in
  * its cohort, S* brought to 1 at the window's start and to 0 at its end. So P is continuous and
  * falls, and the same cut that counts an arrival prices a silence. Phi is -log10 P but where P
- * stands still, see {@link Plateau}. A beat takes no logarithm, a suspicion one, a deadline at most
- * one exponential.
+ * stands still, see {@link PhiBetweenBeats}. A beat takes no logarithm, a suspicion one, a deadline
+ * at most one exponential.
  */
 public final class CalibratedModel implements ArrivalModel {
   private static final double LN10 = Math.log(10);
@@ -21,47 +21,47 @@ public final class CalibratedModel implements ArrivalModel {
   private static final double PHI_PLAIN_MAX = 290;
   private static final double FIRST_DEVIATION = 0.1;
   private static final double OUTAGE_PHI = 2.5;
-  private static final float Z_EARLY = (float) LatenessScale.Z_MIN;
+  private static final float Z_EARLY = (float) LatenessBins.Z_MIN;
   // 73 years: no deadline lies further off, whatever threshold and interval.
   private static final long SILENCE_NANOS_MAX = Long.MAX_VALUE / 4;
 
   private final PhiOptions options;
-  private final Cohort cohort;
-  private final Schedule schedule;
-  private final Plateau plateau;
+  private final CohortStatistics cohort;
+  private final EstimateUpdater schedule;
+  private final PhiBetweenBeats plateau;
   private final long timingAtRest;
   private double lastThreshold = Double.NaN;
   private double lastSurvival;
 
   /** Creates a model over a cohort. */
-  public CalibratedModel(PhiOptions options, Cohort cohort) {
+  public CalibratedModel(PhiOptions options, CohortStatistics cohort) {
     this.options = options;
     this.cohort = cohort;
-    this.schedule = new Schedule(options);
-    this.plateau = new Plateau(cohort);
-    this.timingAtRest = EstimatorState.timing(0, (float) options.deviationNanosMin());
+    this.schedule = new EstimateUpdater(options);
+    this.plateau = new PhiBetweenBeats(cohort);
+    this.timingAtRest = EstimateLayout.timing(0, (float) options.deviationNanosMin());
   }
 
   @Override
   public void start(long[] state, int at, long intervalNanos, long nowNanos) {
     long interval = inRange(intervalNanos);
-    EstimatorState.last(state, at, nowNanos);
-    EstimatorState.interval(state, at, interval);
-    EstimatorState.timing(state, at, 0, schedule.bounded(FIRST_DEVIATION * interval, interval));
-    EstimatorState.counts(state, at, 0, 0, 0);
-    EstimatorState.unphased(state, at, true);
+    EstimateLayout.last(state, at, nowNanos);
+    EstimateLayout.interval(state, at, interval);
+    EstimateLayout.timing(state, at, 0, schedule.bounded(FIRST_DEVIATION * interval, interval));
+    EstimateLayout.counts(state, at, 0, 0, 0);
+    EstimateLayout.unphased(state, at, true);
   }
 
   @Override
   public void changeInterval(long[] state, int at, long intervalNanos, long nowNanos) {
     long interval = inRange(intervalNanos);
-    double ratio = (double) interval / EstimatorState.interval(state, at);
-    double deviation = schedule.bounded(EstimatorState.deviation(state, at) * ratio, interval);
-    EstimatorState.last(state, at, nowNanos);
-    EstimatorState.interval(state, at, interval);
-    EstimatorState.timing(state, at, 0, deviation);
-    EstimatorState.marks(state, at, 0);
-    EstimatorState.unphased(state, at, true);
+    double ratio = (double) interval / EstimateLayout.interval(state, at);
+    double deviation = schedule.bounded(EstimateLayout.deviation(state, at) * ratio, interval);
+    EstimateLayout.last(state, at, nowNanos);
+    EstimateLayout.interval(state, at, interval);
+    EstimateLayout.timing(state, at, 0, deviation);
+    EstimateLayout.marks(state, at, 0);
+    EstimateLayout.unphased(state, at, true);
   }
 
   /**
@@ -85,7 +85,7 @@ public final class CalibratedModel implements ArrivalModel {
    * the floor of the deviation from its time leaves its state as it is but for the last arrival.
    */
   private boolean isAtRest(long[] state, int at) {
-    return state[at + 2] == timingAtRest && state[at + 3] == EstimatorState.WITHOUT_LOSS;
+    return state[at + 2] == timingAtRest && state[at + 3] == EstimateLayout.WITHOUT_LOSS;
   }
 
   /**
@@ -99,15 +99,15 @@ public final class CalibratedModel implements ArrivalModel {
   @Override
   public void onArrival(long[] state, int at, long nowNanos, int beats, boolean learn) {
     long timing = state[at + 2];
-    long interval = EstimatorState.interval(state[at + 1]);
+    long interval = EstimateLayout.interval(state[at + 1]);
     float late = (float) (nowNanos - state[at] - interval);
-    float past = late - EstimatorState.base(timing);
+    float past = late - EstimateLayout.base(timing);
     float length = (float) interval;
     boolean usual = Math.abs(past) < 0.25f * length && beats <= 1;
-    if (usual && learn && (state[at + 3] & EstimatorState.MARKS) == 0) {
+    if (usual && learn && (state[at + 3] & EstimateLayout.MARKS) == 0) {
       // The common case: one beat, about when it was due.
-      float deviation = EstimatorState.deviation(timing);
-      RunSurvival runs = cohort.runs(state[at + 3]);
+      float deviation = EstimateLayout.deviation(timing);
+      LossRunSurvival runs = cohort.runs(state[at + 3]);
       LatenessSurvival lateness = cohort.lateness(length, deviation);
       schedule.usual(state, at, nowNanos, late, past, 0.5f * length);
       cohort.usual(runs, lateness, past / deviation, nowNanos);
@@ -120,21 +120,21 @@ public final class CalibratedModel implements ArrivalModel {
   }
 
   private void onOther(long[] state, int at, long nowNanos, int beats, boolean learn) {
-    if (EstimatorState.isUnphased(state, at)) {
-      EstimatorState.unphased(state, at, false);
-      if (nowNanos - EstimatorState.last(state, at) < 0) {
+    if (EstimateLayout.isUnphased(state, at)) {
+      EstimateLayout.unphased(state, at, false);
+      if (nowNanos - EstimateLayout.last(state, at) < 0) {
         // It had announced to be quiet for longer.
-        EstimatorState.last(state, at, nowNanos);
+        EstimateLayout.last(state, at, nowNanos);
       }
       schedule.anchor(state, at, nowNanos, 0);
       return;
     }
-    long interval = EstimatorState.interval(state, at);
+    long interval = EstimateLayout.interval(state, at);
     long window = window(pastDue(state, at, nowNanos), interval);
     double phi = cohort.runs(state[at + 3]).phi(window);
-    if (Pace.isFoundOut(state, at, nowNanos, beats, window, phi)) {
+    if (IntervalChangeDetector.isFoundOut(state, at, nowNanos, beats, window, phi)) {
       schedule.follow(state, at, nowNanos);
-    } else if (nowNanos - EstimatorState.last(state, at) < Schedule.BURST * interval) {
+    } else if (nowNanos - EstimateLayout.last(state, at) < EstimateUpdater.BURST * interval) {
       // Beats of one queue drained at once are one event, and their first has told it.
       onQueued(state, at, nowNanos, beats);
     } else if (!learn) {
@@ -152,8 +152,8 @@ public final class CalibratedModel implements ArrivalModel {
   }
 
   private void learnGap(long[] state, int at, long nowNanos, long window) {
-    long interval = EstimatorState.interval(state, at);
-    float deviation = EstimatorState.deviation(state, at);
+    long interval = EstimateLayout.interval(state, at);
+    float deviation = EstimateLayout.deviation(state, at);
     double residual = pastDue(state, at, nowNanos) - window * interval;
     LatenessSurvival lateness = cohort.lateness((float) interval, deviation);
     cohort.arrived(cohort.runs(state[at + 3]), lateness, window, residual / deviation, nowNanos);
@@ -166,17 +166,17 @@ public final class CalibratedModel implements ArrivalModel {
    * as having reached that far.
    */
   private void learnMistake(long[] state, int at, long nowNanos, long window) {
-    long interval = EstimatorState.interval(state, at);
+    long interval = EstimateLayout.interval(state, at);
     long threshold = deadlineNanos(state, at, options.learnPhi());
     long unlikely = deadlineNanos(state, at, options.learnPhi() + OUTAGE_PHI);
-    long limit = threshold + Schedule.OUTAGE_INTERVALS * interval;
+    long limit = threshold + EstimateUpdater.OUTAGE_INTERVALS * interval;
     limit = unlikely - limit > 0 ? unlikely : limit;
     if (nowNanos - limit <= 0) {
       learnGap(state, at, nowNanos, window);
       return;
     }
     LatenessSurvival lateness =
-        cohort.lateness((float) interval, EstimatorState.deviation(state, at));
+        cohort.lateness((float) interval, EstimateLayout.deviation(state, at));
     long reached = window(pastDue(state, at, limit), interval);
     cohort.outage(cohort.runs(state[at + 3]), lateness, reached, nowNanos);
   }
@@ -185,8 +185,8 @@ public final class CalibratedModel implements ArrivalModel {
   public static boolean isEarly(long[] state, int at, long nowNanos) {
     long silence = nowNanos - state[at];
     long timing = state[at + 2];
-    long late = silence - EstimatorState.interval(state[at + 1]);
-    return late - EstimatorState.base(timing) <= Z_EARLY * EstimatorState.deviation(timing);
+    long late = silence - EstimateLayout.interval(state[at + 1]);
+    return late - EstimateLayout.base(timing) <= Z_EARLY * EstimateLayout.deviation(timing);
   }
 
   /**
@@ -195,8 +195,8 @@ public final class CalibratedModel implements ArrivalModel {
    */
   static long earlyNanos(long[] state, int at) {
     long timing = state[at + 2];
-    float late = EstimatorState.base(timing) + (Z_EARLY - 1) * EstimatorState.deviation(timing);
-    return EstimatorState.interval(state[at + 1]) + (long) late;
+    float late = EstimateLayout.base(timing) + (Z_EARLY - 1) * EstimateLayout.deviation(timing);
+    return EstimateLayout.interval(state[at + 1]) + (long) late;
   }
 
   @Override
@@ -209,8 +209,8 @@ public final class CalibratedModel implements ArrivalModel {
   }
 
   private double phiAfter(long[] state, int at, long silence) {
-    long interval = EstimatorState.interval(state, at);
-    float deviation = EstimatorState.deviation(state, at);
+    long interval = EstimateLayout.interval(state, at);
+    float deviation = EstimateLayout.deviation(state, at);
     long base = base(state, at);
     long past = silence - interval - base;
     long half = interval >>> 1;
@@ -248,13 +248,13 @@ public final class CalibratedModel implements ArrivalModel {
   @Override
   public long deadlineNanos(long[] state, int at, double threshold) {
     if (!(threshold > 0)) {
-      return EstimatorState.last(state, at);
+      return EstimateLayout.last(state, at);
     }
-    long interval = EstimatorState.interval(state, at);
-    RunSurvival runs = cohort.runs(state[at + 3]);
+    long interval = EstimateLayout.interval(state, at);
+    LossRunSurvival runs = cohort.runs(state[at + 3]);
     long window = runs.lastBelow(threshold);
     if (window + 2 > SILENCE_NANOS_MAX / interval) {
-      return EstimatorState.last(state, at) + SILENCE_NANOS_MAX;
+      return EstimateLayout.last(state, at) + SILENCE_NANOS_MAX;
     }
     plateau.find(state, at, window, survival(threshold - runs.phi(window)));
     window = plateau.window;
@@ -262,13 +262,13 @@ public final class CalibratedModel implements ArrivalModel {
     double share = clamp((plateau.left - step) / (1 - step), 0, 1);
     long late = lateNanos(state, at, window, share);
     long silence = base(state, at) + (window + 1) * interval + late;
-    return EstimatorState.last(state, at) + Math.max(0, silence);
+    return EstimateLayout.last(state, at) + Math.max(0, silence);
   }
 
   /** Where in its window the share of S* is left, from the due time. */
   private long lateNanos(long[] state, int at, long window, double share) {
-    long interval = EstimatorState.interval(state, at);
-    float deviation = EstimatorState.deviation(state, at);
+    long interval = EstimateLayout.interval(state, at);
+    float deviation = EstimateLayout.deviation(state, at);
     long half = interval >>> 1;
     LatenessSurvival lateness = cohort.lateness((float) interval, deviation);
     double perDeviation = 1.0 / deviation;
@@ -290,12 +290,12 @@ public final class CalibratedModel implements ArrivalModel {
 
   /** How far the due time of the next beat is past, in nanoseconds; negative before it. */
   private static long pastDue(long[] state, int at, long nowNanos) {
-    long silence = Math.max(0, nowNanos - EstimatorState.last(state, at));
-    return silence - EstimatorState.interval(state, at) - base(state, at);
+    long silence = Math.max(0, nowNanos - EstimateLayout.last(state, at));
+    return silence - EstimateLayout.interval(state, at) - base(state, at);
   }
 
   private static long base(long[] state, int at) {
-    return (long) Math.max(0, EstimatorState.lead(state, at));
+    return (long) Math.max(0, EstimateLayout.lead(state, at));
   }
 
   private static long window(long past, long interval) {
@@ -304,43 +304,43 @@ public final class CalibratedModel implements ArrivalModel {
 
   @Override
   public void shift(long[] state, int at, long laterNanos) {
-    EstimatorState.last(state, at, EstimatorState.last(state, at) + laterNanos);
+    EstimateLayout.last(state, at, EstimateLayout.last(state, at) + laterNanos);
   }
 
   @Override
   public double beatsMissed(long[] state, int at, long nowNanos) {
-    long late = pastDue(state, at, nowNanos) - (long) EstimatorState.deviation(state, at);
-    return Math.max(0, Math.floorDiv(late, EstimatorState.interval(state, at)) + 1);
+    long late = pastDue(state, at, nowNanos) - (long) EstimateLayout.deviation(state, at);
+    return Math.max(0, Math.floorDiv(late, EstimateLayout.interval(state, at)) + 1);
   }
 
   @Override
   public double lossRate(long[] state, int at) {
-    return EstimatorState.loss(state, at);
+    return EstimateLayout.loss(state, at);
   }
 
   @Override
   public long lastArrivalNanos(long[] state, int at) {
-    return EstimatorState.last(state, at);
+    return EstimateLayout.last(state, at);
   }
 
   @Override
   public long intervalNanos(long[] state, int at) {
-    return EstimatorState.interval(state, at);
+    return EstimateLayout.interval(state, at);
   }
 
   @Override
   public boolean isFoundOut(long[] state, int at) {
-    return EstimatorState.isFoundOut(state, at);
+    return EstimateLayout.isFoundOut(state, at);
   }
 
   @Override
   public byte[] exported(long[] state, int at) {
-    return EstimateBytes.written(state, at);
+    return EstimateCodec.written(state, at);
   }
 
   @Override
   public boolean restore(long[] state, int at, byte[] exported, long nowNanos) {
-    return EstimateBytes.read(exported, state, at, nowNanos);
+    return EstimateCodec.read(exported, state, at, nowNanos);
   }
 
   private static long inRange(long intervalNanos) {

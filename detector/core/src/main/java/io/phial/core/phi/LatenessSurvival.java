@@ -4,13 +4,13 @@ package io.phial.core.phi;
  * How late beats are, in units of their client's own deviation: the survival S(z) of one class of
  * clients.
  *
- * <p>A product-limit estimate over the bins of {@link LatenessScale}. A prior speaks before the
+ * <p>A product-limit estimate over the bins of {@link LatenessBins}. A prior speaks before the
  * data: half a normal curve, half what the cohort's other classes saw. Where few data are left the
  * hazards are drawn towards a Pareto tail with Hill's estimate of its exponent (Hill 1975). S is
  * linear in z inside a bin, so both directions are closed forms without a logarithm.
  */
 final class LatenessSurvival {
-  private static final int BINS = LatenessScale.BINS;
+  private static final int BINS = LatenessBins.BINS;
   private static final double PRIOR_SIGMA = 1.25;
   private static final double TAIL_SHARE = 0.03;
   private static final double TAIL_COUNT = 10;
@@ -30,7 +30,7 @@ final class LatenessSurvival {
   final double[] seen = new double[BINS];
   private final double[] survival = new double[BINS + 1];
   private final double[] atRisk = new double[BINS + 1];
-  private final Freshness freshness;
+  private final TableRebuildPolicy freshness;
   private double alarmAt;
   private float alarmAtZ;
   private double alarmShare;
@@ -39,7 +39,7 @@ final class LatenessSurvival {
   private int usualMax;
   private boolean calm;
 
-  LatenessSurvival(Freshness freshness, double[] prior) {
+  LatenessSurvival(TableRebuildPolicy freshness, double[] prior) {
     this.freshness = freshness;
     refresh(prior);
   }
@@ -47,8 +47,8 @@ final class LatenessSurvival {
   private static double[] logWidth() {
     double[] width = new double[BINS];
     for (int b = 0; b < BINS; b++) {
-      double from = Math.abs(LatenessScale.edge(b)) + 1;
-      double to = Math.abs(LatenessScale.edge(b + 1)) + 1;
+      double from = Math.abs(LatenessBins.edge(b)) + 1;
+      double to = Math.abs(LatenessBins.edge(b + 1)) + 1;
       width[b] = Math.abs(Math.log(to / from));
     }
     return width;
@@ -57,8 +57,9 @@ final class LatenessSurvival {
   private static double[] normal() {
     double[] mass = new double[BINS];
     for (int b = 0; b < BINS; b++) {
-      double from = b == 0 ? 1 : Normal.survival(LatenessScale.edge(b) / PRIOR_SIGMA);
-      double to = b == BINS - 1 ? 0 : Normal.survival(LatenessScale.edge(b + 1) / PRIOR_SIGMA);
+      double from = b == 0 ? 1 : NormalDistribution.survival(LatenessBins.edge(b) / PRIOR_SIGMA);
+      double to =
+          b == BINS - 1 ? 0 : NormalDistribution.survival(LatenessBins.edge(b + 1) / PRIOR_SIGMA);
       mass[b] = Math.max(0, from - to);
     }
     return mass;
@@ -71,7 +72,7 @@ final class LatenessSurvival {
 
   /** A beat that came this late. */
   void arrived(double z) {
-    seen[LatenessScale.bin(z)]++;
+    seen[LatenessBins.bin(z)]++;
     freshness.counted(1);
     settle();
   }
@@ -88,7 +89,7 @@ final class LatenessSurvival {
 
   /** So many beats that are as {@link #isUsual} as this; true when {@link #settle} is due. */
   boolean usual(float z, int beats) {
-    seen[LatenessScale.bin(z)] += beats;
+    seen[LatenessBins.bin(z)] += beats;
     usual += beats;
     return usual >= usualMax;
   }
@@ -101,7 +102,7 @@ final class LatenessSurvival {
     calm = freshness.isCalm();
   }
 
-  Freshness freshness() {
+  TableRebuildPolicy freshness() {
     return freshness;
   }
 
@@ -130,17 +131,17 @@ final class LatenessSurvival {
       double hazard = Math.max(HAZARD_MIN, Math.min(HAZARD_MAX, events / risk));
       survival[b + 1] = survival[b] * (1 - hazard);
     }
-    int late = LatenessScale.ZERO;
+    int late = LatenessBins.ZERO;
     while (late < BINS && survival[late] > ALARM_SHARE) {
       late++;
     }
-    alarmAt = LatenessScale.edge(late);
+    alarmAt = LatenessBins.edge(late);
     alarmAtZ = (float) alarmAt;
     alarmShare = survival[late];
     while (late < BINS && survival[late] > FAR_SHARE) {
       late++;
     }
-    farAt = LatenessScale.edge(late);
+    farAt = LatenessBins.edge(late);
   }
 
   /** A lateness that about one beat in a hundred reaches. */
@@ -160,7 +161,7 @@ final class LatenessSurvival {
 
   private int tailStart() {
     double least = Math.max(TAIL_SHARE * atRisk[0], TAIL_COUNT);
-    int b = LatenessScale.ZERO;
+    int b = LatenessBins.ZERO;
     while (b < BINS && atRisk[b] > least) {
       b++;
     }
@@ -179,14 +180,14 @@ final class LatenessSurvival {
 
   /** S(z): 1 far below the due time, never rising, never 0. */
   double at(double z) {
-    if (z <= LatenessScale.Z_MIN) {
+    if (z <= LatenessBins.Z_MIN) {
       return 1;
     }
     // How far z lies from the edge of its bin that is nearer to 0, read off the bits.
-    long away = LatenessScale.away(z);
-    double part = LatenessScale.part(away);
-    int steps = LatenessScale.steps(away);
-    int near = z >= 0 ? LatenessScale.ZERO + steps : LatenessScale.ZERO - steps;
+    long away = LatenessBins.away(z);
+    double part = LatenessBins.part(away);
+    int steps = LatenessBins.steps(away);
+    int near = z >= 0 ? LatenessBins.ZERO + steps : LatenessBins.ZERO - steps;
     int far = z >= 0 ? near + 1 : near - 1;
     return far > BINS ? survival[BINS] : survival[near] + part * (survival[far] - survival[near]);
   }
@@ -204,7 +205,7 @@ final class LatenessSurvival {
       }
     }
     double part = (survival[low] - value) / (survival[low] - survival[high]);
-    double from = LatenessScale.edge(low);
-    return from + Math.max(0, Math.min(1, part)) * (LatenessScale.edge(high) - from);
+    double from = LatenessBins.edge(low);
+    return from + Math.max(0, Math.min(1, part)) * (LatenessBins.edge(high) - from);
   }
 }

@@ -11,7 +11,7 @@ package io.phial.core.phi;
 public final class SubjectEstimate {
   private static final long NO_SEQUENCE = Long.MIN_VALUE;
 
-  private final Cohort cohort;
+  private final CohortStatistics cohort;
   private final CalibratedModel model;
   private final long deviationNanosMin;
   private final long[] state = new long[ArrivalModel.WORDS];
@@ -35,7 +35,7 @@ public final class SubjectEstimate {
    * @param intervalNanos the agreed time between beats
    */
   public SubjectEstimate(PhiOptions options, long intervalNanos, long nowNanos) {
-    cohort = new Cohort(options);
+    cohort = new CohortStatistics(options);
     model = new CalibratedModel(options, cohort);
     deviationNanosMin = options.deviationNanosMin();
     model.start(state, 0, intervalNanos, nowNanos);
@@ -44,7 +44,7 @@ public final class SubjectEstimate {
 
   /** The state and the cohort, with all beats that were only noted. */
   private long[] upToDate() {
-    EstimatorState.last(state, 0, lastNanos - stalledNanos);
+    EstimateLayout.last(state, 0, lastNanos - stalledNanos);
     cohort.left((int) (countedSequence - sequence));
     return state;
   }

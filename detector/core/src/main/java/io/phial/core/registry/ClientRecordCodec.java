@@ -47,7 +47,7 @@ public final class ClientRecordCodec {
     byte[] estimator = record.estimator();
     bound("home", home.length, HOME_CHARS_MAX);
     bound("estimator", estimator.length, ArrivalModel.EXPORT_BYTES_MAX);
-    boolean hasTerms = !spec.terms().equals(IntervalTerms.NONE);
+    boolean hasTerms = !spec.terms().equals(IntervalRequest.NONE);
     ByteBuffer out =
         ByteBuffer.allocate(
             FIXED_BYTES
@@ -58,7 +58,7 @@ public final class ClientRecordCodec {
                 + zone.length
                 + estimator.length);
     out.put(VERSION).put((byte) ((spec.anonymous() ? ANONYMOUS : 0) | (hasTerms ? TERMS : 0)));
-    out.put((byte) code(spec.transport())).put((byte) Codes.of(record.verdict()));
+    out.put((byte) code(spec.transport())).put((byte) EnumCodes.of(record.verdict()));
     out.put((byte) spec.profile());
     out.putInt(spec.session()).putLong(spec.incarnation()).putLong(spec.intervalNanos());
     out.putLong(record.lastSeenEpochMillis()).putLong(record.quietUntilEpochMillis());
@@ -111,7 +111,7 @@ public final class ClientRecordCodec {
     long intervalNanos = in.getLong();
     long lastSeenEpochMillis = in.getLong();
     long quietUntilEpochMillis = in.getLong();
-    IntervalTerms terms = (flags & TERMS) != 0 ? terms(in) : IntervalTerms.NONE;
+    IntervalRequest terms = (flags & TERMS) != 0 ? terms(in) : IntervalRequest.NONE;
     String id = new String(part(in, IdArena.ID_CHARS_MAX), StandardCharsets.ISO_8859_1);
     String home = new String(part(in, HOME_CHARS_MAX), StandardCharsets.UTF_8);
     String zone = new String(part(in, ClientSpec.ZONE_CHARS_MAX), StandardCharsets.ISO_8859_1);
@@ -135,12 +135,12 @@ public final class ClientRecordCodec {
         spec, home, verdict, lastSeenEpochMillis, estimator, quietUntilEpochMillis);
   }
 
-  private static IntervalTerms terms(ByteBuffer in) throws MalformedRecordException {
+  private static IntervalRequest terms(ByteBuffer in) throws MalformedRecordException {
     int marks = in.get();
-    if (!IntervalTerms.isMarks(marks)) {
+    if (!IntervalRequest.isMarks(marks)) {
       throw malformed("no terms " + marks);
     }
-    return IntervalTerms.of(marks, in.getInt(), in.getShort() & 0xFFFF);
+    return IntervalRequest.of(marks, in.getInt(), in.getShort() & 0xFFFF);
   }
 
   private static byte[] part(ByteBuffer in, int bytesMax) throws MalformedRecordException {
@@ -169,10 +169,10 @@ public final class ClientRecordCodec {
   }
 
   private static Verdict verdict(int code) throws MalformedRecordException {
-    if (code < 0 || code >= Codes.VERDICT_COUNT) {
+    if (code < 0 || code >= EnumCodes.VERDICT_COUNT) {
       throw malformed("no verdict " + code);
     }
-    return Codes.verdict(code);
+    return EnumCodes.verdict(code);
   }
 
   private static MalformedRecordException malformed(String what) {

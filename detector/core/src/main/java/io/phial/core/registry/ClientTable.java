@@ -4,15 +4,15 @@ import io.phial.core.phi.ArrivalModel;
 
 /** The clients of a shard by row, by id and by session. */
 final class ClientTable {
-  static final int NONE = RecordTable.NONE;
+  static final int NONE = RowStorage.NONE;
 
   /** Rows moved and ids looked at in one call of {@link #compact}, each. */
   static final int COMPACT_BUDGET = 256;
 
-  private final Capacity capacity;
-  private final RecordTable records;
+  private final SharedCapacity capacity;
+  private final RowStorage records;
   private final IdArena ids = new IdArena();
-  private final Zones zones = new Zones();
+  private final ZoneNumbers zones = new ZoneNumbers();
   private final int seed;
   private final RowIndex byId;
   private final RowIndex bySession;
@@ -24,9 +24,9 @@ final class ClientTable {
   private int looked;
 
   /** As before, for a table that shares its places with others. */
-  ClientTable(int clientsMax, Capacity capacity, int seed) {
+  ClientTable(int clientsMax, SharedCapacity capacity, int seed) {
     this.capacity = capacity;
-    this.records = new RecordTable(clientsMax);
+    this.records = new RowStorage(clientsMax);
     this.seed = RowIndex.mix(seed);
     this.byId = new RowIndex(new ById());
     this.bySession = new RowIndex(new BySession());
@@ -56,7 +56,7 @@ final class ClientTable {
     }
   }
 
-  RecordTable records() {
+  RowStorage records() {
     return records;
   }
 
@@ -107,10 +107,10 @@ final class ClientTable {
 
   /** Takes over what a client declares anew; its id stays. */
   void declare(int row, ClientSpec spec) {
-    int flags = Flags.withProfile(records.flags(row), spec.profile());
-    flags = Flags.set(flags, Flags.TCP, spec.transport() == Transport.TCP);
-    flags = Flags.set(flags, Flags.ANONYMOUS, spec.anonymous());
-    flags = Flags.set(flags, Flags.DECLARED, spec.intervalNanos() > 0);
+    int flags = RowFlags.withProfile(records.flags(row), spec.profile());
+    flags = RowFlags.set(flags, RowFlags.TCP, spec.transport() == Transport.TCP);
+    flags = RowFlags.set(flags, RowFlags.ANONYMOUS, spec.anonymous());
+    flags = RowFlags.set(flags, RowFlags.DECLARED, spec.intervalNanos() > 0);
     records.flags(row, flags);
     int reference = records.idReference(row);
     ids.incarnation(reference, spec.incarnation());
@@ -127,7 +127,7 @@ final class ClientTable {
     if (before == session) {
       return;
     }
-    set(row, Flags.SEQUENCED, false);
+    set(row, RowFlags.SEQUENCED, false);
     if (before != 0) {
       bySession.remove(RowIndex.mix(before), row);
     }
@@ -177,15 +177,15 @@ final class ClientTable {
    */
   void compact(Moved moved) {
     ids.compact(COMPACT_BUDGET, idMoved);
-    if (records.rowsHeld() <= 2L * (records.size() + RecordTable.PAGE_ROWS)) {
+    if (records.rowsHeld() <= 2L * (records.size() + RowStorage.PAGE_ROWS)) {
       return;
     }
     records.releaseSpare();
     int highest = records.highestPage();
-    int first = highest << RecordTable.PAGE_BITS;
+    int first = highest << RowStorage.PAGE_BITS;
     int left = COMPACT_BUDGET;
-    for (int n = 0; n < RecordTable.PAGE_ROWS && left > 0 && records.inUse(highest) > 0; n++) {
-      compacted = compacted + 1 & RecordTable.PAGE_ROWS - 1;
+    for (int n = 0; n < RowStorage.PAGE_ROWS && left > 0 && records.inUse(highest) > 0; n++) {
+      compacted = compacted + 1 & RowStorage.PAGE_ROWS - 1;
       int row = first + compacted;
       if (records.isInUse(row)) {
         moved.onMoved(row, move(row));
@@ -218,11 +218,11 @@ final class ClientTable {
     return ids.zone(records.idReference(row));
   }
 
-  Zones zones() {
+  ZoneNumbers zones() {
     return zones;
   }
 
-  IntervalTerms terms(int row) {
+  IntervalRequest terms(int row) {
     return ids.terms(records.idReference(row));
   }
 
@@ -239,7 +239,7 @@ final class ClientTable {
   }
 
   void set(int row, int flag, boolean value) {
-    records.flags(row, Flags.set(records.flags(row), flag, value));
+    records.flags(row, RowFlags.set(records.flags(row), flag, value));
   }
 
   /** What the client declared, with the given interval. */
@@ -248,10 +248,10 @@ final class ClientTable {
         id(row),
         records.session(row),
         incarnation(row),
-        is(row, Flags.TCP) ? Transport.TCP : Transport.UDP,
+        is(row, RowFlags.TCP) ? Transport.TCP : Transport.UDP,
         intervalNanos,
-        is(row, Flags.ANONYMOUS),
-        Flags.profile(records.flags(row)),
+        is(row, RowFlags.ANONYMOUS),
+        RowFlags.profile(records.flags(row)),
         zones.name(zone(row)),
         terms(row));
   }

@@ -239,17 +239,17 @@ final class IdArena {
     page(reference).put(offset(reference) + ZONE, (byte) zone);
   }
 
-  IntervalTerms terms(int reference) {
+  IntervalRequest terms(int reference) {
     ByteBuffer page = page(reference);
     int at = offset(reference) + TERMS;
     int marks = page.get(at + 6);
     int natLimitSeconds = page.getShort(at + 4) & 0xFFFF;
     return marks == 0 && natLimitSeconds == 0
-        ? IntervalTerms.NONE
-        : IntervalTerms.of(marks, page.getInt(at), natLimitSeconds);
+        ? IntervalRequest.NONE
+        : IntervalRequest.of(marks, page.getInt(at), natLimitSeconds);
   }
 
-  void terms(int reference, IntervalTerms terms) {
+  void terms(int reference, IntervalRequest terms) {
     page(reference)
         .putInt(offset(reference) + TERMS, terms.declaredMillis())
         .putShort(offset(reference) + TERMS + 4, (short) terms.natLimitSeconds())

@@ -3,14 +3,14 @@ package io.phial.core.registry;
 import static io.phial.core.Bounds.check;
 
 import io.phial.core.phi.ArrivalModel;
-import io.phial.core.wire.Usage;
+import io.phial.core.wire.ClientTraits;
 import java.util.List;
 
 /**
  * What clients of one kind need: how often they may beat, how soon their death shall be known, and
  * how sure the judge has to be. Immutable.
  *
- * @param name 1 to {@value Usage#PROFILE_CHARS_MAX} lower-case letters, digits and dashes
+ * @param name 1 to {@value ClientTraits#PROFILE_CHARS_MAX} lower-case letters, digits and dashes
  * @param intervalNanosMin shortest interval that its clients are told
  * @param intervalNanosMax longest interval that its clients are told in the foreground
  * @param detectionNanos target: time from the last beat to DEAD; 0 when the interval that a client
@@ -81,7 +81,7 @@ public record Profile(
 
   /** True for a text that can name a profile. */
   public static boolean isName(String text) {
-    return Usage.isProfile(text);
+    return ClientTraits.isProfile(text);
   }
 
   /** True when the node chooses the interval of its clients. */

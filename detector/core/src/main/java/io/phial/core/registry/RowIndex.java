@@ -80,7 +80,7 @@ final class RowIndex {
   }
 
   /**
-   * The first row that may have a hash, or {@link RecordTable#NONE}; no record is looked at. It is
+   * The first row that may have a hash, or {@link RowStorage#NONE}; no record is looked at. It is
    * nearly always the one that {@link #find} finds.
    */
   int likely(int hash) {
@@ -91,10 +91,10 @@ final class RowIndex {
     while (segment[i] != EMPTY && (segment[i] & TAG_MASK) != tag) {
       i = i + 1 & mask;
     }
-    return segment[i] == EMPTY ? RecordTable.NONE : segment[i] >>> TAG_BITS;
+    return segment[i] == EMPTY ? RowStorage.NONE : segment[i] >>> TAG_BITS;
   }
 
-  /** The row of a key, or {@link RecordTable#NONE}. */
+  /** The row of a key, or {@link RowStorage#NONE}. */
   int find(int hash, String key) {
     int[] segment = directory[place(hash)];
     int mask = slots(segment) - 1;
@@ -102,7 +102,7 @@ final class RowIndex {
     for (int i = hash & mask; ; i = i + 1 & mask) {
       int entry = segment[i];
       if (entry == EMPTY) {
-        return RecordTable.NONE;
+        return RowStorage.NONE;
       }
       if ((entry & TAG_MASK) == tag && keys.isKey(entry >>> TAG_BITS, hash, key)) {
         return entry >>> TAG_BITS;
@@ -186,7 +186,7 @@ final class RowIndex {
   void remove(int hash, int row) {
     int[] segment = directory[place(hash)];
     int hole = slotOf(segment, hash, row);
-    if (hole != RecordTable.NONE) {
+    if (hole != RowStorage.NONE) {
       segment[segment.length - 2]--;
       shiftBack(segment, hole);
       if (size(segment) < JOINED_SIZE_MAX / 2) {
@@ -207,7 +207,7 @@ final class RowIndex {
     int i = hash & mask;
     while (segment[i] != wanted) {
       if (segment[i] == EMPTY) {
-        return RecordTable.NONE;
+        return RowStorage.NONE;
       }
       i = i + 1 & mask;
     }

@@ -13,11 +13,11 @@ import java.util.function.IntConsumer;
  * ShardOptions#stallNanos}, the excess is not counted, beats teach nothing and no verdict is given
  * until two ticks came on time, so that all that waited in the sockets is read first.
  *
- * <p>Bounds: {@link ShardOptions#clientsMax} rows, and the {@link Capacity}. When they are used up,
- * the client that has been DEAD or LEFT for longest makes room, without a verdict; when there is
- * none, the newcomer is refused and counted. A tick looks at {@value #DUE_PER_TICK} due rows at
- * most; the others follow in the next one. The memory of clients that left is given back bit by
- * bit, with the ticks.
+ * <p>Bounds: {@link ShardOptions#clientsMax} rows, and the {@link SharedCapacity}. When they are
+ * used up, the client that has been DEAD or LEFT for longest makes room, without a verdict; when
+ * there is none, the newcomer is refused and counted. A tick looks at {@value #DUE_PER_TICK} due
+ * rows at most; the others follow in the next one. The memory of clients that left is given back
+ * bit by bit, with the ticks.
  *
  * <p>A row is the handle of a client until it is dropped, or until {@link #onTick} moves it, which
  * it does only while less than half of some thousands of rows are in use. So do not keep a row
@@ -28,37 +28,37 @@ public final class Shard {
   public static final int NONE = -1;
 
   /** The longest quiet that a client can announce, in nanoseconds; a longer one is cut. */
-  public static final long QUIET_NANOS_MAX = Beats.QUIET_NANOS_MAX;
+  public static final long QUIET_NANOS_MAX = BeatHandler.QUIET_NANOS_MAX;
 
   private static final int DUE_PER_TICK = 20_000;
 
-  private final ShardClock clock;
+  private final PauseAwareClock clock;
   private final ClientTable clients;
-  private final RecordTable records;
+  private final RowStorage records;
   private final TimingWheel wheel;
-  private final Judge judge;
-  private final Pacing pacing;
-  private final Beats beats;
-  private final Registrations registrations;
+  private final ClientJudge judge;
+  private final IntervalAdjuster pacing;
+  private final BeatHandler beats;
+  private final RegistrationHandler registrations;
   private final TimingWheel.Due onDue = this::onDue;
   private final ClientTable.Moved onMoved;
 
   /** Creates an empty shard; starts nothing. */
   public Shard(ShardOptions options, VerdictSink sink, long nowNanos) {
-    this(options, Capacity.OWN, sink, nowNanos);
+    this(options, SharedCapacity.OWN, sink, nowNanos);
   }
 
   /** Creates an empty shard that shares its places with others; starts nothing. */
-  public Shard(ShardOptions options, Capacity capacity, VerdictSink sink, long nowNanos) {
-    this.clock = new ShardClock(options.tickNanos(), options.stallNanos(), nowNanos);
+  public Shard(ShardOptions options, SharedCapacity capacity, VerdictSink sink, long nowNanos) {
+    this.clock = new PauseAwareClock(options.tickNanos(), options.stallNanos(), nowNanos);
     int seed = (int) (nowNanos ^ nowNanos >>> 32);
     this.clients = new ClientTable(options.clientsMax(), capacity, seed);
     this.records = clients.records();
     this.wheel = new TimingWheel(records, options.tickNanos(), nowNanos);
-    this.judge = new Judge(options, sink, clients, wheel, clock);
-    this.pacing = new Pacing(clients, judge);
-    this.beats = new Beats(clock, clients, judge, pacing);
-    this.registrations = new Registrations(options, clock, clients, judge, pacing, beats);
+    this.judge = new ClientJudge(options, sink, clients, wheel, clock);
+    this.pacing = new IntervalAdjuster(clients, judge);
+    this.beats = new BeatHandler(clock, clients, judge, pacing);
+    this.registrations = new RegistrationHandler(options, clock, clients, judge, pacing, beats);
     this.onMoved = judge::moved;
   }
 
@@ -117,7 +117,7 @@ public final class Shard {
   /** True when the client of a row has beaten in its session: the counter cannot begin anew. */
   public boolean isSessionUsed(int row) {
     records.check(row);
-    return clients.is(row, Flags.SEQUENCED);
+    return clients.is(row, RowFlags.SEQUENCED);
   }
 
   /** Gives a client another session, in which its counter begins anew; not a beat. */
@@ -243,10 +243,15 @@ public final class Shard {
     clock.input(nowNanos);
     if (judge.verdict(row) != Verdict.LEFT) {
       judge.change(
-          row, Verdict.LEFT, Evidence.GOODBYE, Reason.goodbye(), clock.localNanos(), nowNanos);
+          row,
+          Verdict.LEFT,
+          Evidence.GOODBYE,
+          ClientReasonText.goodbye(),
+          clock.localNanos(),
+          nowNanos);
     }
     // Its session is over with it, also when it never beat.
-    clients.set(row, Flags.SEQUENCED, true);
+    clients.set(row, RowFlags.SEQUENCED, true);
   }
 
   /**
@@ -260,7 +265,7 @@ public final class Shard {
     clock.input(nowNanos);
     Verdict verdict = judge.verdict(row);
     if (verdict != Verdict.LEFT && verdict != Verdict.DEAD) {
-      String reason = Reason.gone(how);
+      String reason = ClientReasonText.gone(how);
       judge.change(row, Verdict.DEAD, Evidence.REPORTED, reason, clock.localNanos(), nowNanos);
     }
   }
@@ -321,12 +326,12 @@ public final class Shard {
   public ClientSnapshot snapshot(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
-    Reason.Numbers numbers = judge.numbers(row, clock.localNanos());
+    ClientReasonText.Numbers numbers = judge.numbers(row, clock.localNanos());
     Verdict verdict = judge.verdict(row);
     boolean isFinal = verdict == Verdict.DEAD || verdict == Verdict.LEFT;
     long suspectIn = judge.dueNanos(row, Verdict.ALIVE) - clock.localNanos();
     long deadIn = judge.dueNanos(row, Verdict.SUSPECT) - clock.localNanos();
-    if (verdict == Verdict.SUSPECT && clients.is(row, Flags.CLOSED)) {
+    if (verdict == Verdict.SUSPECT && clients.is(row, RowFlags.CLOSED)) {
       deadIn = records.deadline(row) - clock.localNanos();
     }
     boolean suspected = verdict == Verdict.SUSPECT || isFinal;
@@ -344,7 +349,7 @@ public final class Shard {
   }
 
   /** Chooses intervals anew while clients beat; as the shard, for one thread. */
-  public Pacing pacing() {
+  public IntervalAdjuster pacing() {
     return pacing;
   }
 
@@ -355,8 +360,8 @@ public final class Shard {
     long[] page = records.page(row);
     int at = records.at(row);
     ArrivalModel model = judge.model(row);
-    boolean declared = clients.is(row, Flags.DECLARED);
-    boolean known = declared || Flags.cadence(records.flags(row)) >= Cadence.KNOWN;
+    boolean declared = clients.is(row, RowFlags.DECLARED);
+    boolean known = declared || RowFlags.cadence(records.flags(row)) >= IntervalLearner.KNOWN;
     long quiet = model.lastArrivalNanos(page, at) - clock.localNanos();
     long silence = Math.max(0, -quiet);
     return new ClientRecord(
@@ -401,7 +406,7 @@ public final class Shard {
   public boolean isAnyHeardWithin(long nanos, long nowNanos) {
     clock.input(nowNanos);
     for (int row = 0; row < records.rowsBound(); row++) {
-      if (records.isInUse(row) && !clients.is(row, Flags.UNHEARD)) {
+      if (records.isInUse(row) && !clients.is(row, RowFlags.UNHEARD)) {
         long last = judge.lastArrivalNanos(row);
         long silence = clock.localNanos() - last;
         if (silence >= 0 && silence < nanos) {

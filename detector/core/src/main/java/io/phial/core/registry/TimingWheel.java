@@ -27,17 +27,17 @@ final class TimingWheel {
   private static final int HANDED_DOWN_MIN = 64;
   private static final int HANDED_DOWN_SHIFT = 7;
 
-  private final RecordTable table;
+  private final RowStorage table;
   private final long tickNanos;
   private final long startNanos;
   private final int[] heads = new int[FIRING + 1];
   private long tick;
 
-  TimingWheel(RecordTable table, long tickNanos, long startNanos) {
+  TimingWheel(RowStorage table, long tickNanos, long startNanos) {
     this.table = table;
     this.tickNanos = tickNanos;
     this.startNanos = startNanos;
-    Arrays.fill(heads, RecordTable.NONE);
+    Arrays.fill(heads, RowStorage.NONE);
   }
 
   /** Puts a row where its deadline says; it may be in the wheel already. */
@@ -61,7 +61,7 @@ final class TimingWheel {
     int head = heads[bucket];
     // A first row holds its bucket's number, inverted, in place of a previous row.
     table.links(row, head, headMark(bucket));
-    if (head != RecordTable.NONE) {
+    if (head != RowStorage.NONE) {
       table.links(head, table.next(head), row);
     }
     heads[bucket] = row;
@@ -75,18 +75,18 @@ final class TimingWheel {
   void remove(int row) {
     int next = table.next(row);
     int previous = table.previous(row);
-    if (previous == RecordTable.NONE) {
+    if (previous == RowStorage.NONE) {
       return;
     }
-    if (previous < RecordTable.NONE) {
+    if (previous < RowStorage.NONE) {
       heads[-2 - previous] = next;
     } else {
       table.links(previous, next, table.previous(previous));
     }
-    if (next != RecordTable.NONE) {
+    if (next != RowStorage.NONE) {
       table.links(next, table.next(next), previous);
     }
-    table.links(row, RecordTable.NONE, RecordTable.NONE);
+    table.links(row, RowStorage.NONE, RowStorage.NONE);
   }
 
   /** A record moved to another row: its place in the wheel moves with it. */
@@ -94,15 +94,15 @@ final class TimingWheel {
     int next = table.next(from);
     int previous = table.previous(from);
     table.links(to, next, previous);
-    if (previous < RecordTable.NONE) {
+    if (previous < RowStorage.NONE) {
       heads[-2 - previous] = to;
-    } else if (previous != RecordTable.NONE) {
+    } else if (previous != RowStorage.NONE) {
       table.links(previous, to, table.previous(previous));
     }
-    if (next != RecordTable.NONE) {
+    if (next != RowStorage.NONE) {
       table.links(next, table.next(next), to);
     }
-    table.links(from, RecordTable.NONE, RecordTable.NONE);
+    table.links(from, RowStorage.NONE, RowStorage.NONE);
   }
 
   /**
@@ -127,7 +127,7 @@ final class TimingWheel {
 
   private int fire(long nowNanos, int budget, Due due) {
     int seen = 0;
-    for (int row = heads[FIRING]; row != RecordTable.NONE && seen < budget; row = heads[FIRING]) {
+    for (int row = heads[FIRING]; row != RowStorage.NONE && seen < budget; row = heads[FIRING]) {
       seen++;
       remove(row);
       if (table.deadline(row) - nowNanos <= 0) {
@@ -142,8 +142,8 @@ final class TimingWheel {
   /** The slot of this tick fires; nothing was left of the tick before. */
   private void moveToFiring(int bucket) {
     int row = heads[bucket];
-    if (row != RecordTable.NONE) {
-      heads[bucket] = RecordTable.NONE;
+    if (row != RowStorage.NONE) {
+      heads[bucket] = RowStorage.NONE;
       heads[FIRING] = row;
       table.links(row, table.next(row), headMark(FIRING));
     }
@@ -161,7 +161,7 @@ final class TimingWheel {
 
   private void handDown(int bucket, int budget) {
     int row = heads[bucket];
-    for (int n = 0; n < budget && row != RecordTable.NONE; n++) {
+    for (int n = 0; n < budget && row != RowStorage.NONE; n++) {
       remove(row);
       place(row, tick);
       row = heads[bucket];

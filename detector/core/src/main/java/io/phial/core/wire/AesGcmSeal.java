@@ -77,7 +77,7 @@ public final class AesGcmSeal implements FrameSeal {
       counter = 0;
     }
     frame.put((byte) usedId).putLong(salt);
-    WireText.writeNumber(counter, frame);
+    WirePrimitives.writeNumber(counter, frame);
   }
 
   @Override
@@ -105,13 +105,13 @@ public final class AesGcmSeal implements FrameSeal {
   public ByteBuffer open(ByteBuffer frame, int frameStart, int sealStart)
       throws MalformedFrameException {
     ByteBuffer in = frame.duplicate().position(sealStart);
-    WireText.need(in, 1 + SALT_BYTES + 1 + TAG_BYTES);
+    WirePrimitives.need(in, 1 + SALT_BYTES + 1 + TAG_BYTES);
     GcmKey key = keys.get(in.get() & 0xFF);
     if (key == null) {
       throw new MalformedFrameException(Kind.WRONG_KEY, "no such key");
     }
     long life = in.getLong();
-    long number = WireText.readNumber(in, GcmKey.COUNTER_MAX);
+    long number = WirePrimitives.readNumber(in, GcmKey.COUNTER_MAX);
     int length = in.remaining();
     if (length < TAG_BYTES) {
       throw new MalformedFrameException("truncated");

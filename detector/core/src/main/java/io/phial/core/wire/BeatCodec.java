@@ -86,12 +86,12 @@ public final class BeatCodec {
 
   /** The session of a datagram of at least 4 bytes. */
   public static int session(byte[] data) {
-    return (int) Numbers.get(data, 0, 4);
+    return (int) ByteArrayNumbers.get(data, 0, 4);
   }
 
   /** The counter of a beat or goodbye, 0 to 65535. */
   public static int counter(byte[] data) {
-    return (int) Numbers.get(data, 4, 2);
+    return (int) ByteArrayNumbers.get(data, 4, 2);
   }
 
   /** True when the MAC of a datagram of this kind is right under its session's key. */
@@ -129,7 +129,8 @@ public final class BeatCodec {
         || longMac(key, DOMAIN_ANNOUNCEMENT, data, length) != SipHash.littleEndian(data, 6, 8)) {
       return -1;
     }
-    return (int) Math.min(SILENCE_MILLIS_MAX, Numbers.get(data, GOODBYE_BYTES, 4) & 0xffffffffL);
+    return (int)
+        Math.min(SILENCE_MILLIS_MAX, ByteArrayNumbers.get(data, GOODBYE_BYTES, 4) & 0xffffffffL);
   }
 
   /**
@@ -143,8 +144,9 @@ public final class BeatCodec {
           "silenceMillis must be 0 to " + SILENCE_MILLIS_MAX + ", was " + silenceMillis);
     }
     byte[] data = head(session, counter, ANNOUNCEMENT_BYTES);
-    Numbers.put(data, GOODBYE_BYTES, silenceMillis, 4);
-    Numbers.putLittleEndian(data, 6, longMac(key, DOMAIN_ANNOUNCEMENT, data, data.length), 8);
+    ByteArrayNumbers.put(data, GOODBYE_BYTES, silenceMillis, 4);
+    ByteArrayNumbers.putLittleEndian(
+        data, 6, longMac(key, DOMAIN_ANNOUNCEMENT, data, data.length), 8);
     return data;
   }
 
@@ -160,7 +162,7 @@ public final class BeatCodec {
 
   private static byte[] beat(SessionKey key, int session, int counter, int domain) {
     byte[] data = head(session, counter, BEAT_BYTES);
-    Numbers.putLittleEndian(data, 6, mac(key, domain, session, counter), 4);
+    ByteArrayNumbers.putLittleEndian(data, 6, mac(key, domain, session, counter), 4);
     return data;
   }
 
@@ -172,14 +174,14 @@ public final class BeatCodec {
     }
     byte[] data = head(session, counter, GOODBYE_BYTES + payload.length);
     System.arraycopy(payload, 0, data, GOODBYE_BYTES, payload.length);
-    Numbers.putLittleEndian(data, 6, longMac(key, DOMAIN_PAYLOAD, data, data.length), 8);
+    ByteArrayNumbers.putLittleEndian(data, 6, longMac(key, DOMAIN_PAYLOAD, data, data.length), 8);
     return data;
   }
 
   /** Encodes a goodbye; its counter is the next one, as if it were a beat. */
   public static byte[] goodbye(SessionKey key, int session, int counter) {
     byte[] data = head(session, counter, GOODBYE_BYTES);
-    Numbers.putLittleEndian(data, 6, mac(key, DOMAIN_GOODBYE, session, counter), 8);
+    ByteArrayNumbers.putLittleEndian(data, 6, mac(key, DOMAIN_GOODBYE, session, counter), 8);
     return data;
   }
 
@@ -194,7 +196,7 @@ public final class BeatCodec {
       SessionKey key, int session, int counter, int flags, int intervalMillis) {
     int info = (counter & 15) << 12 | (flags & 3) << 10 | IntervalCode.encode(intervalMillis);
     byte[] data = head(session, info, ACK_BYTES);
-    Numbers.putLittleEndian(data, 6, ackMac(key, session, counter, info), 4);
+    ByteArrayNumbers.putLittleEndian(data, 6, ackMac(key, session, counter, info), 4);
     return data;
   }
 
@@ -233,8 +235,8 @@ public final class BeatCodec {
 
   private static byte[] head(int session, int low, int length) {
     byte[] data = new byte[length];
-    Numbers.put(data, 0, session, 4);
-    Numbers.put(data, 4, low, 2);
+    ByteArrayNumbers.put(data, 0, session, 4);
+    ByteArrayNumbers.put(data, 4, low, 2);
     return data;
   }
 
@@ -260,9 +262,9 @@ public final class BeatCodec {
   private static long ackMac(SessionKey key, int session, int counter, int info) {
     byte[] input = new byte[9];
     input[0] = DOMAIN_ACK;
-    Numbers.put(input, 1, session, 4);
-    Numbers.put(input, 5, counter, 2);
-    Numbers.put(input, 7, info, 2);
+    ByteArrayNumbers.put(input, 1, session, 4);
+    ByteArrayNumbers.put(input, 5, counter, 2);
+    ByteArrayNumbers.put(input, 7, info, 2);
     return SipHash.hash(key.k0(), key.k1(), input, 0, input.length);
   }
 }

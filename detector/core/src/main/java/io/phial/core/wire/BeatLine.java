@@ -1,6 +1,6 @@
 package io.phial.core.wire;
 
-import static io.phial.core.wire.Usage.Mode.BACKGROUND;
+import static io.phial.core.wire.ClientTraits.Mode.BACKGROUND;
 
 import java.util.List;
 import java.util.StringJoiner;
@@ -31,14 +31,14 @@ public record BeatLine(
     boolean canPing,
     boolean canMove,
     boolean canFollow,
-    Usage usage,
+    ClientTraits usage,
     int silenceMillis) {
   /** Characters of a payload at most: {@value}. */
   public static final int PAYLOAD_CHARACTERS_MAX = 64;
 
   /** A line without a payload, of a client that understands no words of the node's own. */
   public BeatLine(String id, int intervalMillis, long incarnation) {
-    this(id, intervalMillis, incarnation, "", false, false, false, Usage.NONE, 0);
+    this(id, intervalMillis, incarnation, "", false, false, false, ClientTraits.NONE, 0);
   }
 
   /** True for a text that can be a payload; the empty one says nothing. */
@@ -73,10 +73,10 @@ public record BeatLine(
     if (!usage.profile().isEmpty()) {
       line.append(" profile=").append(usage.profile());
     }
-    if (usage.mode() != Usage.Mode.UNSAID) {
+    if (usage.mode() != ClientTraits.Mode.UNSAID) {
       line.append(" mode=").append(usage.mode() == BACKGROUND ? "background" : "foreground");
     }
-    if (usage.natLimitSeconds() != Usage.UNSAID) {
+    if (usage.natLimitSeconds() != ClientTraits.UNSAID) {
       line.append(" nat=").append(usage.natLimitSeconds()).append('s');
     }
     if (silenceMillis > 0) {
@@ -121,7 +121,7 @@ public record BeatLine(
     long incarnation = 0;
     String payload = "";
     List<String> can = List.of();
-    Usage usage = Usage.NONE;
+    ClientTraits usage = ClientTraits.NONE;
     long silenceMillis = 0;
     for (int i = 0; i < words.length; i++) {
       String word = words[i];
@@ -153,11 +153,11 @@ public record BeatLine(
         }
       } else if (word.startsWith("can=")) {
         can = List.of(word.substring(equals + 1).split(",", -1));
-      } else if (UsageText.isKey(word.substring(0, equals))) {
+      } else if (ClientTraitsText.isKey(word.substring(0, equals))) {
         String value = word.substring(equals + 1);
-        Usage said = UsageText.parse(word.substring(0, equals), value);
+        ClientTraits said = ClientTraitsText.parse(word.substring(0, equals), value);
         if (said == null) {
-          return bad(UsageText.bound(word.substring(0, equals)));
+          return bad(ClientTraitsText.bound(word.substring(0, equals)));
         }
         usage = said.after(usage);
       } else if (equals == 0) {

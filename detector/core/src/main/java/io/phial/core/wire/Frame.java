@@ -8,8 +8,8 @@ public sealed interface Frame
     permits Frame.Spoken,
         Frame.ShortBeat,
         ForwardedBeats,
-        ForwardedWord,
-        ForwardedSilence,
+        ForwardedPayload,
+        ForwardedSilenceAnnouncement,
         UnknownSessions,
         NewIntervals {
   /** Most rumours in one frame. */
@@ -127,14 +127,14 @@ public sealed interface Frame
    *
    * @param states the sender first, then as many rows as fit
    */
-  record JoinReply(Speaker from, List<NodeState> states) implements Spoken {}
+  record JoinReply(Speaker from, List<RosterSyncEntry> states) implements Spoken {}
 
   /**
    * The sender's whole roster, over a connection.
    *
    * @param answer true when the receiver's roster is wanted in return
    */
-  record Sync(Speaker from, boolean answer, List<NodeState> states) implements Spoken {}
+  record Sync(Speaker from, boolean answer, List<RosterSyncEntry> states) implements Spoken {}
 
   /** The sender goes for good. */
   record Leave(Speaker from) implements Spoken {}

@@ -41,7 +41,7 @@ public final class FrameCodec {
 
   /** A codec with the plain seal of this cluster. */
   public FrameCodec(String clusterLabel) {
-    this(clusterLabel, new LabelSeal(clusterLabel));
+    this(clusterLabel, new ChecksumSeal(clusterLabel));
   }
 
   /**
@@ -61,7 +61,7 @@ public final class FrameCodec {
 
   /** The plain seal of a cluster: keeps out accidents, not attackers. Thread-safe. */
   public static FrameSeal plainSeal(String clusterLabel) {
-    return new LabelSeal(clusterLabel);
+    return new ChecksumSeal(clusterLabel);
   }
 
   /**
@@ -78,7 +78,7 @@ public final class FrameCodec {
       out.put((byte) (seal.kind() << 4 | VERSION)).putShort(fence);
       seal.begin(out);
       int bodyStart = out.position();
-      FrameBodies.write(frame, out);
+      FrameBodyCodec.write(frame, out);
       seal.seal(out, start, bodyStart);
     } catch (BufferOverflowException e) {
       out.position(start);
@@ -107,7 +107,7 @@ public final class FrameCodec {
         throw new MalformedFrameException(Kind.FOREIGN, "another cluster");
       }
       ByteBuffer body = sealOf(in.get(start)).open(in, start, start + HEADER_BYTES);
-      Frame frame = FrameBodies.read(body.order(ByteOrder.BIG_ENDIAN));
+      Frame frame = FrameBodyCodec.read(body.order(ByteOrder.BIG_ENDIAN));
       if (body.hasRemaining()) {
         throw new MalformedFrameException("bytes after the end");
       }

@@ -66,8 +66,8 @@ final class GcmKey {
 
   private Cipher ready(Cipher cipher, int mode, long salt, long counter)
       throws GeneralSecurityException {
-    Numbers.put(nonce, 0, salt, SALT_BYTES);
-    Numbers.put(nonce, SALT_BYTES, counter, COUNTER_BYTES);
+    ByteArrayNumbers.put(nonce, 0, salt, SALT_BYTES);
+    ByteArrayNumbers.put(nonce, SALT_BYTES, counter, COUNTER_BYTES);
     cipher.init(mode, key, new GCMParameterSpec(8 * TAG_BYTES, nonce));
     return cipher;
   }

@@ -12,7 +12,7 @@ import java.util.Arrays;
  * sender waits for its answer. If a line end follows later, it only completes the answer. If a
  * blank follows, the message goes on as a line with arguments that has been answered in part. So
  * what is answered to a valid stream does not depend on its chunks; only the calls do, by one
- * {@link LineSink#onBeat} that precedes its {@link LineSink#onBeatLine}.
+ * {@link LineParserListener#onBeat} that precedes its {@link LineParserListener#onBeatLine}.
  *
  * <p>A point at the beginning of a message is a whole beat of its own, once the stream has beaten.
  */
@@ -89,7 +89,7 @@ public final class LineParser {
    * @return false when nothing more is read from this stream: after a goodbye, GONE, or too many
    *     errors
    */
-  public boolean accept(byte[] chunk, int from, int chunkLength, LineSink sink) {
+  public boolean accept(byte[] chunk, int from, int chunkLength, LineParserListener sink) {
     for (int i = from; i < from + chunkLength && !ended; i++) {
       take(chunk[i], sink);
     }
@@ -101,7 +101,7 @@ public final class LineParser {
     return !ended;
   }
 
-  private void take(byte b, LineSink sink) {
+  private void take(byte b, LineParserListener sink) {
     if (discarding) {
       discard(b, sink);
     } else if (b == '\n') {
@@ -122,7 +122,7 @@ public final class LineParser {
   }
 
   /** Beyond the limit nothing is kept, and every further limit's worth is another error. */
-  private void discard(byte b, LineSink sink) {
+  private void discard(byte b, LineParserListener sink) {
     if (b == '\n') {
       discarding = false;
     } else if (++discarded % LINE_BYTES_MAX == 0) {
@@ -130,7 +130,7 @@ public final class LineParser {
     }
   }
 
-  private void append(byte b, LineSink sink) {
+  private void append(byte b, LineParserListener sink) {
     lineEndOwed = false;
     if (length == LINE_BYTES_MAX) {
       startMessage();
@@ -145,7 +145,7 @@ public final class LineParser {
     line[length++] = b;
   }
 
-  private void endBeat(LineSink sink) {
+  private void endBeat(LineParserListener sink) {
     greeted = true;
     if (!acked) {
       sink.onBeat();
@@ -153,7 +153,7 @@ public final class LineParser {
     startMessage();
   }
 
-  private void endLine(LineSink sink) {
+  private void endLine(LineParserListener sink) {
     if (lineEndOwed || isBeat()) {
       if (!lineEndOwed) {
         endBeat(sink);
@@ -182,7 +182,7 @@ public final class LineParser {
     }
   }
 
-  private void beatLine(String arguments, boolean wasAcked, LineSink sink) {
+  private void beatLine(String arguments, boolean wasAcked, LineParserListener sink) {
     if (arguments.isEmpty()) {
       greeted = true;
       if (!wasAcked) {
@@ -200,7 +200,7 @@ public final class LineParser {
     }
   }
 
-  private void gone(String text, LineSink sink) {
+  private void gone(String text, LineParserListener sink) {
     String how = text.substring("GONE".length()).strip();
     if (how.length() > GONE_CHARACTERS_MAX || !how.chars().allMatch(c -> c >= ' ' && c < 127)) {
       fail("GONE must be followed by at most " + GONE_CHARACTERS_MAX + " characters", false, sink);
@@ -222,7 +222,7 @@ public final class LineParser {
     return text.substring(from, to);
   }
 
-  private void fail(String reason, boolean oversized, LineSink sink) {
+  private void fail(String reason, boolean oversized, LineParserListener sink) {
     ended = ++errors >= errorsMax;
     sink.onError(reason, oversized);
   }

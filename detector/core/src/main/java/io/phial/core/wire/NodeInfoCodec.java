@@ -40,8 +40,8 @@ public final class NodeInfoCodec {
    */
   public static void write(NodeInfo node, ByteBuffer out) {
     check(node);
-    WireText.writeId(node.id(), out);
-    WireText.writeText(node.zone(), out);
+    WirePrimitives.writeId(node.id(), out);
+    WirePrimitives.writeText(node.zone(), out);
     out.putShort((short) node.capacity());
     writeEndpoint(node.gossip(), "", out);
     writeEndpoint(node.tcp(), node.gossip().host(), out);
@@ -63,9 +63,9 @@ public final class NodeInfoCodec {
 
   /** Reads a node; every length is checked before it is used. */
   public static NodeInfo read(ByteBuffer in) throws MalformedFrameException {
-    String id = WireText.readId(in);
-    String zone = WireText.readText(in, ZONE_CHARS_MAX);
-    WireText.need(in, 2);
+    String id = WirePrimitives.readId(in);
+    String zone = WirePrimitives.readText(in, ZONE_CHARS_MAX);
+    WirePrimitives.need(in, 2);
     int capacity = in.getShort() & 0xFFFF;
     if (capacity < 1 || capacity > CAPACITY_MAX) {
       throw new MalformedFrameException("bad capacity");
@@ -103,7 +103,7 @@ public final class NodeInfoCodec {
       out.put((byte) IPV4_HOST).putInt((int) ipv4);
     } else {
       out.put((byte) TEXT_HOST);
-      WireText.writeText(host, out);
+      WirePrimitives.writeText(host, out);
     }
     out.putShort((short) endpoint.port());
   }
@@ -111,7 +111,7 @@ public final class NodeInfoCodec {
   private static Endpoint readEndpoint(ByteBuffer in, String hostBefore)
       throws MalformedFrameException {
     String host = readHost(in, hostBefore);
-    WireText.need(in, 2);
+    WirePrimitives.need(in, 2);
     int port = in.getShort() & 0xFFFF;
     if (host.isEmpty() || port == 0) {
       throw new MalformedFrameException("bad endpoint");
@@ -120,17 +120,17 @@ public final class NodeInfoCodec {
   }
 
   private static String readHost(ByteBuffer in, String hostBefore) throws MalformedFrameException {
-    WireText.need(in, 1);
+    WirePrimitives.need(in, 1);
     return switch (in.get()) {
       case SAME_HOST -> hostBefore;
       case IPV4_HOST -> readIpv4(in);
-      case TEXT_HOST -> WireText.readText(in, HOST_CHARS_MAX);
+      case TEXT_HOST -> WirePrimitives.readText(in, HOST_CHARS_MAX);
       default -> throw new MalformedFrameException("bad host tag");
     };
   }
 
   private static String readIpv4(ByteBuffer in) throws MalformedFrameException {
-    WireText.need(in, 4);
+    WirePrimitives.need(in, 4);
     int address = in.getInt();
     return (address >>> 24)
         + "."

@@ -1,15 +1,16 @@
 package io.phial.core.wire;
 
-import io.phial.core.wire.Registration.Challenge;
-import io.phial.core.wire.Registration.Hello;
-import io.phial.core.wire.Registration.Refused;
-import io.phial.core.wire.Registration.Welcome;
+import io.phial.core.wire.RegistrationMessage.Challenge;
+import io.phial.core.wire.RegistrationMessage.Hello;
+import io.phial.core.wire.RegistrationMessage.Refused;
+import io.phial.core.wire.RegistrationMessage.Welcome;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what {@link Registration} writes; strict, so that there is one encoding of each message.
+ * Reads what {@link RegistrationMessage} writes; strict, so that there is one encoding of each
+ * message.
  */
 final class RegistrationCodec {
   private static final int MAGIC = 'P' << 8 | 'H';
@@ -18,28 +19,28 @@ final class RegistrationCodec {
   private static final int LIMIT = 0x40;
   private static final int ZONE = 0x20;
   // By their codes on the wire.
-  private static final List<Usage.Mode> MODES =
-      List.of(Usage.Mode.UNSAID, Usage.Mode.FOREGROUND, Usage.Mode.BACKGROUND);
+  private static final List<ClientTraits.Mode> MODES =
+      List.of(ClientTraits.Mode.UNSAID, ClientTraits.Mode.FOREGROUND, ClientTraits.Mode.BACKGROUND);
 
   private RegistrationCodec() {}
 
   static byte[] head(int type, long nonce, int length) {
     byte[] data = new byte[length];
-    Numbers.put(data, 4, MAGIC, 2);
-    data[6] = Registration.VERSION;
+    ByteArrayNumbers.put(data, 4, MAGIC, 2);
+    data[6] = RegistrationMessage.VERSION;
     data[7] = (byte) type;
-    Numbers.put(data, 8, nonce, 8);
+    ByteArrayNumbers.put(data, 8, nonce, 8);
     return data;
   }
 
-  static @Nullable Registration decode(byte[] data, int length) {
+  static @Nullable RegistrationMessage decode(byte[] data, int length) {
     if (length < 21
-        || Numbers.get(data, 0, 4) != 0
-        || Numbers.get(data, 4, 2) != MAGIC
-        || data[6] != Registration.VERSION) {
+        || ByteArrayNumbers.get(data, 0, 4) != 0
+        || ByteArrayNumbers.get(data, 4, 2) != MAGIC
+        || data[6] != RegistrationMessage.VERSION) {
       return null;
     }
-    long nonce = Numbers.get(data, 8, 8);
+    long nonce = ByteArrayNumbers.get(data, 8, 8);
     return switch (data[7]) {
       case 1 -> hello(nonce, data, length);
       case 2 -> challenge(nonce, data, length);
@@ -50,16 +51,17 @@ final class RegistrationCodec {
   }
 
   private static @Nullable Hello hello(long nonce, byte[] data, int length) {
-    if (length < Registration.HELLO_BYTES_MIN || length > Registration.HELLO_BYTES_MAX) {
+    if (length < RegistrationMessage.HELLO_BYTES_MIN
+        || length > RegistrationMessage.HELLO_BYTES_MAX) {
       return null;
     }
     int idLength = data[36] & 0xff;
-    Usage usage = usage(data, 37 + idLength, length);
+    ClientTraits usage = usage(data, 37 + idLength, length);
     if (usage == null) {
       return null;
     }
     int end = 37 + idLength + usageBytes(usage);
-    if (length != Math.max(end, Registration.HELLO_BYTES_MIN)) {
+    if (length != Math.max(end, RegistrationMessage.HELLO_BYTES_MIN)) {
       return null;
     }
     for (int i = end; i < length; i++) {
@@ -68,30 +70,31 @@ final class RegistrationCodec {
       }
     }
     String id = new String(data, 37, idLength, StandardCharsets.ISO_8859_1);
-    long incarnation = Numbers.get(data, 24, 8);
-    long intervalMillis = Numbers.get(data, 32, 4);
+    long incarnation = ByteArrayNumbers.get(data, 24, 8);
+    long intervalMillis = ByteArrayNumbers.get(data, 32, 4);
     boolean valid =
         incarnation >= 0 && ClientIds.isInterval(intervalMillis) && ClientIds.isValid(id);
     return valid
-        ? new Hello(nonce, Numbers.get(data, 16, 8), incarnation, (int) intervalMillis, id, usage)
+        ? new Hello(
+            nonce, ByteArrayNumbers.get(data, 16, 8), incarnation, (int) intervalMillis, id, usage)
         : null;
   }
 
   /** Bytes that a usage takes at the end of a hello. */
-  static int usageBytes(Usage usage) {
+  static int usageBytes(ClientTraits usage) {
     int zone = usage.zone().isEmpty() ? 0 : 1 + usage.zone().length();
     return usage.isSaid() ? USAGE_BYTES + usage.profile().length() + zone : 0;
   }
 
   /** Marks and mode 1, limit 2, length of the profile 1, profile; length of the zone 1, zone. */
-  static void writeUsage(Usage usage, byte[] data, int at) {
+  static void writeUsage(ClientTraits usage, byte[] data, int at) {
     if (usage.isSaid()) {
       byte[] profile = usage.profile().getBytes(StandardCharsets.US_ASCII);
       int limit = usage.natLimitSeconds();
       byte[] zone = usage.zone().getBytes(StandardCharsets.US_ASCII);
-      int marks = SAID | (limit == Usage.UNSAID ? 0 : LIMIT) | (zone.length == 0 ? 0 : ZONE);
+      int marks = SAID | (limit == ClientTraits.UNSAID ? 0 : LIMIT) | (zone.length == 0 ? 0 : ZONE);
       data[at] = (byte) (marks | MODES.indexOf(usage.mode()));
-      Numbers.put(data, at + 1, Math.max(0, limit), 2);
+      ByteArrayNumbers.put(data, at + 1, Math.max(0, limit), 2);
       data[at + 3] = (byte) profile.length;
       System.arraycopy(profile, 0, data, at + USAGE_BYTES, profile.length);
       if (zone.length > 0) {
@@ -103,26 +106,26 @@ final class RegistrationCodec {
   }
 
   /** The usage at the end of a hello, or null when it is malformed. */
-  private static @Nullable Usage usage(byte[] data, int at, int length) {
+  private static @Nullable ClientTraits usage(byte[] data, int at, int length) {
     if (at >= length || data[at] == 0) {
-      return Usage.NONE;
+      return ClientTraits.NONE;
     }
     int mode = data[at] & 0xff & ~(SAID | LIMIT | ZONE);
     if (at + USAGE_BYTES > length || data[at] > 0 || mode >= MODES.size()) {
       return null;
     }
     boolean limited = (data[at] & LIMIT) != 0;
-    int limit = (int) Numbers.get(data, at + 1, 2);
+    int limit = (int) ByteArrayNumbers.get(data, at + 1, 2);
     int profileLength = data[at + 3];
     boolean fits =
         profileLength >= 0
-            && profileLength <= Usage.PROFILE_CHARS_MAX
+            && profileLength <= ClientTraits.PROFILE_CHARS_MAX
             && at + USAGE_BYTES + profileLength <= length;
     if (!fits || (!limited && limit != 0)) {
       return null;
     }
     String profile = new String(data, at + USAGE_BYTES, profileLength, StandardCharsets.ISO_8859_1);
-    if (!profile.isEmpty() && !Usage.isProfile(profile)) {
+    if (!profile.isEmpty() && !ClientTraits.isProfile(profile)) {
       return null;
     }
     String zone =
@@ -130,7 +133,8 @@ final class RegistrationCodec {
     if (zone == null) {
       return null;
     }
-    Usage usage = new Usage(profile, MODES.get(mode), limited ? limit : Usage.UNSAID, zone);
+    ClientTraits usage =
+        new ClientTraits(profile, MODES.get(mode), limited ? limit : ClientTraits.UNSAID, zone);
     return usage.isSaid() ? usage : null;
   }
 
@@ -141,20 +145,20 @@ final class RegistrationCodec {
       return null;
     }
     String zone = new String(data, at + 1, zoneLength, StandardCharsets.ISO_8859_1);
-    return Usage.isZone(zone) ? zone : null;
+    return ClientTraits.isZone(zone) ? zone : null;
   }
 
   private static @Nullable Challenge challenge(long nonce, byte[] data, int length) {
-    return length == 24 ? new Challenge(nonce, Numbers.get(data, 16, 8)) : null;
+    return length == 24 ? new Challenge(nonce, ByteArrayNumbers.get(data, 16, 8)) : null;
   }
 
   private static @Nullable Welcome welcome(long nonce, byte[] data, int length) {
     if (length != 40 && length != 44) {
       return null;
     }
-    int session = (int) Numbers.get(data, 16, 4);
-    long intervalMillis = Numbers.get(data, 36, 4);
-    long firstBeatMillis = length == 44 ? Numbers.get(data, 40, 4) : -1;
+    int session = (int) ByteArrayNumbers.get(data, 16, 4);
+    long intervalMillis = ByteArrayNumbers.get(data, 36, 4);
+    long firstBeatMillis = length == 44 ? ByteArrayNumbers.get(data, 40, 4) : -1;
     boolean valid =
         session != 0
             && intervalMillis != 0
@@ -167,7 +171,7 @@ final class RegistrationCodec {
   }
 
   private static @Nullable Refused refused(long nonce, byte[] data, int length) {
-    long retryAfterMillis = Numbers.get(data, 16, 4);
+    long retryAfterMillis = ByteArrayNumbers.get(data, 16, 4);
     if (length != 21 + (data[20] & 0xff) || retryAfterMillis > Integer.MAX_VALUE) {
       return null;
     }

@@ -50,10 +50,10 @@ public sealed interface Rumour {
   record Verdict(
       String subject,
       long incarnation,
-      Standing standing,
+      GossipedNodeState standing,
       double phi,
       int observers,
-      EvidenceKind kind,
+      AccusationKind kind,
       long silenceMillis)
       implements Rumour {
     @Override
@@ -75,7 +75,7 @@ public sealed interface Rumour {
       String subject,
       long incarnation,
       String observer,
-      EvidenceKind kind,
+      AccusationKind kind,
       double phi,
       long lastSequence,
       long silenceMillis)
@@ -122,7 +122,7 @@ public sealed interface Rumour {
    *     is only counted
    * @param lossPercent the share lost, 1 to 100; 0 when it is over
    */
-  record Frail(
+  record Lossy(
       String subject,
       long incarnation,
       String observer,
@@ -131,7 +131,7 @@ public sealed interface Rumour {
       int lossPercent)
       implements Rumour {
     /** Checks the share. */
-    public Frail {
+    public Lossy {
       if (lossPercent < 0 || lossPercent > 100) {
         throw new IllegalArgumentException("lossPercent must be 0 to 100, was " + lossPercent);
       }

@@ -18,8 +18,8 @@ public record SessionKey(long k0, long k1) {
 
   /** Writes the key's bytes. */
   public void write(byte[] data, int from) {
-    Numbers.putLittleEndian(data, from, k0, 8);
-    Numbers.putLittleEndian(data, from + 8, k1, 8);
+    ByteArrayNumbers.putLittleEndian(data, from, k0, 8);
+    ByteArrayNumbers.putLittleEndian(data, from + 8, k1, 8);
   }
 
   /** Tells nothing: keys do not belong into logs. */

@@ -31,7 +31,7 @@ public final class ValueSeal {
   public static final int OVERHEAD_BYTES = CLEAR_BYTES + GcmKey.TAG_BYTES;
 
   private final byte[] label;
-  private final NodeKeys nodeKeys;
+  private final CurrentKeyRing nodeKeys;
   private KeyRing ring;
   private Map<Integer, GcmKey> keys;
   private long salt;
@@ -43,7 +43,7 @@ public final class ValueSeal {
    * @param clusterLabel is sealed in, as in {@link AesGcmSeal}
    * @param keys asked for the keys in force each time
    */
-  public ValueSeal(String clusterLabel, NodeKeys keys) {
+  public ValueSeal(String clusterLabel, CurrentKeyRing keys) {
     this.label = (clusterLabel + '\0').getBytes(StandardCharsets.UTF_8);
     this.nodeKeys = keys;
     this.ring = keys.ring();
@@ -64,10 +64,10 @@ public final class ValueSeal {
       counter = 0;
     }
     byte[] sealed = new byte[OVERHEAD_BYTES + value.length];
-    Numbers.put(sealed, 0, version, VERSION_BYTES);
+    ByteArrayNumbers.put(sealed, 0, version, VERSION_BYTES);
     sealed[VERSION_BYTES] = (byte) ring.usedId();
-    Numbers.put(sealed, SALT_AT, salt, GcmKey.SALT_BYTES);
-    Numbers.put(sealed, COUNTER_AT, counter, GcmKey.COUNTER_BYTES);
+    ByteArrayNumbers.put(sealed, SALT_AT, salt, GcmKey.SALT_BYTES);
+    ByteArrayNumbers.put(sealed, COUNTER_AT, counter, GcmKey.COUNTER_BYTES);
     try {
       // Spent even if the rest fails: a nonce must never be used twice.
       Cipher cipher = usedKey().sealing(salt, counter++);
@@ -132,11 +132,11 @@ public final class ValueSeal {
   }
 
   private static long salt(byte[] sealed) {
-    return Numbers.get(sealed, SALT_AT, GcmKey.SALT_BYTES);
+    return ByteArrayNumbers.get(sealed, SALT_AT, GcmKey.SALT_BYTES);
   }
 
   private static long counter(byte[] sealed) {
-    return Numbers.get(sealed, COUNTER_AT, GcmKey.COUNTER_BYTES);
+    return ByteArrayNumbers.get(sealed, COUNTER_AT, GcmKey.COUNTER_BYTES);
   }
 
   private GcmKey usedKey() {

@@ -2,12 +2,12 @@ package io.phial.core.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.wire.AccusationKind;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.EvidenceKind;
 import io.phial.core.wire.Frame;
+import io.phial.core.wire.GossipedNodeState;
 import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.NodeState;
-import io.phial.core.wire.Standing;
+import io.phial.core.wire.RosterSyncEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +25,8 @@ final class HearsayTest {
     return new NodeInfo(id, "", at, at, at, at, 1);
   }
 
-  private static NodeState row(String id, int number, Standing standing) {
-    return new NodeState(node(id, number), 5, 5, standing, EvidenceKind.SILENCE);
+  private static RosterSyncEntry row(String id, int number, GossipedNodeState standing) {
+    return new RosterSyncEntry(node(id, number), 5, 5, standing, AccusationKind.SILENCE);
   }
 
   private void receive(String id, Frame frame) {
@@ -52,12 +52,12 @@ final class HearsayTest {
   @Test
   void shouldNotPassOnWhoWasGoneBeforeItCame() {
     membership.start(List.of(), 0);
-    List<NodeState> roster =
+    List<RosterSyncEntry> roster =
         List.of(
-            row("n2", 2, Standing.ALIVE),
-            row("n3", 3, Standing.ALIVE),
-            row("dead", 4, Standing.DEAD),
-            row("left", 5, Standing.LEFT));
+            row("n2", 2, GossipedNodeState.ALIVE),
+            row("n3", 3, GossipedNodeState.ALIVE),
+            row("dead", 4, GossipedNodeState.DEAD),
+            row("left", 5, GossipedNodeState.LEFT));
     receive("dead", new Frame.Sync(speaker("n2"), false, roster));
     assertThat(told()).containsExactlyInAnyOrder("n1", "n2", "n3");
     receive("n3", new Frame.Leave(speaker("n3")));
@@ -66,11 +66,12 @@ final class HearsayTest {
     assertThat(told()).as("this one is back").contains("dead");
   }
 
-  private static NodeState returned() {
-    return new NodeState(node("dead", 4), 9, 9, Standing.ALIVE, EvidenceKind.SILENCE);
+  private static RosterSyncEntry returned() {
+    return new RosterSyncEntry(
+        node("dead", 4), 9, 9, GossipedNodeState.ALIVE, AccusationKind.SILENCE);
   }
 
-  private final class Outbox implements MemberOutbox {
+  private final class Outbox implements MembershipActions {
     @Override
     public void datagram(Endpoint to, Frame frame) {}
 

@@ -23,9 +23,10 @@ final class MemberPartsTest {
   }
 
   private static List<String> observersOf(String id, List<NodeInfo> nodes, int max) {
-    List<Peer> peers = nodes.stream().map(node -> new Peer(node, 0, 0, 0)).toList();
-    Peer subject = peers.stream().filter(peer -> peer.id().equals(id)).findFirst().orElseThrow();
-    return Observers.of(subject, peers, max).stream().map(Peer::id).toList();
+    List<RosterEntry> peers = nodes.stream().map(node -> new RosterEntry(node, 0, 0, 0)).toList();
+    RosterEntry subject =
+        peers.stream().filter(peer -> peer.id().equals(id)).findFirst().orElseThrow();
+    return ObserverSelection.of(subject, peers, max).stream().map(RosterEntry::id).toList();
   }
 
   @Test

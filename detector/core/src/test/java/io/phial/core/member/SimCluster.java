@@ -146,7 +146,7 @@ final class SimCluster {
   }
 
   /** One node: its process, its sockets, its clock. */
-  final class SimNode implements MemberOutbox {
+  final class SimNode implements MembershipActions {
     final String id;
     final NodeInfo info;
     Membership membership;
@@ -261,7 +261,7 @@ final class SimCluster {
       if (encoded.length > FrameCodec.DATAGRAM_BYTES_MAX) {
         throw new AssertionError("datagram of " + encoded.length + " bytes: " + frame);
       }
-      bytes += encoded.length + FrameBytes.AROUND_DATAGRAM;
+      bytes += encoded.length + FrameSizes.AROUND_DATAGRAM;
       datagrams++;
       SimNode target = at(to);
       if (target == null || random.nextDouble() < loss.applyAsDouble(id, target.id)) {
@@ -273,7 +273,7 @@ final class SimCluster {
     @Override
     public void stream(Endpoint to, Frame frame) {
       byte[] encoded = encode(frame);
-      bytes += encoded.length + FrameBytes.AROUND_STREAM;
+      bytes += encoded.length + FrameSizes.AROUND_STREAM;
       SimNode target = at(to);
       if (target != null) {
         deliver(target, encoded);

@@ -19,7 +19,7 @@ class CalibratedModelTest {
   private static final long DAY = 86_400 * SECOND;
 
   private final PhiOptions options = PhiOptions.defaults();
-  private final Cohort cohort = new Cohort(options);
+  private final CohortStatistics cohort = new CohortStatistics(options);
   private final CalibratedModel model = new CalibratedModel(options, cohort);
   private final long[] state = new long[ArrivalModel.WORDS];
 
@@ -81,8 +81,8 @@ class CalibratedModelTest {
       @ForAll @DoubleRange(min = 0, max = 8) double jitterMillis,
       @ForAll boolean anchored) {
     PhiOptions own = options.withAnchored(anchored);
-    CalibratedModel quick = new CalibratedModel(own, new Cohort(own));
-    CalibratedModel plain = new CalibratedModel(own, new Cohort(own));
+    CalibratedModel quick = new CalibratedModel(own, new CohortStatistics(own));
+    CalibratedModel plain = new CalibratedModel(own, new CohortStatistics(own));
     long[] quickState = new long[ArrivalModel.WORDS];
     quick.start(quickState, 0, interval, 0);
     plain.start(state, 0, interval, 0);
@@ -175,15 +175,15 @@ class CalibratedModelTest {
   @Test
   void shouldCountADrainedQueueOnce() {
     long now = history(4, SECOND, 0.002, 0, 0);
-    double deviation = EstimatorState.deviation(state, 0);
+    double deviation = EstimateLayout.deviation(state, 0);
     now += 3 * SECOND;
     model.onArrival(state, 0, now, 1, true);
-    double once = EstimatorState.deviation(state, 0);
+    double once = EstimateLayout.deviation(state, 0);
     for (int n = 0; n < 3; n++) {
       now += MILLI;
       model.onArrival(state, 0, now, 1, true);
     }
-    assertThat((double) EstimatorState.deviation(state, 0)).isEqualTo(once);
+    assertThat((double) EstimateLayout.deviation(state, 0)).isEqualTo(once);
     assertThat(once).isLessThan(deviation + 0.05 * SECOND);
     assertThat(model.deadlineNanos(state, 0, 1) - now).isBetween(SECOND / 2, 2 * SECOND);
   }
@@ -193,7 +193,7 @@ class CalibratedModelTest {
     long now = history(5, SECOND, 0.3, 0.3, 0);
     model.start(state, 0, SECOND, now);
     assertThat(model.lossRate(state, 0)).isZero();
-    assertThat((double) EstimatorState.deviation(state, 0)).isCloseTo(0.1 * SECOND, within(10.0));
+    assertThat((double) EstimateLayout.deviation(state, 0)).isCloseTo(0.1 * SECOND, within(10.0));
   }
 
   @Test
@@ -214,9 +214,9 @@ class CalibratedModelTest {
   @Test
   void shouldKeepTheRelativeDeviationOverAChange() {
     long now = history(6, SECOND, 0.3, 0, 0);
-    double before = (double) EstimatorState.deviation(state, 0) / SECOND;
+    double before = (double) EstimateLayout.deviation(state, 0) / SECOND;
     model.changeInterval(state, 0, 30 * SECOND, now);
-    double after = (double) EstimatorState.deviation(state, 0) / (30 * SECOND);
+    double after = (double) EstimateLayout.deviation(state, 0) / (30 * SECOND);
     assertThat(after).isCloseTo(before, within(1e-5));
   }
 
@@ -224,13 +224,13 @@ class CalibratedModelTest {
   void shouldExpectNothingWhileAClientIsQuiet() {
     long now = history(6, SECOND, 0.02, 0.05, 0);
     double loss = model.lossRate(state, 0);
-    double deviation = EstimatorState.deviation(state, 0);
+    double deviation = EstimateLayout.deviation(state, 0);
     long until = now + 3_600 * SECOND;
     quietUntil(state, until, now);
     assertThat(model.phi(state, 0, until)).isZero();
     assertThat(model.deadlineNanos(state, 0, 3)).isBetween(until + SECOND, until + 6 * SECOND);
     assertThat(model.lossRate(state, 0)).isEqualTo(loss);
-    assertThat((double) EstimatorState.deviation(state, 0)).isEqualTo(deviation);
+    assertThat((double) EstimateLayout.deviation(state, 0)).isEqualTo(deviation);
     model.onArrival(state, 0, until + SECOND / 3, 1, true);
     assertThat(model.lastArrivalNanos(state, 0)).isEqualTo(until + SECOND / 3);
   }

@@ -4,7 +4,7 @@ import java.util.SplittableRandom;
 
 /** Living clients of one cohort on one trace; counts how often each threshold is mistaken. */
 final class Fleet {
-  private final Cohort cohort;
+  private final CohortStatistics cohort;
   private final CalibratedModel model;
   private final Trace[] traces;
   private final double suspectPhi;
@@ -25,7 +25,7 @@ final class Fleet {
       long seed,
       double[] thresholds,
       Trace... traces) {
-    this.cohort = new Cohort(options);
+    this.cohort = new CohortStatistics(options);
     this.model = new CalibratedModel(options, cohort);
     this.suspectPhi = options.learnPhi();
     this.intervalNanos = intervalNanos;

@@ -12,10 +12,11 @@ import org.junit.jupiter.api.Test;
 class LatenessSurvivalTest {
   private static final double[] PRIOR = prior();
 
-  private final LatenessSurvival lateness = new LatenessSurvival(new Freshness(1e6), PRIOR);
+  private final LatenessSurvival lateness =
+      new LatenessSurvival(new TableRebuildPolicy(1e6), PRIOR);
 
   private static double[] prior() {
-    double[] prior = new double[LatenessScale.BINS];
+    double[] prior = new double[LatenessBins.BINS];
     for (int b = 0; b < prior.length; b++) {
       prior[b] = 10 * LatenessSurvival.normal(b);
     }
@@ -32,12 +33,12 @@ class LatenessSurvivalTest {
 
   @Property(tries = 500)
   void shouldFindTheBinOfEveryValue(@ForAll @DoubleRange(min = -40, max = 3e7) double z) {
-    int bin = LatenessScale.bin(z);
+    int bin = LatenessBins.bin(z);
     double slack = 1e-6 * (1 + Math.abs(z));
-    if (z > LatenessScale.Z_MIN) {
-      assertThat(z).isGreaterThanOrEqualTo(LatenessScale.edge(bin) - slack);
+    if (z > LatenessBins.Z_MIN) {
+      assertThat(z).isGreaterThanOrEqualTo(LatenessBins.edge(bin) - slack);
     }
-    assertThat(z).isLessThanOrEqualTo(LatenessScale.edge(bin + 1) + slack);
+    assertThat(z).isLessThanOrEqualTo(LatenessBins.edge(bin + 1) + slack);
   }
 
   @Test

@@ -52,7 +52,7 @@ class ShiftTest {
 
   @Test
   void shouldCountACutOfTheWholeCohortForNothing() {
-    Cohort cohort = new Cohort(options);
+    CohortStatistics cohort = new CohortStatistics(options);
     CalibratedModel model = new CalibratedModel(options, cohort);
     long[] state = new long[CLIENTS * ArrivalModel.WORDS];
     for (int c = 0; c < CLIENTS; c++) {

@@ -77,7 +77,7 @@ class SubjectEstimateTest {
   @Test
   void shouldSayWhatItsModelSays() {
     PhiOptions options = PhiOptions.defaults();
-    CalibratedModel model = new CalibratedModel(options, new Cohort(options));
+    CalibratedModel model = new CalibratedModel(options, new CohortStatistics(options));
     long[] state = new long[ArrivalModel.WORDS];
     model.start(state, 0, INTERVAL, 7);
     SplittableRandom random = new SplittableRandom(5);

@@ -16,7 +16,7 @@ class ClientTablePropertyTest {
   void shouldBehaveAsAPlainMap(
       @ForAll @Size(min = 50, max = 600) List<@IntRange(max = 5_999) Integer> operations,
       @ForAll @IntRange(min = 1, max = 300) int ids) {
-    ClientTable table = new ClientTable(100, Capacity.OWN, 7);
+    ClientTable table = new ClientTable(100, SharedCapacity.OWN, 7);
     Map<String, Integer> sessions = new HashMap<>();
     for (int operation : operations) {
       String id = "id-" + "x".repeat(operation % ids % 40) + operation % ids;
@@ -62,10 +62,10 @@ class ClientTablePropertyTest {
       @ForAll int reference,
       @ForAll int next,
       @ForAll int previous) {
-    RecordTable records = new RecordTable(10);
+    RowStorage records = new RowStorage(10);
     int row = records.allocate();
     records.allocate();
-    records.page(row)[records.at(row) + RecordTable.COUNTERS]++;
+    records.page(row)[records.at(row) + RowStorage.COUNTERS]++;
     records.flags(row, 0xC_C5A5);
     records.sequence(row, sequence);
     records.identity(row, session, reference);

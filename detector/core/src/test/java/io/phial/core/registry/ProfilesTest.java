@@ -79,7 +79,8 @@ class ProfilesTest {
   }
 
   private static long chosen(int declaredMillis, boolean background, int natSeconds) {
-    IntervalTerms terms = new IntervalTerms(true, false, declaredMillis, background, natSeconds);
+    IntervalRequest terms =
+        new IntervalRequest(true, false, declaredMillis, background, natSeconds);
     return IntervalRule.chosenNanos(profile("a", 3, List.of()), terms, 0, 0);
   }
 
@@ -95,7 +96,7 @@ class ProfilesTest {
 
   @Test
   void shouldLengthenByTheLoadWhatTheLowerBoundGives() {
-    IntervalTerms hasty = new IntervalTerms(true, true, 1, false, 0);
+    IntervalRequest hasty = new IntervalRequest(true, true, 1, false, 0);
     Profile profile = profile("a", 3, List.of());
     assertThat(IntervalRule.chosenNanos(profile, hasty, 0, 1)).isEqualTo(SECOND / 2);
     assertThat(IntervalRule.chosenNanos(profile, hasty, 0, 3)).isEqualTo(2 * SECOND);
@@ -105,7 +106,7 @@ class ProfilesTest {
 
   @Test
   void shouldSpreadFirstBeatsEvenlyOverTheInterval() {
-    Phases phases = new Phases();
+    PhaseSpreader phases = new PhaseSpreader();
     int[] perSecond = new int[30];
     long now = -5;
     for (int i = 0; i < 10_000; i++) {

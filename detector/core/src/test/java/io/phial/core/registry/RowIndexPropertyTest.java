@@ -67,10 +67,10 @@ class RowIndexPropertyTest {
     }
     grow(index, keys, map, size, 40_000_000);
     map.forEach((id, row) -> assertThat(index.find(keys.hash(id), id)).isEqualTo(row));
-    assertThat(index.find(keys.hash("nobody"), "nobody")).isEqualTo(RecordTable.NONE);
+    assertThat(index.find(keys.hash("nobody"), "nobody")).isEqualTo(RowStorage.NONE);
     map.forEach((id, row) -> index.remove(keys.hash(id), row));
     map.keySet()
-        .forEach(id -> assertThat(index.find(keys.hash(id), id)).isEqualTo(RecordTable.NONE));
+        .forEach(id -> assertThat(index.find(keys.hash(id), id)).isEqualTo(RowStorage.NONE));
   }
 
   private static void grow(

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 class ShrinkPropertyTest {
   private static final int CLIENTS = 30_000;
 
-  private final ClientTable table = new ClientTable(CLIENTS, Capacity.OWN, 7);
-  private final RetiredRows retired = new RetiredRows();
+  private final ClientTable table = new ClientTable(CLIENTS, SharedCapacity.OWN, 7);
+  private final DeadRowQueue retired = new DeadRowQueue();
   private final TimingWheel wheel = new TimingWheel(table.records(), 10, 0);
   private final Map<String, Integer> sessions = new HashMap<>();
   private final List<String> retiredIds = new ArrayList<>();
@@ -33,14 +33,14 @@ class ShrinkPropertyTest {
     if (random.nextInt(3) == 0) {
       retired.add(row);
       retiredIds.add(id);
-      table.set(row, Flags.CLOSED, true);
+      table.set(row, RowFlags.CLOSED, true);
     }
   }
 
   private void remove(String id) {
     int row = table.rowOf(id);
     wheel.remove(row);
-    if (table.is(row, Flags.CLOSED)) {
+    if (table.is(row, RowFlags.CLOSED)) {
       retired.remove(row);
     }
     table.remove(row);
@@ -49,7 +49,7 @@ class ShrinkPropertyTest {
 
   private void moved(int from, int to) {
     wheel.moved(from, to);
-    if (table.is(to, Flags.CLOSED)) {
+    if (table.is(to, RowFlags.CLOSED)) {
       retired.moved(from, to);
     }
   }
@@ -72,7 +72,7 @@ class ShrinkPropertyTest {
     for (int row = retired.oldest(); row != ClientTable.NONE; row = retired.oldest()) {
       left.add(table.id(row));
       retired.remove(row);
-      table.set(row, Flags.CLOSED, false);
+      table.set(row, RowFlags.CLOSED, false);
     }
     retiredIds.removeIf(id -> !sessions.containsKey(id));
     assertThat(left).isEqualTo(retiredIds);
@@ -121,7 +121,7 @@ class ShrinkPropertyTest {
     }
     t.check();
     // Within twice what is left, and some pages.
-    long pages = 3 * 64L * RecordTable.PAGE_ROWS + 4 * 65_536;
+    long pages = 3 * 64L * RowStorage.PAGE_ROWS + 4 * 65_536;
     assertThat(t.table.bytesHeld())
         .isLessThanOrEqualTo((long) (2.2 * full * t.sessions.size() / CLIENTS) + pages);
     t.checkRetired();
@@ -135,8 +135,8 @@ class ShrinkPropertyTest {
     }
     List.copyOf(sessions.keySet()).forEach(this::remove);
     table.compact(this::moved);
-    assertThat(table.records().rowsHeld()).isEqualTo(RecordTable.PAGE_ROWS);
-    assertThat(table.bytesHeld()).isLessThanOrEqualTo(64L * RecordTable.PAGE_ROWS + 65_536);
+    assertThat(table.records().rowsHeld()).isEqualTo(RowStorage.PAGE_ROWS);
+    assertThat(table.bytesHeld()).isLessThanOrEqualTo(64L * RowStorage.PAGE_ROWS + 65_536);
     add(5);
     check();
   }
@@ -154,6 +154,6 @@ class ShrinkPropertyTest {
       }
     }
     check();
-    assertThat(table.bytesHeld()).isLessThan(64L * 2 * RecordTable.PAGE_ROWS + 10 * 65_536);
+    assertThat(table.bytesHeld()).isLessThan(64L * 2 * RowStorage.PAGE_ROWS + 10 * 65_536);
   }
 }

@@ -17,7 +17,7 @@ class TimingWheelPropertyTest {
   void shouldFireAsASortedListWould(
       @ForAll long seed, @ForAll long start, @ForAll @LongRange(min = 1, max = 30) long scaleBits) {
     SplittableRandom random = new SplittableRandom(seed);
-    RecordTable table = new RecordTable(200);
+    RowStorage table = new RowStorage(200);
     TimingWheel wheel = new TimingWheel(table, TICK, start);
     Map<Integer, Long> armed = new TreeMap<>();
     long[] now = {start};
@@ -49,7 +49,7 @@ class TimingWheelPropertyTest {
   @Property(tries = 50)
   void shouldLeaveWhatExceedsTheBudgetForTheNextCall(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    RecordTable table = new RecordTable(100);
+    RowStorage table = new RowStorage(100);
     TimingWheel wheel = new TimingWheel(table, TICK, 0);
     for (int row = 0; row < 100; row++) {
       table.allocate();

@@ -17,8 +17,8 @@ import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
 class BeatCodecTest {
-  private static final ClientSecret SECRET =
-      ClientSecret.of(HexFormat.of().parseHex("000102030405060708090a0b0c0d0e0f"));
+  private static final SessionMasterSecret SECRET =
+      SessionMasterSecret.of(HexFormat.of().parseHex("000102030405060708090a0b0c0d0e0f"));
   private static final int SESSION = 0x12345678;
   private static final SessionKey KEY = SECRET.keyOf(SESSION);
 
@@ -51,7 +51,8 @@ class BeatCodecTest {
     assertThat(kind(BeatCodec.beat(KEY, SESSION, 1))).isEqualTo(BEAT);
     assertThat(kind(BeatCodec.goodbye(KEY, SESSION, 1))).isEqualTo(GOODBYE);
     assertThat(kind(BeatCodec.beat(KEY, SESSION, 1, payload))).isEqualTo(PAYLOAD_BEAT);
-    assertThat(kind(new Registration.Hello(1, 0, 1, 1_000, "a").encode())).isEqualTo(REGISTRATION);
+    assertThat(kind(new RegistrationMessage.Hello(1, 0, 1, 1_000, "a").encode()))
+        .isEqualTo(REGISTRATION);
     assertThat(kind(new byte[9])).isEqualTo(MALFORMED);
     for (int length : new int[] {11, 12, 13, 79, 200}) {
       byte[] other = new byte[length];

@@ -12,11 +12,11 @@ import net.jqwik.api.Property;
 /** Whatever arrives is read or refused as declared, and no length is believed unchecked. */
 class DecodersFuzzTest {
   private static final FrameCodec PLAIN = new FrameCodec("fuzz");
-  private static final SessionKey KEY = ClientSecret.of(new byte[16]).keyOf(0x12345678);
+  private static final SessionKey KEY = SessionMasterSecret.of(new byte[16]).keyOf(0x12345678);
 
   private static byte[] body(Frame frame) {
     ByteBuffer out = ByteBuffer.allocate(FrameCodec.STREAM_BYTES_MAX);
-    FrameBodies.write(frame, out);
+    FrameBodyCodec.write(frame, out);
     return Arrays.copyOf(out.array(), out.position());
   }
 
@@ -27,7 +27,7 @@ class DecodersFuzzTest {
     List<byte[]> valid = List.of(body(frames.next()), body(frames.next()));
     Fuzz.check(
         new Fuzz(seed).bytes(valid),
-        bytes -> FrameBodies.read(ByteBuffer.wrap(bytes)),
+        bytes -> FrameBodyCodec.read(ByteBuffer.wrap(bytes)),
         MalformedFrameException.class);
   }
 
@@ -82,23 +82,28 @@ class DecodersFuzzTest {
         harmful,
         bytes -> {
           String host = Endpoint.parse(new String(bytes, StandardCharsets.UTF_8)).host();
-          UsageText.parse("profile", host);
-          UsageText.parse("nat", host);
+          ClientTraitsText.parse("profile", host);
+          ClientTraitsText.parse("nat", host);
         },
         IllegalArgumentException.class);
   }
 
   @Property(tries = 20_000)
   void shouldReadDatagramsOfClientsAndNodesOrPassThemOver(@ForAll long seed) {
-    Registration.Hello hello =
-        new Registration.Hello(
-            seed, 5, 7, 1_000, "sensor-1", new Usage("im", Usage.Mode.BACKGROUND, 240));
+    RegistrationMessage.Hello hello =
+        new RegistrationMessage.Hello(
+            seed,
+            5,
+            7,
+            1_000,
+            "sensor-1",
+            new ClientTraits("im", ClientTraits.Mode.BACKGROUND, 240));
     List<byte[]> valid =
         List.of(
             hello.encode(),
-            new Registration.Challenge(seed, 3).encode(),
-            new Registration.Welcome(seed, 9, KEY, 1_000, 400).encode(),
-            new Registration.Refused(seed, 500, "busy").encode(),
+            new RegistrationMessage.Challenge(seed, 3).encode(),
+            new RegistrationMessage.Welcome(seed, 9, KEY, 1_000, 400).encode(),
+            new RegistrationMessage.Refused(seed, 500, "busy").encode(),
             BeatCodec.beat(KEY, 0x12345678, 7),
             BeatCodec.beat(KEY, 0x12345678, 7, new byte[] {1, 2, 3, 4}),
             BeatCodec.announcement(KEY, 0x12345678, 7, 60_000),
@@ -110,7 +115,7 @@ class DecodersFuzzTest {
   private static void readDatagram(byte[] bytes) {
     BeatCodec.Kind kind = BeatCodec.kindOf(bytes, bytes.length);
     if (kind == BeatCodec.Kind.REGISTRATION) {
-      Registration.decode(bytes, bytes.length);
+      RegistrationMessage.decode(bytes, bytes.length);
     } else if (kind != BeatCodec.Kind.MALFORMED) {
       BeatCodec.isAuthentic(kind, KEY, bytes, bytes.length);
       BeatCodec.isQuietBeat(KEY, bytes);
@@ -137,7 +142,7 @@ class DecodersFuzzTest {
         bytes -> new LineParser(8).accept(bytes, 0, bytes.length, new IgnoringSink()));
   }
 
-  private static final class IgnoringSink implements LineSink {
+  private static final class IgnoringSink implements LineParserListener {
     @Override
     public void onBeat() {}
 

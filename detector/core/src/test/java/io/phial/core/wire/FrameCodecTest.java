@@ -106,7 +106,7 @@ final class FrameCodecTest {
   void shouldBoundTheSizeOfRumours(@ForAll long seed) {
     Rumour rumour = new RandomFrames(seed).rumour();
     ByteBuffer out = ByteBuffer.allocate(2000);
-    RumourBodies.write(rumour, out);
+    RumourCodec.write(rumour, out);
     assertThat(out.position()).isLessThanOrEqualTo(rumour.bytesMax());
   }
 

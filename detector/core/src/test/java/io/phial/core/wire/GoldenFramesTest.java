@@ -121,20 +121,22 @@ final class GoldenFramesTest {
     Endpoint clients = new Endpoint("10.0.0.1", 7070);
     Endpoint http = new Endpoint("fd00::1", 8080);
     NodeInfo node = new NodeInfo("n1", "zone-a", gossip, clients, clients, http, 100);
-    NodeState alive =
-        new NodeState(node, by.birth(), by.incarnation(), Standing.ALIVE, EvidenceKind.SILENCE);
-    NodeState dead =
-        new NodeState(
+    RosterSyncEntry alive =
+        new RosterSyncEntry(
+            node, by.birth(), by.incarnation(), GossipedNodeState.ALIVE, AccusationKind.SILENCE);
+    RosterSyncEntry dead =
+        new RosterSyncEntry(
             new NodeInfo("n2", "", gossip, gossip, gossip, gossip, 1),
             5,
             6,
-            Standing.DEAD,
-            EvidenceKind.REFUSED);
+            GossipedNodeState.DEAD,
+            AccusationKind.REFUSED);
     List<Rumour> rumours =
         List.of(
             new Rumour.Alive(node, by.birth(), by.incarnation()),
-            new Rumour.Verdict("n2", 6, Standing.DEAD, 5.25, 3, EvidenceKind.SILENCE, 4_096),
-            new Rumour.Accusation("n3", 9, "n4", EvidenceKind.SILENCE, 2.5, 70, 900),
+            new Rumour.Verdict(
+                "n2", 6, GossipedNodeState.DEAD, 5.25, 3, AccusationKind.SILENCE, 4_096),
+            new Rumour.Accusation("n3", 9, "n4", AccusationKind.SILENCE, 2.5, 70, 900),
             new Rumour.Vouch("n3", 9, "n5", 71),
             new Rumour.ProbeRequest("n3", 9, "n4"));
     Map<String, Frame> frames = new LinkedHashMap<>();
@@ -171,13 +173,16 @@ final class GoldenFramesTest {
             by,
             0,
             List.of(
-                new Rumour.Frail("n3", 9, "n4", 300, 0, 80),
-                new Rumour.Frail("n3", 9, "n5", 410, 3, 0))));
-    frames.put("forwarded-word", new ForwardedWord("n1", 0x12345678, (char) 7, new byte[] {1, 2}));
+                new Rumour.Lossy("n3", 9, "n4", 300, 0, 80),
+                new Rumour.Lossy("n3", 9, "n5", 410, 3, 0))));
+    frames.put(
+        "forwarded-word", new ForwardedPayload("n1", 0x12345678, (char) 7, new byte[] {1, 2}));
     frames.put(
         "new-intervals",
         new NewIntervals("n1", new int[] {0x12345678}, new char[] {0xABCD}, new char[] {0x132}));
-    frames.put("forwarded-silence", new ForwardedSilence("n1", 0x12345678, (char) 7, 1_800_000));
+    frames.put(
+        "forwarded-silence",
+        new ForwardedSilenceAnnouncement("n1", 0x12345678, (char) 7, 1_800_000));
     frames.put("inquiry", new Frame.Inquiry(by, node));
     frames.put("inquiry-reply", new Frame.InquiryReply(by, node, null));
     frames.put("inquiry-reply-taken", new Frame.InquiryReply(by, node, dead.node()));

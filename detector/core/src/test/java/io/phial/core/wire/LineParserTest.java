@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class LineParserTest {
   /** Answers as a node does, and notes the calls. */
-  private static final class Recorder implements LineSink {
+  private static final class Recorder implements LineParserListener {
     final StringBuilder answers = new StringBuilder();
     final List<String> calls = new ArrayList<>();
 
@@ -298,7 +298,8 @@ class LineParserTest {
         .ofMaxSize(60);
   }
 
-  private static void feedRandomly(int errorsMax, LineSink sink, byte[] stream, long seed) {
+  private static void feedRandomly(
+      int errorsMax, LineParserListener sink, byte[] stream, long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     LineParser parser = new LineParser(errorsMax);
     int from = 0;

@@ -15,8 +15,8 @@ class ProtocolDocumentTest {
   private static final HexFormat HEX = HexFormat.of();
   private static final int SESSION = 0x12345678;
 
-  private final ClientSecret secret =
-      ClientSecret.of(HEX.parseHex("000102030405060708090a0b0c0d0e0f"));
+  private final SessionMasterSecret secret =
+      SessionMasterSecret.of(HEX.parseHex("000102030405060708090a0b0c0d0e0f"));
   private final SessionKey key = secret.keyOf(SESSION);
   private String document = "";
 
@@ -35,8 +35,8 @@ class ProtocolDocumentTest {
   @Test
   void shouldShowTheRegistration() {
     long nonce = 0x0102030405060708L;
-    assertShown("HELLO", new Registration.Hello(nonce, 0, 7, 1_000, "sensor-1").encode());
-    assertShown("WELCOME", new Registration.Welcome(nonce, SESSION, key, 1_000).encode());
+    assertShown("HELLO", new RegistrationMessage.Hello(nonce, 0, 7, 1_000, "sensor-1").encode());
+    assertShown("WELCOME", new RegistrationMessage.Welcome(nonce, SESSION, key, 1_000).encode());
   }
 
   @Test
@@ -57,9 +57,9 @@ class ProtocolDocumentTest {
   @Test
   void shouldStateTheLimits() {
     assertThat(document)
-        .contains("| datagram | " + Registration.HELLO_BYTES_MAX)
+        .contains("| datagram | " + RegistrationMessage.HELLO_BYTES_MAX)
         .contains("| line | " + LineParser.LINE_BYTES_MAX + " bytes")
-        .contains("at most " + Registration.Refused.REASON_BYTES_MAX + ")");
+        .contains("at most " + RegistrationMessage.Refused.REASON_BYTES_MAX + ")");
   }
 
   private void assertShown(String name, byte[] bytes) {

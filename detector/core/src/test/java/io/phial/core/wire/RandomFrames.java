@@ -42,7 +42,7 @@ final class RandomFrames {
         yield new Frame.InquiryReply(from, node(from.id()), holder);
       }
       case 15 ->
-          new ForwardedSilence(
+          new ForwardedSilenceAnnouncement(
               id(),
               random.nextInt(),
               (char) random.nextInt(),
@@ -62,14 +62,14 @@ final class RandomFrames {
     return new NewIntervals(id(), sessions, sequences, codes);
   }
 
-  private ForwardedWord word() {
+  private ForwardedPayload word() {
     byte[] payload = new byte[1 + random.nextInt(BeatCodec.PAYLOAD_BYTES_MAX)];
     random.nextBytes(payload);
-    return new ForwardedWord(id(), random.nextInt(), (char) random.nextInt(), payload);
+    return new ForwardedPayload(id(), random.nextInt(), (char) random.nextInt(), payload);
   }
 
   Rumour rumour() {
-    EvidenceKind kind = random.nextBoolean() ? EvidenceKind.REFUSED : EvidenceKind.SILENCE;
+    AccusationKind kind = random.nextBoolean() ? AccusationKind.REFUSED : AccusationKind.SILENCE;
     double phi = random.nextInt(2000) / 100.0;
     return switch (random.nextInt(6)) {
       case 0 -> {
@@ -88,7 +88,7 @@ final class RandomFrames {
       case 2 -> new Rumour.Accusation(id(), number(), id(), kind, phi, number() / 2 - 1, number());
       case 3 -> new Rumour.Vouch(id(), number(), id(), number());
       case 4 ->
-          new Rumour.Frail(
+          new Rumour.Lossy(
               id(), number(), id(), number(), random.nextInt(1000), random.nextInt(101));
       default -> new Rumour.ProbeRequest(id(), number(), id());
     };
@@ -134,11 +134,13 @@ final class RandomFrames {
     return new ForwardedBeats(id(), random.ints(count).toArray(), sequences, goodbyes);
   }
 
-  private NodeState state() {
+  private RosterSyncEntry state() {
     Frame.Speaker life = speaker();
-    Standing standing = standing(random.nextInt(4));
-    EvidenceKind evidence = random.nextBoolean() ? EvidenceKind.SILENCE : EvidenceKind.REFUSED;
-    return new NodeState(node(life.id()), life.birth(), life.incarnation(), standing, evidence);
+    GossipedNodeState standing = standing(random.nextInt(4));
+    AccusationKind evidence =
+        random.nextBoolean() ? AccusationKind.SILENCE : AccusationKind.REFUSED;
+    return new RosterSyncEntry(
+        node(life.id()), life.birth(), life.incarnation(), standing, evidence);
   }
 
   private NodeInfo node(String id) {
@@ -171,9 +173,9 @@ final class RandomFrames {
         id(), incarnation - random.nextInt(100) % (incarnation + 1), incarnation);
   }
 
-  private static Standing standing(int code) {
+  private static GossipedNodeState standing(int code) {
     try {
-      return Standing.of(code);
+      return GossipedNodeState.of(code);
     } catch (MalformedFrameException e) {
       throw new AssertionError(e);
     }

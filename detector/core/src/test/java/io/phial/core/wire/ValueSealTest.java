@@ -25,8 +25,8 @@ final class ValueSealTest {
     return key;
   }
 
-  private NodeKeys keys(KeyRing ring) {
-    return new NodeKeys(ring, () -> ++lastSalt);
+  private CurrentKeyRing keys(KeyRing ring) {
+    return new CurrentKeyRing(ring, () -> ++lastSalt);
   }
 
   private ValueSeal seal(KeyRing ring) {
@@ -116,8 +116,8 @@ final class ValueSealTest {
 
   @Test
   void shouldFollowTheKeysInForce() {
-    NodeKeys first = keys(OLD);
-    NodeKeys second = keys(OLD);
+    CurrentKeyRing first = keys(OLD);
+    CurrentKeyRing second = keys(OLD);
     ValueSeal writer = new ValueSeal("test", first);
     ValueSeal reader = new ValueSeal("test", second);
     byte[] old = writer.seal("a", 1, VALUE);
@@ -136,7 +136,7 @@ final class ValueSealTest {
 
   @Test
   void shouldNeverUseANonceTwice() {
-    NodeKeys keys = keys(OLD);
+    CurrentKeyRing keys = keys(OLD);
     Set<String> nonces = new HashSet<>();
     for (int life = 0; life < 3; life++) {
       ValueSeal writer = new ValueSeal("test", keys);

@@ -6,12 +6,12 @@ import io.netty.channel.Channel;
  * A connection that answers each message of its client. Who does not read the answers is not read
  * either while many wait: so they take no more memory than what one read brings.
  */
-public abstract class AnsweringConnection extends BareConnection {
+public abstract class AnsweringConnection extends NettyConnection {
   private static final int ANSWERS_WAITING_MAX = 1_024;
 
   private int answersWaiting;
 
-  /** Describes it when {@link ClientPorts} bring it; {@link #takeOver} begins. */
+  /** Describes it when {@link PlainAndTlsListener} bring it; {@link #takeOver} begins. */
   protected AnsweringConnection(Channel channel) {
     super(channel);
   }

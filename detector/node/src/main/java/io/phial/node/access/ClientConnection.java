@@ -1,12 +1,12 @@
 package io.phial.node.access;
 
 import io.netty.channel.Channel;
-import io.phial.node.access.ClientDesk.Connected;
+import io.phial.node.access.BeatSink.Connected;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A connection that speaks for one client, and tells the node once how that ended. */
-public abstract class ClientConnection extends BareConnection implements ClientDesk.Listener {
+public abstract class ClientConnection extends NettyConnection implements BeatSink.Listener {
   /** Null before the client is registered and after it is released. */
   protected @Nullable Connected client;
 
@@ -16,7 +16,7 @@ public abstract class ClientConnection extends BareConnection implements ClientD
   }
 
   /** Describes a connection whose handshake is over. */
-  protected ClientConnection(BareConnection before) {
+  protected ClientConnection(NettyConnection before) {
     super(before);
   }
 

@@ -24,7 +24,7 @@ final class EventStreams {
   private final EventJournal journal;
   private final int readersMax;
   private final long keepAliveMillis;
-  private final Set<EventReader> readers = ConcurrentHashMap.newKeySet();
+  private final Set<EventSubscriber> readers = ConcurrentHashMap.newKeySet();
   private final Counter missed;
   private final Counter refused;
   private long timer = -1;
@@ -49,12 +49,12 @@ final class EventStreams {
 
   /** Begins the keep-alive lines. */
   void start() {
-    timer = vertx.setPeriodic(keepAliveMillis, id -> readers.forEach(EventReader::keepAlive));
+    timer = vertx.setPeriodic(keepAliveMillis, id -> readers.forEach(EventSubscriber::keepAlive));
   }
 
   /** Answers a request with the stream. */
   void open(Context context, HttpServerRequest request) {
-    Map<String, String> parameters = RequestText.parameters(request.query(), PARAMETERS);
+    Map<String, String> parameters = RequestUriParser.parameters(request.query(), PARAMETERS);
     Supplier<EventJournal.Start> start = start(request, parameters.get("after"));
     if (readers.size() >= readersMax) {
       refused.increment();
@@ -71,7 +71,8 @@ final class EventStreams {
       return;
     }
     response.setChunked(true);
-    EventReader reader = new EventReader(context, response, journal, start, missed::increment);
+    EventSubscriber reader =
+        new EventSubscriber(context, response, journal, start, missed::increment);
     readers.add(reader);
     response.closeHandler(nothing -> remove(reader));
     response.exceptionHandler(cause -> remove(reader));
@@ -96,7 +97,7 @@ final class EventStreams {
     return () -> journal.after(after);
   }
 
-  private void remove(EventReader reader) {
+  private void remove(EventSubscriber reader) {
     reader.close();
     readers.remove(reader);
   }
@@ -104,7 +105,7 @@ final class EventStreams {
   /** Ends every stream. */
   void stop() {
     vertx.cancelTimer(timer);
-    for (EventReader reader : Set.copyOf(readers)) {
+    for (EventSubscriber reader : Set.copyOf(readers)) {
       readers.remove(reader);
       reader.end();
     }

@@ -1,8 +1,8 @@
 package io.phial.node.api;
 
 import io.phial.node.metrics.Metrics;
-import io.phial.node.sockets.ConnectionRoom;
-import io.phial.node.sockets.OwnLoop;
+import io.phial.node.sockets.ConnectionLimit;
+import io.phial.node.sockets.DedicatedEventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -47,8 +47,8 @@ public final class HealthApi {
     this.bind = bind;
     this.port = port;
     HttpMeters meters = new HttpMeters(metrics.registry(), "phial.health");
-    Answers answers = new Answers(vertx, meters, ANSWER_TIMEOUT);
-    this.routes = new HttpRoutes(vertx, meters, answers, new ConnectionRoom(CONNECTIONS_MAX));
+    HttpResponses answers = new HttpResponses(vertx, meters, ANSWER_TIMEOUT);
+    this.routes = new HttpRoutes(vertx, meters, answers, new ConnectionLimit(CONNECTIONS_MAX));
     routes.addMonitoring(queries, metrics, LIVE_TIMEOUT);
   }
 
@@ -59,11 +59,12 @@ public final class HealthApi {
     }
     HttpServerOptions options = HttpRoutes.options(LINE_BYTES_MAX, HEADER_BYTES_MAX, IDLE_TIMEOUT);
     context = vertx.getOrCreateContext();
-    return OwnLoop.call(context, () -> routes.server(options).listen(port, bind).mapEmpty());
+    return DedicatedEventLoop.call(
+        context, () -> routes.server(options).listen(port, bind).mapEmpty());
   }
 
   /** Closes the port. */
   public Future<Void> stop() {
-    return OwnLoop.callIfStarted(context, () -> routes.shutdown(Duration.ofMillis(200)));
+    return DedicatedEventLoop.callIfStarted(context, () -> routes.shutdown(Duration.ofMillis(200)));
   }
 }

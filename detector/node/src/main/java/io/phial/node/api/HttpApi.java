@@ -2,12 +2,12 @@ package io.phial.node.api;
 
 import io.phial.core.registry.Verdict;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.Protocols;
+import io.phial.node.config.ProtocolSettings;
 import io.phial.node.events.EventJournal;
 import io.phial.node.metrics.Metrics;
-import io.phial.node.sockets.ConnectionRoom;
-import io.phial.node.sockets.OwnLoop;
-import io.phial.node.sockets.Sockets;
+import io.phial.node.sockets.ConnectionLimit;
+import io.phial.node.sockets.DedicatedEventLoop;
+import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -51,10 +51,10 @@ public final class HttpApi {
   private final NodeQueries queries;
   private final HttpMeters meters;
   private final EventStreams events;
-  private final Answers answers;
+  private final HttpResponses answers;
   private final HttpRoutes routes;
-  private Sockets sockets = Sockets.plain();
-  private final ConnectionRoom room;
+  private ServerSocketSetup sockets = ServerSocketSetup.plain();
+  private final ConnectionLimit room;
   private volatile int tlsPort;
   private @Nullable Context context;
 
@@ -76,9 +76,9 @@ public final class HttpApi {
     this.http = http;
     this.queries = queries;
     this.meters = new HttpMeters(metrics.registry(), "phial.http");
-    this.room = new ConnectionRoom(http.connectionsMax());
+    this.room = new ConnectionLimit(http.connectionsMax());
     this.events = new EventStreams(vertx, http, journal, metrics.registry());
-    this.answers = new Answers(vertx, meters, http.queryTimeout());
+    this.answers = new HttpResponses(vertx, meters, http.queryTimeout());
     this.routes = new HttpRoutes(vertx, meters, answers, room);
     routes.get("/v1/nodes", this::nodes);
     routes.get("/v1/view", this::view);
@@ -98,7 +98,7 @@ public final class HttpApi {
   }
 
   /** Sets how connections are listened for; call before the start. Needed for TLS. */
-  public void sockets(Sockets value) {
+  public void sockets(ServerSocketSetup value) {
     sockets = value;
   }
 
@@ -110,7 +110,7 @@ public final class HttpApi {
   /** Listens; completes with the plain port. Call once. */
   public Future<Integer> start() {
     context = vertx.getOrCreateContext();
-    return OwnLoop.call(context, this::open);
+    return DedicatedEventLoop.call(context, this::open);
   }
 
   private Future<Integer> open() {
@@ -124,7 +124,7 @@ public final class HttpApi {
   }
 
   private Future<Void> secure() {
-    if (http.tlsPort() == Protocols.OFF) {
+    if (http.tlsPort() == ProtocolSettings.OFF) {
       return Future.succeededFuture();
     }
     return listen(sockets.secure(options()), http.tlsPort())
@@ -138,7 +138,7 @@ public final class HttpApi {
 
   /** Ends the event streams, lets answers under way finish for a moment, and closes. */
   public Future<Void> stop() {
-    return OwnLoop.callIfStarted(context, this::close);
+    return DedicatedEventLoop.callIfStarted(context, this::close);
   }
 
   private Future<Void> close() {
@@ -156,33 +156,34 @@ public final class HttpApi {
   }
 
   private void nodes(HttpServerRequest request) {
-    RequestText.parameters(request.query(), Set.of());
+    RequestUriParser.parameters(request.query(), Set.of());
     answers.later(request, queries.nodes(), found -> answers.json(request, 200, found));
   }
 
   private void view(HttpServerRequest request) {
-    RequestText.parameters(request.query(), Set.of());
+    RequestUriParser.parameters(request.query(), Set.of());
     answers.json(request, 200, queries.view());
   }
 
   private void clients(HttpServerRequest request) {
-    Map<String, String> parameters = RequestText.parameters(request.query(), CLIENTS_PARAMETERS);
+    Map<String, String> parameters =
+        RequestUriParser.parameters(request.query(), CLIENTS_PARAMETERS);
     ClientsQuery query =
         new ClientsQuery(
             verdict(parameters.get("verdict")),
-            RequestText.integer(
+            RequestUriParser.integer(
                 "limit",
                 parameters.get("limit"),
                 ClientsQuery.LIMIT_MIN,
                 ClientsQuery.LIMIT_MAX,
                 ClientsQuery.LIMIT_DEFAULT),
             id("after", parameters.get("after")),
-            RequestText.truth("local", parameters.get("local")),
+            RequestUriParser.truth("local", parameters.get("local")),
             id("prefix", parameters.get("prefix")));
     answers.later(
         request,
         queries.clients(query).compose(this::clientsJson),
-        json -> answers.send(request, 200, Answers.JSON, json));
+        json -> answers.send(request, 200, HttpResponses.JSON, json));
   }
 
   private Future<Buffer> clientsJson(ClientsAnswer answer) {
@@ -199,9 +200,9 @@ public final class HttpApi {
 
   private void client(HttpServerRequest request) {
     String segment = request.path().substring(request.path().lastIndexOf('/') + 1);
-    Map<String, String> parameters = RequestText.parameters(request.query(), Set.of("local"));
-    String id = RequestText.clientId(segment);
-    boolean isLocal = RequestText.truth("local", parameters.get("local"));
+    Map<String, String> parameters = RequestUriParser.parameters(request.query(), Set.of("local"));
+    String id = RequestUriParser.clientId(segment);
+    boolean isLocal = RequestUriParser.truth("local", parameters.get("local"));
     answers.later(
         request,
         queries.client(id, isLocal),
@@ -234,6 +235,6 @@ public final class HttpApi {
   }
 
   private static String id(String parameter, @Nullable String text) {
-    return text == null || text.isEmpty() ? "" : RequestText.checkId(parameter, text);
+    return text == null || text.isEmpty() ? "" : RequestUriParser.checkId(parameter, text);
   }
 }

@@ -3,7 +3,7 @@ package io.phial.node.api;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.node.sockets.ConnectionRoom;
+import io.phial.node.sockets.ConnectionLimit;
 import io.vertx.core.http.HttpConnection;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -37,7 +37,7 @@ final class HttpMeters {
   }
 
   /** Counts a connection; when it is one too many, another one is closed for it. */
-  void connected(HttpConnection connection, ConnectionRoom room) {
+  void connected(HttpConnection connection, ConnectionLimit room) {
     connections.incrementAndGet();
     connection.closeHandler(
         nothing -> {

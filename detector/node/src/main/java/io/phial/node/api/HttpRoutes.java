@@ -1,7 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.node.metrics.Metrics;
-import io.phial.node.sockets.ConnectionRoom;
+import io.phial.node.sockets.ConnectionLimit;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -27,13 +27,13 @@ import java.util.function.Predicate;
 final class HttpRoutes {
   private final Vertx vertx;
   private final HttpMeters meters;
-  private final Answers answers;
-  private final ConnectionRoom room;
+  private final HttpResponses answers;
+  private final ConnectionLimit room;
   private final Map<String, Consumer<HttpServerRequest>> routes = new HashMap<>();
   private final List<HttpServer> servers = new ArrayList<>();
   private Predicate<HttpServerRequest> others = request -> false;
 
-  HttpRoutes(Vertx vertx, HttpMeters meters, Answers answers, ConnectionRoom room) {
+  HttpRoutes(Vertx vertx, HttpMeters meters, HttpResponses answers, ConnectionLimit room) {
     this.vertx = vertx;
     this.meters = meters;
     this.answers = answers;
@@ -52,7 +52,7 @@ final class HttpRoutes {
 
   /** Adds {@code /livez}, which has a time-out of its own, {@code /readyz} and {@code /metrics}. */
   void addMonitoring(NodeQueries queries, Metrics metrics, Duration liveTimeout) {
-    Answers live = new Answers(vertx, meters, liveTimeout);
+    HttpResponses live = new HttpResponses(vertx, meters, liveTimeout);
     get("/livez", request -> live.health(request, queries::live));
     get("/readyz", request -> answers.health(request, queries::ready));
     get("/metrics", request -> scrape(request, metrics));
@@ -119,7 +119,7 @@ final class HttpRoutes {
   }
 
   private void scrape(HttpServerRequest request, Metrics metrics) {
-    RequestText.parameters(request.query(), Set.of());
+    RequestUriParser.parameters(request.query(), Set.of());
     answers.later(
         request,
         vertx.executeBlocking(metrics::scrape, false),

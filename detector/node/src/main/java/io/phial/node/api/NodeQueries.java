@@ -29,8 +29,8 @@ public interface NodeQueries {
   Future<Optional<ClientRow>> client(String id, boolean local);
 
   /** Is this process worth keeping? Fails only when a restart would help. */
-  Future<Health> live();
+  Future<HealthReport> live();
 
   /** May clients be sent here? */
-  Future<Health> ready();
+  Future<HealthReport> ready();
 }

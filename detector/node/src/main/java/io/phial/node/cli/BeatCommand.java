@@ -1,8 +1,8 @@
 package io.phial.node.cli;
 
+import io.phial.client.ConnectionStatus;
+import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
-import io.phial.client.Standing;
-import io.phial.client.StandingListener;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
 import io.phial.node.config.Durations;
@@ -72,9 +72,9 @@ final class BeatCommand implements Callable<Integer> {
     Phial client = connect(every);
     try {
       boolean isDone = await(client, every);
-      Standing standing = client.standing();
+      ConnectionStatus status = client.status();
       PrintWriter out = spec.commandLine().getOut();
-      out.println("beats " + standing.beats() + " acknowledged " + standing.acknowledged());
+      out.println("beats " + status.beats() + " acknowledged " + status.acknowledged());
       out.flush();
       return isDone ? Main.OK : Main.FAILED;
     } finally {
@@ -112,9 +112,9 @@ final class BeatCommand implements Callable<Integer> {
     long begun = System.nanoTime();
     // Past 146 years a long of nanoseconds ends; nobody waits that long.
     double nanosMax = SLACK.toNanos() + 2.0 * count * every.toNanos();
-    while (!signals.isRequested() && (count == 0 || client.standing().beats() < count)) {
+    while (!signals.isRequested() && (count == 0 || client.status().beats() < count)) {
       if (count > 0 && System.nanoTime() - begun > nanosMax) {
-        spec.commandLine().getErr().println("beats took too long: " + client.standing().problem());
+        spec.commandLine().getErr().println("beats took too long: " + client.status().problem());
         return false;
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
@@ -132,7 +132,7 @@ final class BeatCommand implements Callable<Integer> {
   }
 
   /** Says on stderr how the client stands. */
-  private record Notes(PrintWriter err) implements StandingListener {
+  private record Notes(PrintWriter err) implements ConnectionStatusListener {
     @Override
     public void onRegistered(Endpoint node, Duration interval) {
       err.println("registered at " + node + ", beats every " + Durations.format(interval));

@@ -95,8 +95,9 @@ final class ClientsCommand implements Callable<Integer> {
   }
 
   private static String table(JsonNode answer) {
-    Table table =
-        new Table("ID", "VERDICT", "PHI", "VIA", "INTERVAL", "SILENCE", "BEATS", "HOME", "REASON");
+    TextTable table =
+        new TextTable(
+            "ID", "VERDICT", "PHI", "VIA", "INTERVAL", "SILENCE", "BEATS", "HOME", "REASON");
     for (JsonNode client : answer.path("clients")) {
       table.row(
           client.path("id").asText(),
@@ -118,7 +119,7 @@ final class ClientsCommand implements Callable<Integer> {
   }
 
   private static String explanation(JsonNode client) {
-    Table table = new Table("WHAT", "VALUE");
+    TextTable table = new TextTable("WHAT", "VALUE");
     for (Map.Entry<String, JsonNode> field : client.properties()) {
       table.row(field.getKey(), field.getValue().asText());
     }

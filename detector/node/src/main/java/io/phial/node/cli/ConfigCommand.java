@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
-import io.phial.node.config.Setting;
+import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.SettingsReference;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -56,8 +56,8 @@ final class ConfigCommand implements Callable<Integer> {
   }
 
   private static String table(ConfigLoader.Loaded loaded) {
-    Table table = new Table("OPTION", "VALUE", "SOURCE");
-    for (Setting setting : loaded.settings()) {
+    TextTable table = new TextTable("OPTION", "VALUE", "SOURCE");
+    for (EffectiveSetting setting : loaded.settings()) {
       table.row(setting.name(), setting.value(), setting.source());
     }
     return table.toString();
@@ -65,7 +65,7 @@ final class ConfigCommand implements Callable<Integer> {
 
   private static String json(ConfigLoader.Loaded loaded) {
     ObjectNode all = JsonMapper.builder().build().createObjectNode();
-    for (Setting setting : loaded.settings()) {
+    for (EffectiveSetting setting : loaded.settings()) {
       all.putObject(setting.name()).put("value", setting.value()).put("source", setting.source());
     }
     return all + "\n";

@@ -2,7 +2,7 @@ package io.phial.node.cli;
 
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
-import io.phial.node.config.Options;
+import io.phial.node.config.Settings;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -28,14 +28,14 @@ final class ConfigFlags {
   /** Adds a flag for each declared setting. */
   @Spec
   void addFlags(CommandSpec command) {
-    for (var setting : Options.general()) {
+    for (var setting : Settings.general()) {
       if (!setting.isSecret() && command.findOption(setting.flags().get(0)) == null) {
         command.addOption(flag(setting));
       }
     }
   }
 
-  private OptionSpec flag(io.phial.node.config.Option<?> setting) {
+  private OptionSpec flag(io.phial.node.config.Setting<?> setting) {
     String value = setting.defaultText();
     boolean isSwitch = value.equals("true") || value.equals("false");
     ISetter store =

@@ -1,7 +1,7 @@
 package io.phial.node.cli;
 
+import io.phial.node.NodeLifecycle;
 import io.phial.node.PhialNode;
-import io.phial.node.RunningNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Version;
@@ -35,7 +35,7 @@ public final class Main {
   }
 
   /** The same with another way to make nodes. */
-  static void main(String[] args, Function<NodeConfig, RunningNode> factory) {
+  static void main(String[] args, Function<NodeConfig, NodeLifecycle> factory) {
     widenCommonPool();
     forgetNamesSoon();
     lookAtSocketsOften();
@@ -82,7 +82,7 @@ public final class Main {
       PrintWriter out,
       PrintWriter err,
       Map<String, String> environment,
-      Function<NodeConfig, RunningNode> factory) {
+      Function<NodeConfig, NodeLifecycle> factory) {
     CommandLine line =
         new CommandLine(new PhialCommand())
             .addSubcommand(new NodeCommand(environment, factory, StopSignals.ofProcess()))

@@ -24,8 +24,8 @@ final class MembersCommand implements Callable<Integer> {
   }
 
   private static String table(JsonNode answer) {
-    Table table =
-        new Table("ID", "ZONE", "STATE", "PHI", "SILENCE", "RTT", "SLOTS", "GOSSIP", "REASON");
+    TextTable table =
+        new TextTable("ID", "ZONE", "STATE", "PHI", "SILENCE", "RTT", "SLOTS", "GOSSIP", "REASON");
     for (JsonNode node : answer.path("nodes")) {
       table.row(
           node.path("id").asText(),

@@ -3,10 +3,10 @@ package io.phial.node.cli;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.phial.core.member.MemberOptions;
-import io.phial.core.member.MembershipPlan;
+import io.phial.core.member.PerformanceForecast;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
-import io.phial.node.config.CoreOptions;
+import io.phial.node.config.CoreOptionsMapper;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -66,11 +66,11 @@ final class PlanCommand implements Callable<Integer> {
   @Override
   public Integer call() throws ConfigException {
     MemberOptions options =
-        CoreOptions.member(ConfigLoader.load(null, Map.of(), flags).config().members());
+        CoreOptionsMapper.member(ConfigLoader.load(null, Map.of(), flags).config().members());
     double share = share(loss);
-    MembershipPlan plan;
+    PerformanceForecast plan;
     try {
-      plan = MembershipPlan.of(nodes, options, share);
+      plan = PerformanceForecast.of(nodes, options, share);
     } catch (IllegalArgumentException e) {
       throw new ParameterException(spec.commandLine(), "--" + e.getMessage(), e);
     }
@@ -90,8 +90,8 @@ final class PlanCommand implements Callable<Integer> {
     }
   }
 
-  private static String table(MembershipPlan plan) {
-    Table table = new Table("WHAT", "EXPECTED");
+  private static String table(PerformanceForecast plan) {
+    TextTable table = new TextTable("WHAT", "EXPECTED");
     table.row("a hung node is UNREACHABLE after", millis(plan.expectedUnreachableMillis()));
     table.row("a hung node is DEAD after", millis(plan.expectedDeadMillis()));
     table.row("mistaken suspicions per year, over within ms", rare(plan.mistakesPerYear()));
@@ -110,7 +110,7 @@ final class PlanCommand implements Callable<Integer> {
     return String.format(Locale.ROOT, "%.3g", number);
   }
 
-  private String json(MembershipPlan plan, MemberOptions options, double share) {
+  private String json(PerformanceForecast plan, MemberOptions options, double share) {
     ObjectNode all = JsonMapper.builder().build().createObjectNode();
     all.put("nodes", nodes);
     all.put("intervalMs", options.intervalNanos() / 1e6);

@@ -5,20 +5,20 @@ import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
-import io.phial.node.access.ClientDesk;
-import io.phial.node.access.SlotDesk;
-import io.phial.node.cluster.ClusterLink;
+import io.phial.node.access.BeatSink;
+import io.phial.node.access.SessionlessBeatSink;
+import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.ClusterStore;
 import io.phial.node.cluster.NodeBus;
-import io.phial.node.config.CoreOptions;
+import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.events.EventDesk;
+import io.phial.node.events.EventLogService;
 import io.phial.node.events.StatusFeed;
-import io.phial.node.events.TransitionLog;
+import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.GossipService;
-import io.phial.node.view.SlotRouter;
+import io.phial.node.view.SlotOwners;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -44,27 +44,27 @@ public final class ClientMonitor {
   private final Vertx vertx;
   private final NodeConfig config;
   private final NodeBus bus;
-  private final EventDesk events;
+  private final EventLogService events;
   private final VerdictPublisher publisher;
-  private final Clients shards;
-  private final Forwarder forwarder;
-  private final Desk clientRouter;
-  private final SlotBeats sessionless;
-  private final Relay forwarded;
+  private final ClientShards shards;
+  private final BeatForwarder forwarder;
+  private final ClientRouter clientRouter;
+  private final SessionlessBeats sessionless;
+  private final ForwardedBeatReceiver forwarded;
   private final Takeover takeover;
-  private final Outlook partitions;
-  private final Checkpoint checkpoint;
+  private final PartitionNotifier partitions;
+  private final RecordCheckpointer checkpoint;
   private final WarmRestart warm;
-  private final LiveQueries queries;
+  private final ClusterQueries queries;
 
   /** Creates it; starts nothing. */
   public ClientMonitor(
       Vertx vertx,
       NodeConfig config,
       GossipService gossip,
-      ClusterLink cluster,
-      SlotRouter slots,
-      EventDesk events,
+      ClusterBackend cluster,
+      SlotOwners slots,
+      EventLogService events,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
@@ -73,50 +73,53 @@ public final class ClientMonitor {
     String id = slots.selfId();
     ClusterStore store = cluster.store();
     Takeover.Later later = (millis, task) -> vertx.setTimer(millis, timer -> task.run());
-    Strangers unknown = new Strangers();
+    PendingReregistrations unknown = new PendingReregistrations();
     RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     publisher = new VerdictPublisher(slots, cluster, this::onVerdict, meters);
     shards =
-        new Clients(
+        new ClientShards(
             config.node().eventLoops(),
-            CoreOptions.shard(config.clients()),
+            CoreOptionsMapper.shard(config.clients()),
             config.protocols().payloads().clientsMax(),
             config.clients().queueMax(),
             publisher,
             meters);
-    forwarder = new Forwarder(id, gossip::send, flush -> later.run(FORWARD_MILLIS, flush), meters);
-    clientRouter = new Desk(config.clients(), shards, slots, cluster, forwarder, unknown, random);
-    sessionless = new SlotBeats(shards, slots, clientRouter);
-    forwarded = new Relay(shards, slots, clientRouter, unknown, gossip::send, meters);
+    forwarder =
+        new BeatForwarder(id, gossip::send, flush -> later.run(FORWARD_MILLIS, flush), meters);
+    clientRouter =
+        new ClientRouter(config.clients(), shards, slots, cluster, forwarder, unknown, random);
+    sessionless = new SessionlessBeats(shards, slots, clientRouter);
+    forwarded =
+        new ForwardedBeatReceiver(shards, slots, clientRouter, unknown, gossip::send, meters);
     takeover =
         new Takeover(later, shards, slots, store, publisher, config.cluster().takeoverSpread());
-    partitions = new Outlook(id, shards);
-    checkpoint = new Checkpoint(shards, store, id);
+    partitions = new PartitionNotifier(id, shards);
+    checkpoint = new RecordCheckpointer(shards, store, id);
     warm = new WarmRestart(vertx, config, shards, store, gossip::all, meters);
-    queries = new LiveQueries(vertx, slots, shards, cluster, gossip, warm::memory);
+    queries = new ClusterQueries(vertx, slots, shards, cluster, gossip, warm::memory);
     shards.watchLoad(config.clients().busyMax());
     shards.meter(meters);
     clientRouter.meter(meters);
   }
 
   /** Takes the beats of clients with a connection or a session. */
-  public ClientDesk beats() {
+  public BeatSink beats() {
     return clientRouter;
   }
 
   /** Takes the beats of clients that give their id each time. */
-  public SlotDesk sessionlessBeats() {
+  public SessionlessBeatSink sessionlessBeats() {
     return sessionless;
   }
 
   /** Answers the HTTP API. */
-  public LiveQueries queries() {
+  public ClusterQueries queries() {
     return queries;
   }
 
   /** The verdicts of the whole cluster. */
   public StatusFeed status() {
-    return new ClusterStatus(events.journal(), queries);
+    return new ClusterStatusFeed(events.journal(), queries);
   }
 
   /** The event loops of the shards, once started. */
@@ -125,7 +128,7 @@ public final class ClientMonitor {
   }
 
   /** What this node saved in its previous run, once started. */
-  public NodeMemory saved() {
+  public SavedNodeState saved() {
     return warm.memory();
   }
 
@@ -203,7 +206,7 @@ public final class ClientMonitor {
   }
 
   private void onVerdict(VerdictEvent event, boolean partial, boolean handover) {
-    TransitionLog.log(event);
+    TransitionLogger.log(event);
     // The clients of a dead node would push everything else out of the log.
     if (!handover) {
       events.offer(event, partial);

@@ -33,10 +33,10 @@ final class ClientPages {
 
   private static final long PAUSE_MILLIS = 1;
 
-  private final Clients clients;
+  private final ClientShards clients;
   private final String selfId;
 
-  ClientPages(Clients clients, String selfId) {
+  ClientPages(ClientShards clients, String selfId) {
     this.clients = clients;
     this.selfId = selfId;
   }
@@ -175,8 +175,8 @@ final class ClientPages {
   ClientRow rowOf(ClientShard shard, int row, long nowNanos) {
     ClientSnapshot client = shard.shard().snapshot(row, nowNanos);
     String id = client.spec().id();
-    HeldConnection connection = shard.connection(id);
-    LatestWords.Word word = shard.words().of(id);
+    ConnectedClient connection = shard.connection(id);
+    LatestPayloads.Word word = shard.words().of(id);
     String protocol = connection == null ? null : connection.protocol();
     if (protocol == null && word != null && !word.protocol().isEmpty()) {
       protocol = word.protocol();

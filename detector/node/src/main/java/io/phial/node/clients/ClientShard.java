@@ -3,12 +3,12 @@ package io.phial.node.clients;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.View;
-import io.phial.core.registry.Capacity;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.SharedCapacity;
 import io.phial.core.registry.VerdictChange;
-import io.phial.node.sockets.NextTurn;
+import io.phial.node.sockets.EventLoopYield;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -85,12 +85,12 @@ final class ClientShard extends VerticleBase {
   private final ShardOptions options;
   private final Sinks sinks;
   private final Shard shard;
-  private final Map<String, HeldConnection> connections = new HashMap<>();
-  private final Map<String, Doubt> asking = new HashMap<>();
+  private final Map<String, ConnectedClient> connections = new HashMap<>();
+  private final Map<String, PendingVerdict> asking = new HashMap<>();
   private final Map<String, Future<?>> claiming = new HashMap<>();
-  private final LatestWords words;
+  private final LatestPayloads words;
   private final EarlyBeats earlyBeats;
-  private final BeatRun beats = new BeatRun();
+  private final BeatBatch beats = new BeatBatch();
   private final ArrayDeque<VerdictChange> changes = new ArrayDeque<>();
   private final MpscArrayQueue<Task> inbox;
   private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -104,7 +104,7 @@ final class ClientShard extends VerticleBase {
   private volatile int loadStepsSeen;
   private volatile double busySeen;
   private volatile long intervalsChangedSeen;
-  private @Nullable LoopLoad load;
+  private @Nullable EventLoopLoad load;
   private long sweptNanos = System.nanoTime();
   private long nothingWaitedNanos = System.nanoTime();
   private boolean behind;
@@ -122,13 +122,13 @@ final class ClientShard extends VerticleBase {
 
   ClientShard(
       ShardOptions options,
-      Capacity capacity,
+      SharedCapacity capacity,
       int payloadsMax,
       int queueMax,
       Sinks sinks,
       MeterRegistry meters) {
     this.options = options;
-    this.words = new LatestWords(payloadsMax, meters);
+    this.words = new LatestPayloads(payloadsMax, meters);
     this.earlyBeats = new EarlyBeats(meters);
     this.inbox = new MpscArrayQueue<>(queueMax);
     this.sinks = sinks;
@@ -152,11 +152,11 @@ final class ClientShard extends VerticleBase {
   }
 
   /** The connection that speaks for a client here, or null; only on the shard's thread. */
-  @Nullable HeldConnection connection(String id) {
+  @Nullable ConnectedClient connection(String id) {
     return connections.get(id);
   }
 
-  Map<String, HeldConnection> connections() {
+  Map<String, ConnectedClient> connections() {
     return connections;
   }
 
@@ -164,7 +164,7 @@ final class ClientShard extends VerticleBase {
    * Clients whose worse verdict waits for the answer whether they moved; at most one question for
    * each.
    */
-  Map<String, Doubt> asking() {
+  Map<String, PendingVerdict> asking() {
     return asking;
   }
 
@@ -177,12 +177,12 @@ final class ClientShard extends VerticleBase {
   }
 
   /** What the clients said last; only on the shard's thread. */
-  LatestWords words() {
+  LatestPayloads words() {
     return words;
   }
 
   /** For beats that come together; empty between tasks, and only on the shard's thread. */
-  BeatRun beats() {
+  BeatBatch beats() {
     return beats;
   }
 
@@ -223,7 +223,7 @@ final class ClientShard extends VerticleBase {
 
   /** Has the loop watch how busy it is, and slow its clients down for it; before the start. */
   void watchLoad(double busyMax) {
-    load = new LoopLoad(busyMax);
+    load = new EventLoopLoad(busyMax);
   }
 
   void loading(int change) {
@@ -375,7 +375,7 @@ final class ClientShard extends VerticleBase {
       // Not before: who offers a task meanwhile would have it run before that look.
       scheduled.set(false);
       if (!inbox.isEmpty() && started && scheduled.compareAndSet(false, true)) {
-        NextTurn.run(context, () -> drain(System.nanoTime(), TURN_NANOS_MAX));
+        EventLoopYield.run(context, () -> drain(System.nanoTime(), TURN_NANOS_MAX));
       }
     }
   }
@@ -497,7 +497,7 @@ final class ClientShard extends VerticleBase {
   }
 
   private void lookAtLoad(long nowNanos) {
-    LoopLoad own = load;
+    EventLoopLoad own = load;
     if (own != null) {
       int steps = own.onSecond(nowNanos, shard.pacing().reachNanos());
       if (steps != loadStepsSeen) {

@@ -17,7 +17,7 @@ final class EarlyBeats {
   private final Counter full;
 
   EarlyBeats(MeterRegistry meters) {
-    this.full = meters.counter(Strangers.FULL, "table", "early_beats");
+    this.full = meters.counter(PendingReregistrations.FULL, "table", "early_beats");
   }
 
   void put(int session, int sequence) {

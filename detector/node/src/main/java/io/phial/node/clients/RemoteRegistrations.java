@@ -4,9 +4,9 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Verdict;
-import io.phial.node.access.ClientDesk.Registration;
+import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.cluster.NodeBus;
-import io.phial.node.cluster.Records;
+import io.phial.node.cluster.SharedValueDecoder;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -151,7 +151,7 @@ final class RemoteRegistrations {
 
   /** Reads what {@link #answer} wrote. */
   static List<Registration> decodeAnswers(Buffer body, int expected) {
-    List<Registration> answers = parts(body).stream().map(RegistrationBytes::decode).toList();
+    List<Registration> answers = parts(body).stream().map(RegistrationReplyCodec::decode).toList();
     if (answers.size() != expected) {
       throw new IllegalArgumentException("answers must be " + expected + ", was " + answers.size());
     }
@@ -163,7 +163,7 @@ final class RemoteRegistrations {
       Buffer request, Function<ClientSpec, Future<Registration>> register) {
     List<Future<Registration>> answers =
         parts(request).stream()
-            .map(part -> Records.decode(part.getBytes()).spec())
+            .map(part -> SharedValueDecoder.decode(part.getBytes()).spec())
             .map(
                 spec ->
                     register
@@ -174,7 +174,8 @@ final class RemoteRegistrations {
         .map(
             all -> {
               Buffer body = Buffer.buffer();
-              answers.forEach(answer -> append(body, RegistrationBytes.encode(answer.result())));
+              answers.forEach(
+                  answer -> append(body, RegistrationReplyCodec.encode(answer.result())));
               return body;
             });
   }

@@ -4,13 +4,13 @@ import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Sessions;
+import io.phial.core.registry.SessionAllocator;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.cluster.ClusterStore;
-import io.phial.node.view.SlotRouter;
+import io.phial.node.view.SlotOwners;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Carries out what a new view means for this node's clients. Lost slots are dropped without a word.
  * The clients of gained slots, and those whose connections died with their node, are loaded from
  * their records and armed with a full grace: nobody is judged by data older than the takeover. Runs
- * on the view keeper's loop.
+ * on the view coordinator's loop.
  */
 final class Takeover {
   private static final Logger LOG = LoggerFactory.getLogger(Takeover.class);
@@ -37,13 +37,13 @@ final class Takeover {
   private static final int CHUNK = 256;
 
   private final Later later;
-  private final Clients clients;
-  private final SlotRouter router;
+  private final ClientShards clients;
+  private final SlotOwners slotOwners;
   private final ClusterStore store;
   private final VerdictPublisher publisher;
   private final long spreadNanos;
 
-  /** Runs something once on the view keeper's loop, after a while. */
+  /** Runs something once on the view coordinator's loop, after a while. */
   @FunctionalInterface
   interface Later {
     /** Runs it then. */
@@ -58,14 +58,14 @@ final class Takeover {
 
   Takeover(
       Later later,
-      Clients clients,
-      SlotRouter router,
+      ClientShards clients,
+      SlotOwners slotOwners,
       ClusterStore store,
       VerdictPublisher publisher,
       Duration spread) {
     this.later = later;
     this.clients = clients;
-    this.router = router;
+    this.slotOwners = slotOwners;
     this.store = store;
     this.publisher = publisher;
     this.spreadNanos = spread.toNanos();
@@ -78,7 +78,7 @@ final class Takeover {
 
   private void begin(@Nullable View previous, View next) {
     BitSet now = slotsOf(next);
-    if (!names(next).contains(router.selfId())) {
+    if (!names(next).contains(slotOwners.selfId())) {
       // Others judge all clients; also those whose connections ended with this node.
       if (!loaded.isEmpty()) {
         forgetAll();
@@ -96,11 +96,11 @@ final class Takeover {
     Set<String> homes = previous == null ? new HashSet<>() : gone(previous, next);
     if (anew) {
       // Its own earlier life, or the time before it was held dead.
-      homes.add(router.selfId());
+      homes.add(slotOwners.selfId());
     }
     if (!gained.isEmpty() || !homes.isEmpty()) {
       eachShard((shard, at) -> shard.loading(1));
-      load(new Gain(previous, next, gained, homes, router.life()));
+      load(new Gain(previous, next, gained, homes, slotOwners.life()));
     }
     if (mayMerge(previous, next)) {
       awaitMerge(++merges, false);
@@ -124,7 +124,7 @@ final class Takeover {
   }
 
   private synchronized void lookForMerge(int merge, boolean whole) {
-    View view = router.view();
+    View view = slotOwners.view();
     if (merge != merges || view == null) {
       return;
     }
@@ -138,10 +138,10 @@ final class Takeover {
 
   /** Looks again for clients of the slots that this node has: others brought some back. */
   synchronized void again() {
-    View view = router.view();
+    View view = slotOwners.view();
     if (view != null && !loaded.isEmpty()) {
       eachShard((shard, at) -> shard.loading(1));
-      load(new Gain(null, view, (BitSet) loaded.clone(), Set.of(), router.life()));
+      load(new Gain(null, view, (BitSet) loaded.clone(), Set.of(), slotOwners.life()));
     }
   }
 
@@ -201,7 +201,7 @@ final class Takeover {
   }
 
   private void load(Gain gain) {
-    if (gain.life() != router.life()) {
+    if (gain.life() != slotOwners.life()) {
       // It was held dead since: what it wanted then is for others to take up.
       eachShard((shard, now) -> shard.loading(-1));
       return;
@@ -210,7 +210,7 @@ final class Takeover {
         .readRecords(gain.slots(), gain.homes())
         .onSuccess(
             found -> {
-              List<ClientRecord> records = gain.life() == router.life() ? found : List.of();
+              List<ClientRecord> records = gain.life() == slotOwners.life() ? found : List.of();
               Set<String> homes = endedHomes(records, gain);
               restore(records, homes, gain);
               if (!homes.isEmpty()) {
@@ -275,13 +275,13 @@ final class Takeover {
       return false;
     }
     if (record.spec().transport() == Transport.UDP) {
-      return gain.slots().get(slot) && router.isMine(slot);
+      return gain.slots().get(slot) && slotOwners.isMine(slot);
     }
     // Who is over will not come back to its home by itself.
     boolean ended =
         homes.contains(record.home())
             || (isOver(record) && !names(gain.view()).contains(record.home()));
-    return ended && (router.isMine(slot) || record.home().equals(router.selfId()));
+    return ended && (slotOwners.isMine(slot) || record.home().equals(slotOwners.selfId()));
   }
 
   private static boolean isOver(ClientRecord record) {
@@ -296,7 +296,7 @@ final class Takeover {
       return;
     }
     if (isOver(record)) {
-      ClientRecord own = shard.record(id, router.selfId(), nowNanos);
+      ClientRecord own = shard.record(id, slotOwners.selfId(), nowNanos);
       store.retireRecords(own == null ? List.of() : List.of(own));
     } else if (record.spec().transport() == Transport.UDP) {
       countEarlyBeat(shard, record.spec(), nowNanos);
@@ -311,7 +311,7 @@ final class Takeover {
     int next = Slots.sessionAfter(spec.session());
     int heardInNext = shard.earlyBeats().take(next);
     int row = shard.shard().rowOf(spec.id());
-    if (heardInNext >= 0 && Sessions.rowOf(shard.shard(), next) == row) {
+    if (heardInNext >= 0 && SessionAllocator.rowOf(shard.shard(), next) == row) {
       heard = heardInNext;
     }
     if (heard >= 0 && row != Shard.NONE) {
@@ -320,7 +320,7 @@ final class Takeover {
   }
 
   private void claim(ClientShard shard, String id, long nowNanos) {
-    ClientRecord own = shard.record(id, router.selfId(), nowNanos);
+    ClientRecord own = shard.record(id, slotOwners.selfId(), nowNanos);
     if (own != null) {
       store.putRecords(List.of(own));
     }
@@ -371,7 +371,7 @@ final class Takeover {
       }
     } else if (gone.contains(home)) {
       claim(shard, id, nowNanos);
-    } else if (!home.equals(router.selfId()) && untold) {
+    } else if (!home.equals(slotOwners.selfId()) && untold) {
       publisher.moved(shard, id, Verdict.UNKNOWN, nowNanos);
     }
   }
@@ -384,7 +384,7 @@ final class Takeover {
     BitSet slots = new BitSet(Slots.COUNT);
     if (view != null) {
       for (int slot = 0; slot < Slots.COUNT; slot++) {
-        if (view.owner(slot).id().equals(router.selfId())) {
+        if (view.owner(slot).id().equals(slotOwners.selfId())) {
           slots.set(slot);
         }
       }

@@ -12,11 +12,11 @@ import io.phial.core.registry.Shard;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
 import io.phial.core.registry.VerdictChange;
-import io.phial.node.cluster.ClusterLink;
+import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.ClusterStore;
 import io.phial.node.cluster.NodeBus;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.view.SlotRouter;
+import io.phial.node.view.SlotOwners;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
@@ -35,7 +35,8 @@ import java.util.concurrent.TimeUnit;
  * shards' threads.
  */
 final class VerdictPublisher implements ClientShard.Sinks {
-  private static final Future<Whereabouts> UNKNOWN = Future.succeededFuture(Whereabouts.UNKNOWN);
+  private static final Future<ClientLocation> UNKNOWN =
+      Future.succeededFuture(ClientLocation.UNKNOWN);
   private static final long MILLI = 1_000_000L;
   private static final long FENCE_MILLIS = 1000;
   private static final Duration ASK = Duration.ofMillis(FENCE_MILLIS);
@@ -45,7 +46,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
 
   /** Says what was decided here. */
   @FunctionalInterface
-  interface Voice {
+  interface VerdictListener {
     /**
      * Takes a verdict.
      *
@@ -55,16 +56,17 @@ final class VerdictPublisher implements ClientShard.Sinks {
     void say(VerdictEvent event, boolean partial, boolean handover);
   }
 
-  private final SlotRouter router;
+  private final SlotOwners slotOwners;
   private final ClusterStore store;
   private final NodeBus bus;
   private volatile Set<String> present = Set.of();
-  private final Voice events;
+  private final VerdictListener events;
   private final Counter fenced;
   private final Map<Verdict, Counter> told = new EnumMap<>(Verdict.class);
 
-  VerdictPublisher(SlotRouter router, ClusterLink cluster, Voice events, MeterRegistry meters) {
-    this.router = router;
+  VerdictPublisher(
+      SlotOwners slotOwners, ClusterBackend cluster, VerdictListener events, MeterRegistry meters) {
+    this.slotOwners = slotOwners;
     this.store = cluster.store();
     this.bus = cluster.bus();
     this.events = events;
@@ -82,8 +84,8 @@ final class VerdictPublisher implements ClientShard.Sinks {
       return;
     }
     ClientSpec spec = shard.shard().spec(row);
-    Doubt open = shard.asking().get(change.id());
-    if (spec.transport() == Transport.UDP && !router.isMine(Slots.slotOf(spec.id()))) {
+    PendingVerdict open = shard.asking().get(change.id());
+    if (spec.transport() == Transport.UDP && !slotOwners.isMine(Slots.slotOf(spec.id()))) {
       forget(shard, spec.id());
     } else if (open != null) {
       if (open.published() == change.to()) {
@@ -91,7 +93,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
         shard.asking().remove(change.id());
       }
     } else if (mayHaveMoved(spec, change)) {
-      Doubt doubt = new Doubt(change, nowNanos);
+      PendingVerdict doubt = new PendingVerdict(change, nowNanos);
       shard.asking().put(change.id(), doubt);
       publishUnlessMoved(doubt, shard, nowNanos);
     } else {
@@ -134,7 +136,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
   // When no answer can be had the verdict goes out: judging does not depend on it. But it is given
   // some seconds, DEAD more of them: the store and the others are out of reach too when it is this
   // node that was cut off, and a silent node, which may have the client, is back or DEAD by then.
-  private void publishUnlessMoved(Doubt doubt, ClientShard shard, long triedNanos) {
+  private void publishUnlessMoved(PendingVerdict doubt, ClientShard shard, long triedNanos) {
     askHome(doubt.id())
         .onSuccess(where -> shard.insist((asked, now) -> settle(asked, doubt, where, now)))
         .onFailure(
@@ -142,7 +144,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
                 shard.insist(
                     (asked, now) -> {
                       if (now - doubt.sinceNanos() + FENCE_NANOS >= nanosMax(asked, doubt.id())) {
-                        settle(asked, doubt, Whereabouts.UNKNOWN, now);
+                        settle(asked, doubt, ClientLocation.UNKNOWN, now);
                       } else {
                         // Some tries take their time to fail.
                         long pause = Math.max(0, FENCE_NANOS - (now - triedNanos));
@@ -151,7 +153,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
                     }));
   }
 
-  private ClientShard.Task askAgain(Doubt doubt) {
+  private ClientShard.Task askAgain(PendingVerdict doubt) {
     return (asked, now) -> {
       if (doubt.equals(asked.asking().get(doubt.id()))) {
         publishUnlessMoved(doubt, asked, now);
@@ -168,13 +170,13 @@ final class VerdictPublisher implements ClientShard.Sinks {
   // The record names the node that last claimed the client; whether it still has the connection, it
   // says itself, for it may have been held dead and have forgotten. A claim may also be late or
   // lost while the store's owner of the record hangs, so the others are asked too.
-  private Future<Whereabouts> askHome(String id) {
+  private Future<ClientLocation> askHome(String id) {
     return store
         .readRecord(id)
         .timeout(FENCE_MILLIS, TimeUnit.MILLISECONDS)
         .compose(
             found -> {
-              String home = found.map(ClientRecord::home).orElse(router.selfId());
+              String home = found.map(ClientRecord::home).orElse(slotOwners.selfId());
               return judgesElsewhere(home) ? ask(home, id) : UNKNOWN;
             })
         .recover(
@@ -184,10 +186,10 @@ final class VerdictPublisher implements ClientShard.Sinks {
         .compose(where -> where.here() ? Future.succeededFuture(where) : askAll(id));
   }
 
-  private Future<Whereabouts> askAll(String id) {
-    List<Future<Whereabouts>> answers = new ArrayList<>();
+  private Future<ClientLocation> askAll(String id) {
+    List<Future<ClientLocation>> answers = new ArrayList<>();
     for (String peer : present) {
-      if (!peer.equals(router.selfId())) {
+      if (!peer.equals(slotOwners.selfId())) {
         answers.add(ask(peer, id));
       }
     }
@@ -203,15 +205,16 @@ final class VerdictPublisher implements ClientShard.Sinks {
                     : Future.failedFuture(e));
   }
 
-  private static Whereabouts best(List<Future<Whereabouts>> answers) {
+  private static ClientLocation best(List<Future<ClientLocation>> answers) {
     return answers.stream()
         .filter(Future::succeeded)
         .map(Future::result)
-        .reduce(Whereabouts.UNKNOWN, Whereabouts::or);
+        .reduce(ClientLocation.UNKNOWN, ClientLocation::or);
   }
 
-  private Future<Whereabouts> ask(String node, String id) {
-    return bus.request(node, Claims.CONNECTED, Buffer.buffer(id), ASK).map(Whereabouts::decode);
+  private Future<ClientLocation> ask(String node, String id) {
+    return bus.request(node, ConnectionOwnership.CONNECTED, Buffer.buffer(id), ASK)
+        .map(ClientLocation::decode);
   }
 
   /** Which nodes may have a client: all that are not gone, the silent ones too. */
@@ -219,7 +222,8 @@ final class VerdictPublisher implements ClientShard.Sinks {
     present = Set.copyOf(nodes);
   }
 
-  private void settle(ClientShard shard, Doubt doubt, Whereabouts where, long nowNanos) {
+  private void settle(
+      ClientShard shard, PendingVerdict doubt, ClientLocation where, long nowNanos) {
     VerdictChange change = doubt.change();
     int row = shard.shard().rowOf(change.id());
     if (row != Shard.NONE
@@ -227,7 +231,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
         && isWaiting(shard, row, where, nowNanos)) {
       shard.shard().onQuiet(row, -1, nowNanos + where.waitMillis() * MILLI, nowNanos);
       // What is left to say, if anything, is that it is well.
-      shard.insist((asked, now) -> settle(asked, doubt, Whereabouts.UNKNOWN, now));
+      shard.insist((asked, now) -> settle(asked, doubt, ClientLocation.UNKNOWN, now));
       return;
     }
     // A newer doubt has a question of its own.
@@ -259,7 +263,8 @@ final class VerdictPublisher implements ClientShard.Sinks {
   }
 
   // It lives, but the node where it went had no room for it. Not when it was heard here since.
-  private static boolean isWaiting(ClientShard shard, int row, Whereabouts where, long nowNanos) {
+  private static boolean isWaiting(
+      ClientShard shard, int row, ClientLocation where, long nowNanos) {
     long silence = shard.shard().snapshot(row, nowNanos).silenceNanos();
     return where.waitMillis() > 0 && silence >= where.sentAwayMillis() * MILLI;
   }
@@ -271,8 +276,8 @@ final class VerdictPublisher implements ClientShard.Sinks {
 
   // A record may still name a node that is gone: then whoever took the client over judges it.
   private boolean judgesElsewhere(String home) {
-    View view = router.view();
-    return !home.equals(router.selfId())
+    View view = slotOwners.view();
+    return !home.equals(slotOwners.selfId())
         && view != null
         && view.nodes().stream().anyMatch(node -> node.id().equals(home));
   }
@@ -311,7 +316,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
     if (spec.anonymous() || shard.claiming().containsKey(spec.id())) {
       return;
     }
-    ClientRecord record = shard.record(spec.id(), router.selfId(), nowNanos);
+    ClientRecord record = shard.record(spec.id(), slotOwners.selfId(), nowNanos);
     if (record == null) {
       store.removeRecords(List.of(spec.id()));
     } else if (isOver(record.verdict())) {

@@ -7,7 +7,7 @@ import io.phial.core.placement.Slots;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.node.cluster.ClusterStore;
-import io.phial.node.cluster.Records;
+import io.phial.node.cluster.SharedValueDecoder;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.gossip.GossipLoop;
 import io.vertx.core.AsyncResult;
@@ -57,7 +57,7 @@ final class WarmRestart {
 
   private final Vertx vertx;
   private final String selfId;
-  private final Clients clients;
+  private final ClientShards clients;
   private final ClusterStore store;
   private final Supplier<GossipLoop.Snapshot> gossip;
   private final boolean enabled;
@@ -65,7 +65,7 @@ final class WarmRestart {
   private final SnapshotFile clientsFile;
   private final AtomicBoolean writing = new AtomicBoolean();
   private final Counter failed;
-  private volatile NodeMemory memory = NodeMemory.NONE;
+  private volatile SavedNodeState memory = SavedNodeState.NONE;
   private volatile String era = "";
   private Round round = new Round();
   private int slice;
@@ -98,7 +98,7 @@ final class WarmRestart {
   WarmRestart(
       Vertx vertx,
       NodeConfig config,
-      Clients clients,
+      ClientShards clients,
       ClusterStore store,
       Supplier<GossipLoop.Snapshot> gossip,
       MeterRegistry meters) {
@@ -117,9 +117,9 @@ final class WarmRestart {
   }
 
   /** Reads who there was. Fails when the directory cannot be used. */
-  Future<NodeMemory> load() {
+  Future<SavedNodeState> load() {
     if (!enabled) {
-      return Future.succeededFuture(NodeMemory.NONE);
+      return Future.succeededFuture(SavedNodeState.NONE);
     }
     return vertx.executeBlocking(
         () -> {
@@ -129,17 +129,19 @@ final class WarmRestart {
         });
   }
 
-  private NodeMemory readNodes() {
+  private SavedNodeState readNodes() {
     try {
-      return nodesFile.exists() ? NodeMemory.decode(nodesFile.read().entries()) : NodeMemory.NONE;
+      return nodesFile.exists()
+          ? SavedNodeState.decode(nodesFile.read().entries())
+          : SavedNodeState.NONE;
     } catch (IOException e) {
       LOG.warn("snapshot of the nodes is passed over: {}", e.toString());
-      return NodeMemory.NONE;
+      return SavedNodeState.NONE;
     }
   }
 
   /** The nodes of the snapshot that this node was started with. */
-  NodeMemory memory() {
+  SavedNodeState memory() {
     return memory;
   }
 
@@ -227,7 +229,7 @@ final class WarmRestart {
     long oldest = System.currentTimeMillis() - TimeUnit.DAYS.toMillis(AGE_DAYS_MAX);
     try {
       for (byte[] entry : clientsFile.read().entries()) {
-        ClientRecord record = Records.decode(entry);
+        ClientRecord record = SharedValueDecoder.decode(entry);
         if (record.lastSeenEpochMillis() >= oldest) {
           records.add(record);
         }
@@ -308,14 +310,14 @@ final class WarmRestart {
     if (!writing.compareAndSet(false, true)) {
       return vertx.timer(BUSY_MILLIS, TimeUnit.MILLISECONDS).compose(waited -> save(records));
     }
-    List<NodeMemory.Row> nodes = now.members().stream().map(NodeMemory.Row::of).toList();
+    List<SavedNodeState.Row> nodes = now.members().stream().map(SavedNodeState.Row::of).toList();
     return eraNow()
         .compose(
             current ->
                 vertx.<Void>executeBlocking(
                     () -> {
                       long millis = System.currentTimeMillis();
-                      NodeMemory own = new NodeMemory(now.incarnation(), current, nodes);
+                      SavedNodeState own = new SavedNodeState(now.incarnation(), current, nodes);
                       nodesFile.write(millis, own.encode());
                       clientsFile.write(millis, records);
                       return null;

@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class BusRequests {
   private final String selfId;
-  private final BusDesk desk;
+  private final BusHandlers handlers;
   private final ClusterMeters meters;
   private final Executor worker;
-  private final Supplier<@Nullable HazelcastLink> link;
+  private final Supplier<@Nullable HazelcastSession> link;
   private final AtomicInteger underWay = new AtomicInteger();
 
   BusRequests(
       String selfId,
-      BusDesk desk,
+      BusHandlers handlers,
       ClusterMeters meters,
       Executor worker,
-      Supplier<@Nullable HazelcastLink> link) {
+      Supplier<@Nullable HazelcastSession> link) {
     this.selfId = selfId;
-    this.desk = desk;
+    this.handlers = handlers;
     this.meters = meters;
     this.worker = worker;
     this.link = link;
@@ -38,17 +38,17 @@ final class BusRequests {
   Future<Buffer> request(String nodeId, String operation, Buffer body, Duration timeout) {
     String what = operation + " of " + nodeId;
     CompletableFuture<Buffer> answer;
-    if (underWay.incrementAndGet() > BusDesk.REQUESTS_MAX) {
+    if (underWay.incrementAndGet() > BusHandlers.REQUESTS_MAX) {
       answer =
           CompletableFuture.failedFuture(
               new ClusterException(Reason.REFUSED, what + ": too many requests under way"));
-    } else if (body.length() > BusDesk.BODY_BYTES_MAX) {
-      answer = desk.bounded(body).toCompletionStage().toCompletableFuture();
+    } else if (body.length() > BusHandlers.BODY_BYTES_MAX) {
+      answer = handlers.bounded(body).toCompletionStage().toCompletableFuture();
     } else {
       answer = ask(what, nodeId, new BusFrame(operation, body.copy()), timeout);
     }
-    return Completions.toCaller(
-        Completions.within(what, timeout, answer, worker)
+    return FutureAdapters.toCaller(
+        FutureAdapters.within(what, timeout, answer, worker)
             .whenComplete(
                 (value, failure) -> {
                   underWay.decrementAndGet();
@@ -59,9 +59,9 @@ final class BusRequests {
   private CompletableFuture<Buffer> ask(
       String what, String nodeId, BusFrame frame, Duration timeout) {
     if (nodeId.equals(selfId)) {
-      return desk.answer(frame).toCompletionStage().toCompletableFuture();
+      return handlers.answer(frame).toCompletionStage().toCompletableFuture();
     }
-    HazelcastLink joined = link.get();
+    HazelcastSession joined = link.get();
     HazelcastBus bus = joined == null ? null : joined.bus();
     if (joined == null || bus == null || !joined.isRunning()) {
       return CompletableFuture.failedFuture(ClusterException.away(what));
@@ -75,13 +75,13 @@ final class BusRequests {
   }
 
   void publish(String topic, Buffer body) {
-    if (body.length() > BusDesk.BODY_BYTES_MAX) {
+    if (body.length() > BusHandlers.BODY_BYTES_MAX) {
       meters.publicationsDropped.increment();
       return;
     }
     BusFrame frame = new BusFrame(topic, body.copy());
-    desk.hear(frame);
-    HazelcastLink joined = link.get();
+    handlers.hear(frame);
+    HazelcastSession joined = link.get();
     HazelcastBus bus = joined == null ? null : joined.bus();
     if (bus == null) {
       meters.publicationsDropped.increment();

@@ -4,9 +4,9 @@ import io.phial.core.placement.View;
 import io.phial.core.placement.ViewCodec;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
+import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.KeyRing;
 import io.phial.core.wire.MalformedFrameException;
-import io.phial.core.wire.NodeKeys;
 import io.phial.core.wire.ValueSeal;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,14 +23,14 @@ final class ClusterSeal {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSeal.class);
 
   private final ClusterMeters meters;
-  private final @Nullable NodeKeys keys;
+  private final @Nullable CurrentKeyRing keys;
   private final @Nullable ValueSeal values;
   private final BusSeal bus;
   private final String hazelcastName;
   private final AtomicBoolean warned = new AtomicBoolean();
   private volatile @Nullable View lastView;
 
-  ClusterSeal(String clusterName, @Nullable NodeKeys keys, ClusterMeters meters) {
+  ClusterSeal(String clusterName, @Nullable CurrentKeyRing keys, ClusterMeters meters) {
     this.meters = meters;
     this.keys = keys;
     this.values = keys == null ? null : new ValueSeal(clusterName, keys);
@@ -96,7 +96,7 @@ final class ClusterSeal {
    * @throws IllegalArgumentException when the bytes are not one
    */
   ClientRecord unpackRecord(String id, byte[] packed) {
-    return Records.decode(unpack(HazelcastSettings.CLIENTS_MAP, id, packed));
+    return SharedValueDecoder.decode(unpack(HazelcastSettings.CLIENTS_MAP, id, packed));
   }
 
   /** The same; empty when it cannot be read, which is counted. */
@@ -123,7 +123,7 @@ final class ClusterSeal {
   View view(byte[] packed) {
     try {
       byte[] bytes = unpack(HazelcastSettings.VIEW_MAP, HazelcastSettings.VIEW_KEY, packed);
-      View read = Records.decodeView(bytes);
+      View read = SharedValueDecoder.decodeView(bytes);
       lastView = read;
       return read;
     } catch (IllegalArgumentException e) {

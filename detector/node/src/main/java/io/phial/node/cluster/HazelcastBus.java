@@ -32,7 +32,7 @@ final class HazelcastBus {
   private final String selfId;
   private final String ownAddress;
   private final BusSeal seal;
-  private final BusDesk desk;
+  private final BusHandlers handlers;
   private final ClusterMeters meters;
   private final Vertx vertx;
   private final Context context;
@@ -40,11 +40,16 @@ final class HazelcastBus {
   private @Nullable MessageProducer<Buffer> topics;
 
   HazelcastBus(
-      String selfId, String life, Vertx vertx, BusSeal seal, BusDesk desk, ClusterMeters meters) {
+      String selfId,
+      String life,
+      Vertx vertx,
+      BusSeal seal,
+      BusHandlers handlers,
+      ClusterMeters meters) {
     this.selfId = selfId;
     this.ownAddress = address(selfId, life);
     this.seal = seal;
-    this.desk = desk;
+    this.handlers = handlers;
     this.meters = meters;
     this.vertx = vertx;
     this.context = vertx.getOrCreateContext();
@@ -117,7 +122,7 @@ final class HazelcastBus {
   /** Tells the other nodes; dropped and counted when too many are still being written. */
   void publish(Buffer frame) {
     MessageProducer<Buffer> producer = topics;
-    if (producer == null || publishing.get() >= BusDesk.REQUESTS_MAX) {
+    if (producer == null || publishing.get() >= BusHandlers.REQUESTS_MAX) {
       meters.publicationsDropped.increment();
       return;
     }
@@ -144,7 +149,8 @@ final class HazelcastBus {
   private void onRequest(Message<Object> message) {
     BusFrame frame = open(ownAddress, message);
     if (frame != null && message.body() instanceof Buffer question) {
-      desk.answer(frame)
+      handlers
+          .answer(frame)
           .map(body -> Buffer.buffer().appendByte(ANSWERED).appendBuffer(body))
           .otherwise(HazelcastBus::refusal)
           .onSuccess(answer -> reply(message, seal.answerTo(question), answer));
@@ -178,7 +184,7 @@ final class HazelcastBus {
     }
     BusFrame frame = open(TOPICS, message);
     if (frame != null) {
-      desk.hear(frame);
+      handlers.hear(frame);
     }
   }
 

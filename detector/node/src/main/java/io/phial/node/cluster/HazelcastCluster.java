@@ -8,7 +8,7 @@ import com.hazelcast.map.IMap;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
-import io.phial.core.wire.NodeKeys;
+import io.phial.core.wire.CurrentKeyRing;
 import io.phial.node.cluster.ClusterException.Reason;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -68,21 +68,21 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   private final Predicate<InetSocketAddress> isPeer;
   private final ClusterSeal seal;
   private final ClusterMeters meters;
-  private final BusDesk desk;
+  private final BusHandlers handlers;
   private final ClusterThreads threads = ClusterThreads.create();
   private final MemberEviction eviction = new MemberEviction();
   private final RecordQueue queue = new RecordQueue(QUEUED_RECORDS_MAX);
-  private final RetiredQuota retired;
+  private final DeadRecordQuota retired;
   private final RecordWriter writer;
   private final RecordReader reader;
   private final BusRequests requests;
-  private final ViewHints hints;
-  private final StoreOperations operations;
+  private final ViewChangeNotifier hints;
+  private final HazelcastInvoker operations;
   private final StoreProbe probe;
-  private final ValueRenewal renewal;
+  private final ValueResealer renewal;
 
   private volatile State state = State.NEW;
-  private volatile @Nullable HazelcastLink link;
+  private volatile @Nullable HazelcastSession link;
 
   private @Nullable CompletableFuture<Void> rejoining;
 
@@ -102,24 +102,25 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
       LongSupplier incarnation,
       Predicate<InetSocketAddress> isPeer,
       Vertx vertx,
-      @Nullable NodeKeys keys,
+      @Nullable CurrentKeyRing keys,
       MeterRegistry registry) {
     this.options = options;
     this.incarnation = incarnation;
     this.isPeer = isPeer;
     this.meters = new ClusterMeters(registry);
     this.seal = new ClusterSeal(options.clusterName(), keys, meters);
-    this.desk = new BusDesk(vertx);
-    this.hints = new ViewHints(desk);
-    this.retired = new RetiredQuota(RETIRED_MAX, options.deadRetention(), meters);
+    this.handlers = new BusHandlers(vertx);
+    this.hints = new ViewChangeNotifier(handlers);
+    this.retired = new DeadRecordQuota(RETIRED_MAX, options.deadRetention(), meters);
     this.writer = new RecordWriter(queue, options, seal, meters, this::clients, threads);
     this.reader = new RecordReader(queue, options, meters, threads);
-    this.requests = new BusRequests(options.nodeId(), desk, meters, threads.worker(), () -> link);
-    this.operations = new StoreOperations(options, meters, threads.worker(), this::joined);
+    this.requests =
+        new BusRequests(options.nodeId(), handlers, meters, threads.worker(), () -> link);
+    this.operations = new HazelcastInvoker(options, meters, threads.worker(), this::joined);
     this.probe =
         new StoreProbe(
             operations, this::joined, threads.scan(), () -> renewed("bus registration lost"));
-    this.renewal = new ValueRenewal(seal, options, meters, threads, this::joined);
+    this.renewal = new ValueResealer(seal, options, meters, threads, this::joined);
     meters.gauge("phial_cluster_record_queue", "Record changes not yet written", queue::size);
     meters.gauge("phial_cluster_members", "Members that Hazelcast sees", this::members);
     meters.gauge("phial_cluster_usable", "1 while operations succeed", () -> isUsable() ? 1 : 0);
@@ -136,13 +137,13 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
         threads
             .timer()
             .scheduleWithFixedDelay(probe::turn, PROBE_MILLIS, PROBE_MILLIS, TimeUnit.MILLISECONDS);
-    return Completions.toCaller(inLife("start", options.startTimeout(), this::open));
+    return FutureAdapters.toCaller(inLife("start", options.startTimeout(), this::open));
   }
 
   /** Runs a step in the order of the lives; the future ends with it or by the time-out. */
   private CompletableFuture<Void> inLife(String what, Duration timeout, Runnable step) {
     try {
-      return Completions.within(
+      return FutureAdapters.within(
           what, timeout, CompletableFuture.runAsync(step, threads.life()), threads.worker());
     } catch (RejectedExecutionException e) {
       return CompletableFuture.failedFuture(ClusterException.away(what));
@@ -152,14 +153,14 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   /** On the life thread. */
   private void open() {
     long begun = System.nanoTime();
-    new FoundingTurn(options, isPeer, () -> state == State.STOPPED).await();
+    new FounderElection(options, isPeer, () -> state == State.STOPPED).await();
     if (state == State.STOPPED) {
       throw ClusterException.away("start");
     }
-    MemberNames names = new MemberNames(options.members(), isPeer);
+    MemberAddressResolver names = new MemberAddressResolver(options.members(), isPeer);
     Config config = HazelcastSettings.config(options, incarnation.getAsLong(), seal, hints, names);
-    HazelcastLink opened = HazelcastLink.open(config, seal, hints, this::onLost);
-    opened.openBus(options, seal.bus(), desk, meters);
+    HazelcastSession opened = HazelcastSession.open(config, seal, hints, this::onLost);
+    opened.openBus(options, seal.bus(), handlers, meters);
     synchronized (this) {
       if (state != State.STOPPED) {
         operations.answered();
@@ -203,7 +204,10 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     }
     return operations.run(
         "write view",
-        joined -> joined.view().submitToKey(VIEW_KEY, new ViewSwap(expectedEpoch, seal.pack(next))),
+        joined ->
+            joined
+                .view()
+                .submitToKey(VIEW_KEY, new ViewCompareAndSet(expectedEpoch, seal.pack(next))),
         swapped -> swapped);
   }
 
@@ -301,7 +305,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   }
 
   private void evict(String nodeId, long last) {
-    HazelcastLink joined = link;
+    HazelcastSession joined = link;
     if (joined == null || nodeId.equals(options.nodeId())) {
       return;
     }
@@ -329,7 +333,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   @Override
   public Future<Void> rejoin() {
     meters.recordsDropped.increment(queue.clear());
-    return Completions.toCaller(renew("declared dead"));
+    return FutureAdapters.toCaller(renew("declared dead"));
   }
 
   private synchronized CompletableFuture<Void> renew(String reason) {
@@ -341,7 +345,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     }
     meters.rejoins.increment();
     LOG.warn("cluster rejoins node={} reason={}", options.nodeId(), reason);
-    HazelcastLink old = link;
+    HazelcastSession old = link;
     link = null;
     state = State.AWAY;
     rejoining = inLife("rejoin", options.startTimeout(), () -> reopen(old));
@@ -349,7 +353,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   }
 
   /** On the life thread. Tries again later when it fails: a node must not stay away for good. */
-  private void reopen(@Nullable HazelcastLink old) {
+  private void reopen(@Nullable HazelcastSession old) {
     if (old != null) {
       old.abandon();
     }
@@ -382,7 +386,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
         });
   }
 
-  private void onLost(HazelcastLink lost) {
+  private void onLost(HazelcastSession lost) {
     if (lost == link) {
       execute(threads.control(), () -> renewed("hazelcast ended"));
     }
@@ -405,12 +409,12 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     }
     CompletableFuture<Void> stopped =
         inLife("stop", Duration.ofSeconds(STOP_SECONDS_MAX), this::close);
-    return Completions.toCaller(stopped.whenComplete((none, failure) -> threads.shutdown()));
+    return FutureAdapters.toCaller(stopped.whenComplete((none, failure) -> threads.shutdown()));
   }
 
   /** On the life thread. */
   private void close() {
-    HazelcastLink last = link;
+    HazelcastSession last = link;
     if (last == null) {
       return;
     }
@@ -427,19 +431,19 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   }
 
   /** The life under way, or null while there is none that runs. */
-  private @Nullable HazelcastLink joined() {
-    HazelcastLink joined = link;
+  private @Nullable HazelcastSession joined() {
+    HazelcastSession joined = link;
     return state == State.JOINED && joined != null && joined.isRunning() ? joined : null;
   }
 
   @Override
   public void serve(String operation, Handler handler) {
-    desk.serve(operation, handler);
+    handlers.serve(operation, handler);
   }
 
   @Override
   public void listen(String topic, Consumer<Buffer> listener) {
-    desk.listen(topic, listener);
+    handlers.listen(topic, listener);
   }
 
   @Override
@@ -455,24 +459,24 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
 
   /** The instance of the life under way, for the tests of this package. */
   @Nullable HazelcastInstance hazelcast() {
-    HazelcastLink joined = link;
+    HazelcastSession joined = link;
     return joined == null ? null : joined.hazelcast();
   }
 
   @Override
   public int members() {
-    HazelcastLink joined = link;
+    HazelcastSession joined = link;
     return joined == null || !joined.isRunning() ? 0 : joined.memberCount();
   }
 
   @Override
   public Set<String> memberIds() {
-    HazelcastLink joined = link;
+    HazelcastSession joined = link;
     return joined == null || !joined.isRunning() ? Set.of() : joined.memberIds();
   }
 
   private @Nullable IMap<String, byte[]> clients() {
-    HazelcastLink joined = link;
+    HazelcastSession joined = link;
     return joined == null || !joined.isRunning() ? null : joined.clients();
   }
 }

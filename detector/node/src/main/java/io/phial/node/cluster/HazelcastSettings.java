@@ -52,8 +52,8 @@ final class HazelcastSettings {
       ClusterOptions options,
       long incarnation,
       ClusterSeal seal,
-      ViewHints hints,
-      MemberNames names) {
+      ViewChangeNotifier hints,
+      MemberAddressResolver names) {
     Config config = new Config();
     String life = UUID.randomUUID().toString();
     // Without a name of its own the instance, and so each of its threads, is called like the
@@ -76,7 +76,7 @@ final class HazelcastSettings {
     return config;
   }
 
-  private static void network(Config config, ClusterOptions options, MemberNames names) {
+  private static void network(Config config, ClusterOptions options, MemberAddressResolver names) {
     ServerSocketEndpointConfig endpoint = new ServerSocketEndpointConfig();
     endpoint.setPort(options.hazelcastPort()).setPortAutoIncrement(false).setReuseAddress(true);
     endpoint.getInterfaces().setEnabled(true).addInterface(options.bindAddress());
@@ -114,7 +114,7 @@ final class HazelcastSettings {
         .getSerializationConfig()
         .setAllowUnsafe(false)
         .setJavaSerializationFilterConfig(filter)
-        .addDataSerializableFactory(WireObjects.FACTORY, new WireObjects(seal));
+        .addDataSerializableFactory(SerializableFactory.FACTORY, new SerializableFactory(seal));
   }
 
   private static void maps(Config config, MapListener viewListener) {

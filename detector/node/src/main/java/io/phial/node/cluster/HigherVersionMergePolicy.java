@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * by name.
  */
 public final class HigherVersionMergePolicy
-    implements SplitBrainMergePolicy<byte[], MergingValue<byte[]>, Object>, WireObjects.Identified {
+    implements SplitBrainMergePolicy<byte[], MergingValue<byte[]>, Object>,
+        SerializableFactory.Identified {
   /** For Hazelcast. */
   public HigherVersionMergePolicy() {}
 
@@ -32,7 +33,7 @@ public final class HigherVersionMergePolicy
 
   @Override
   public int getClassId() {
-    return WireObjects.MERGE_POLICY;
+    return SerializableFactory.MERGE_POLICY;
   }
 
   @Override

@@ -16,7 +16,7 @@ import java.util.Set;
  * Picks the records of some slots or homes where they are kept, so that only those cross the
  * network. Records that cannot be read are picked: the asker looks again, and counts them.
  */
-final class RecordFilter implements Predicate<String, byte[]>, WireObjects.Identified {
+final class RecordFilter implements Predicate<String, byte[]>, SerializableFactory.Identified {
   private final transient ClusterSeal seal;
   private BitSet slots = new BitSet();
   private Set<String> homes = Set.of();
@@ -57,7 +57,7 @@ final class RecordFilter implements Predicate<String, byte[]>, WireObjects.Ident
 
   @Override
   public int getClassId() {
-    return WireObjects.RECORD_FILTER;
+    return SerializableFactory.RECORD_FILTER;
   }
 
   @Override

@@ -20,8 +20,8 @@ final class StoreProbe {
   private static final int PROBES_PER_CHECK = 10;
   private static final int MISSES = 2;
 
-  private final StoreOperations operations;
-  private final Supplier<@Nullable HazelcastLink> joined;
+  private final HazelcastInvoker operations;
+  private final Supplier<@Nullable HazelcastSession> joined;
   private final Executor scan;
   private final Runnable lost;
   private final AtomicBoolean probing = new AtomicBoolean();
@@ -36,8 +36,8 @@ final class StoreProbe {
    * @param lost the registration is gone for good
    */
   StoreProbe(
-      StoreOperations operations,
-      Supplier<@Nullable HazelcastLink> joined,
+      HazelcastInvoker operations,
+      Supplier<@Nullable HazelcastSession> joined,
       Executor scan,
       Runnable lost) {
     this.operations = operations;
@@ -47,7 +47,7 @@ final class StoreProbe {
   }
 
   void turn() {
-    HazelcastLink life = joined.get();
+    HazelcastSession life = joined.get();
     if (life == null || !probing.compareAndSet(false, true)) {
       return;
     }
@@ -57,7 +57,7 @@ final class StoreProbe {
     operations
         .run(
             "probe",
-            asked -> asked.view().submitToKey(HazelcastSettings.VIEW_KEY, new ViewEpoch()),
+            asked -> asked.view().submitToKey(HazelcastSettings.VIEW_KEY, new ViewEpochReader()),
             answer -> answer)
         .onComplete(
             done -> {
@@ -72,7 +72,7 @@ final class StoreProbe {
     return epoch;
   }
 
-  private void check(HazelcastLink life) {
+  private void check(HazelcastSession life) {
     try {
       scan.execute(() -> checkNow(life));
     } catch (RejectedExecutionException e) {
@@ -80,7 +80,7 @@ final class StoreProbe {
     }
   }
 
-  private void checkNow(HazelcastLink life) {
+  private void checkNow(HazelcastSession life) {
     boolean registered;
     try {
       registered = life != joined.get() || life.isRegistered();

@@ -28,7 +28,7 @@ public final class ConfigLoader {
 
   private final List<String> problems = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
-  private final Map<String, Setting> given = new HashMap<>();
+  private final Map<String, EffectiveSetting> given = new HashMap<>();
 
   private ConfigLoader() {}
 
@@ -39,7 +39,7 @@ public final class ConfigLoader {
    * @param settings every option with its value and source, in the order of the documentation
    * @param warnings what to log once logging is up; free of secrets
    */
-  public record Loaded(NodeConfig config, List<Setting> settings, List<String> warnings) {}
+  public record Loaded(NodeConfig config, List<EffectiveSetting> settings, List<String> warnings) {}
 
   /**
    * Loads and validates.
@@ -60,13 +60,13 @@ public final class ConfigLoader {
       throws ConfigException {
     Map<String, String> inFile = file == null ? Map.of() : YamlFile.read(file, problems);
     List<String> profiles = profiles(inFile, environment, flags);
-    List<Option<?>> options = Options.with(profiles);
+    List<Setting<?>> options = Settings.with(profiles);
     inFile.forEach((name, text) -> put(name, text, "file " + file));
     new TreeMap<>(environment).forEach((name, text) -> putVariable(options, name, text));
     flags.forEach(this::putFlag);
     requireListed(profiles);
     Map<String, Object> values = new HashMap<>();
-    List<Setting> settings = new ArrayList<>();
+    List<EffectiveSetting> settings = new ArrayList<>();
     options.forEach(option -> settings.add(parse(option, values)));
     ConfigRules rules = new ConfigRules(values, problems, warnings);
     if (problems.isEmpty()) {
@@ -85,7 +85,7 @@ public final class ConfigLoader {
   /** The further profiles, before anything else: which options there are depends on them. */
   private static List<String> profiles(
       Map<String, String> file, Map<String, String> environment, Map<String, String> flags) {
-    Option<List<String>> list = Options.PROFILES_CUSTOM;
+    Setting<List<String>> list = Settings.PROFILES_CUSTOM;
     String text = file.getOrDefault(list.name(), list.defaultText());
     text = environment.getOrDefault(list.environmentName(), text);
     text = flags.getOrDefault(list.name(), text);
@@ -99,8 +99,8 @@ public final class ConfigLoader {
 
   private void requireListed(List<String> profiles) {
     given.keySet().stream()
-        .map(ProfileOptions::profileOf)
-        .filter(name -> ProfileOptions.isCustom(name) && !profiles.contains(name))
+        .map(ProfileSettings::profileOf)
+        .filter(name -> ProfileSettings.isCustom(name) && !profiles.contains(name))
         .distinct()
         .map(
             name -> "profiles.custom must name %s, which profiles.%s sets up".formatted(name, name))
@@ -108,14 +108,14 @@ public final class ConfigLoader {
   }
 
   private void put(String name, String text, String source) {
-    given.put(name, new Setting(name, text.strip(), source));
+    given.put(name, new EffectiveSetting(name, text.strip(), source));
   }
 
-  private void putVariable(List<Option<?>> options, String name, String text) {
-    if (!name.startsWith(Options.ENVIRONMENT_PREFIX)) {
+  private void putVariable(List<Setting<?>> options, String name, String text) {
+    if (!name.startsWith(Settings.ENVIRONMENT_PREFIX)) {
       return;
     }
-    Optional<Option<?>> option =
+    Optional<Setting<?>> option =
         options.stream().filter(known -> known.environmentName().equals(name)).findFirst();
     // For a service named phial-http, Kubernetes sets PHIAL_HTTP_PORT=tcp://10.0.0.1:8080.
     if (name.endsWith("_PORT") && text.matches("(tcp|udp|sctp)://.*")) {
@@ -125,14 +125,14 @@ public final class ConfigLoader {
     } else if (option.isPresent()) {
       put(option.get().name(), text, "environment " + name);
     } else if (!FOREIGN_VARIABLE.matcher(name).matches()) {
-      problems.add(name + " is not a setting" + Options.advice(name, Option::environmentName));
+      problems.add(name + " is not a setting" + Settings.advice(name, Setting::environmentName));
     }
   }
 
   private void putFlag(String name, String text) {
-    Optional<Option<?>> option = Options.byName(name);
+    Optional<Setting<?>> option = Settings.byName(name);
     if (option.isEmpty()) {
-      problems.add("unknown option " + name + Options.advice(name, Option::name));
+      problems.add("unknown option " + name + Settings.advice(name, Setting::name));
     } else if (option.get().isSecret()) {
       problems.add(
           name
@@ -144,18 +144,19 @@ public final class ConfigLoader {
   }
 
   /** Adds the option's value, or a problem. Returns the setting as it may be shown. */
-  private Setting parse(Option<?> option, Map<String, Object> values) {
+  private EffectiveSetting parse(Setting<?> option, Map<String, Object> values) {
     String name = option.name();
-    Setting found = given.getOrDefault(name, new Setting(name, option.defaultText(), DEFAULT));
+    EffectiveSetting found =
+        given.getOrDefault(name, new EffectiveSetting(name, option.defaultText(), DEFAULT));
     String source = found.source();
     String shown = option.isSecret() && !found.value().isEmpty() ? Secret.MASK : found.value();
     try {
       values.put(name, option.kind().parse(found.value()));
     } catch (IllegalArgumentException e) {
-      String wrong = e instanceof WrongPartException list ? list.part() : shown;
+      String wrong = e instanceof InvalidListItemException list ? list.part() : shown;
       String from = source.equals(FLAG) || source.equals(DEFAULT) ? "" : " (" + source + ")";
       problems.add(new Violation(name, option.bound(), wrong).message() + from);
     }
-    return new Setting(name, shown, source);
+    return new EffectiveSetting(name, shown, source);
   }
 }

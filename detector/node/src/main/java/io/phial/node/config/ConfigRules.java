@@ -44,26 +44,26 @@ final class ConfigRules {
     checkPorts();
     checkJoin();
     checkTls();
-    atLeast(Options.MEMBER_STABILITY, Options.MEMBER_INTERVAL);
-    atLeast(Options.CLIENTS_DEAD_PHI, Options.CLIENTS_SUSPECT_PHI);
+    atLeast(Settings.MEMBER_STABILITY, Settings.MEMBER_INTERVAL);
+    atLeast(Settings.CLIENTS_DEAD_PHI, Settings.CLIENTS_SUSPECT_PHI);
     profileNames().forEach(this::checkProfile);
-    if (of(Options.CLIENTS_SECRET).length > 0 && !of(Options.CLIENTS_SECRET_FILE).isEmpty()) {
-      violated(Options.CLIENTS_SECRET_FILE, "empty when clients.secret is given");
+    if (of(Settings.CLIENTS_SECRET).length > 0 && !of(Settings.CLIENTS_SECRET_FILE).isEmpty()) {
+      violated(Settings.CLIENTS_SECRET_FILE, "empty when clients.secret is given");
     }
-    if (!of(Options.GOSSIP_KEYS).isEmpty() && !of(Options.GOSSIP_KEYS_FILE).isEmpty()) {
-      violated(Options.GOSSIP_KEYS_FILE, "empty when gossip.keys is given");
+    if (!of(Settings.GOSSIP_KEYS).isEmpty() && !of(Settings.GOSSIP_KEYS_FILE).isEmpty()) {
+      violated(Settings.GOSSIP_KEYS_FILE, "empty when gossip.keys is given");
     }
-    if (of(Options.WEBHOOKS_SECRET).length > 0 && !of(Options.WEBHOOKS_SECRET_FILE).isEmpty()) {
-      violated(Options.WEBHOOKS_SECRET_FILE, "empty when webhooks.secret is given");
+    if (of(Settings.WEBHOOKS_SECRET).length > 0 && !of(Settings.WEBHOOKS_SECRET_FILE).isEmpty()) {
+      violated(Settings.WEBHOOKS_SECRET_FILE, "empty when webhooks.secret is given");
     }
-    if (!of(Options.WEBHOOKS_URLS).isEmpty()
-        && of(Options.WEBHOOKS_SECRET).length == 0
-        && of(Options.WEBHOOKS_SECRET_FILE).isEmpty()) {
-      violated(Options.WEBHOOKS_URLS, "empty when no webhooks.secret is given");
+    if (!of(Settings.WEBHOOKS_URLS).isEmpty()
+        && of(Settings.WEBHOOKS_SECRET).length == 0
+        && of(Settings.WEBHOOKS_SECRET_FILE).isEmpty()) {
+      violated(Settings.WEBHOOKS_URLS, "empty when no webhooks.secret is given");
     }
-    if (of(Options.GOSSIP_SEAL) != SealKind.PLAIN && !hasKeys() && expectsOthers()) {
+    if (of(Settings.GOSSIP_SEAL) != SealKind.PLAIN && !hasKeys() && expectsOthers()) {
       violated(
-          Options.GOSSIP_KEYS,
+          Settings.GOSSIP_KEYS,
           "given, or gossip.keys-file ('phial keygen' makes keys), or gossip.seal plain,"
               + " when there are other nodes");
     }
@@ -71,78 +71,79 @@ final class ConfigRules {
 
   /** A port inside TLS needs both files. */
   private void checkTls() {
-    boolean cert = !of(Options.TLS_CERT).isEmpty();
-    boolean key = !of(Options.TLS_KEY).isEmpty();
+    boolean cert = !of(Settings.TLS_CERT).isEmpty();
+    boolean key = !of(Settings.TLS_KEY).isEmpty();
     if (cert != key) {
-      violated(cert ? Options.TLS_KEY : Options.TLS_CERT, "given with the other of the two files");
+      violated(
+          cert ? Settings.TLS_KEY : Settings.TLS_CERT, "given with the other of the two files");
     }
-    for (Option<Integer> port :
+    for (Setting<Integer> port :
         List.of(
-            Options.TCP_TLS_PORT,
-            Options.HTTP_TLS_PORT,
-            Options.WEBSOCKET_TLS_PORT,
-            Options.MQTT_TLS_PORT)) {
-      if (of(port) != Protocols.OFF && !(cert && key)) {
+            Settings.TCP_TLS_PORT,
+            Settings.HTTP_TLS_PORT,
+            Settings.WEBSOCKET_TLS_PORT,
+            Settings.MQTT_TLS_PORT)) {
+      if (of(port) != ProtocolSettings.OFF && !(cert && key)) {
         violated(port, "off when tls.cert and tls.key are not given");
       }
     }
   }
 
   private List<String> profileNames() {
-    List<String> names = new ArrayList<>(ProfileOptions.NAMES);
-    names.addAll(of(Options.PROFILES_CUSTOM));
+    List<String> names = new ArrayList<>(ProfileSettings.NAMES);
+    names.addAll(of(Settings.PROFILES_CUSTOM));
     return names;
   }
 
   private void checkProfile(String name) {
-    Option<Duration> shortest = ProfileOptions.option(name, ProfileOptions.INTERVAL_MIN);
-    atLeast(ProfileOptions.option(name, ProfileOptions.INTERVAL_MAX), shortest);
+    Setting<Duration> shortest = ProfileSettings.option(name, ProfileSettings.INTERVAL_MIN);
+    atLeast(ProfileSettings.option(name, ProfileSettings.INTERVAL_MAX), shortest);
     atLeast(
-        ProfileOptions.option(name, ProfileOptions.DEAD_PHI),
-        ProfileOptions.option(name, ProfileOptions.SUSPECT_PHI));
-    atLeast(ProfileOptions.option(name, ProfileOptions.DETECTION_TARGET), shortest);
+        ProfileSettings.option(name, ProfileSettings.DEAD_PHI),
+        ProfileSettings.option(name, ProfileSettings.SUSPECT_PHI));
+    atLeast(ProfileSettings.option(name, ProfileSettings.DETECTION_TARGET), shortest);
   }
 
   private boolean hasKeys() {
-    return !of(Options.GOSSIP_KEYS).isEmpty() || !of(Options.GOSSIP_KEYS_FILE).isEmpty();
+    return !of(Settings.GOSSIP_KEYS).isEmpty() || !of(Settings.GOSSIP_KEYS_FILE).isEmpty();
   }
 
   private boolean expectsOthers() {
-    String advertise = of(Options.NODE_ADVERTISE);
-    String host = advertise.isEmpty() ? of(Options.NODE_BIND) : advertise;
-    Endpoint self = new Endpoint(host, of(Options.GOSSIP_PORT));
+    String advertise = of(Settings.NODE_ADVERTISE);
+    String host = advertise.isEmpty() ? of(Settings.NODE_BIND) : advertise;
+    Endpoint self = new Endpoint(host, of(Settings.GOSSIP_PORT));
     return join().stream().anyMatch(node -> !node.equals(self));
   }
 
   private List<Endpoint> join() {
-    int port = of(Options.GOSSIP_PORT);
-    return of(Options.JOIN).stream().map(host -> Kinds.endpoint(host, port)).toList();
+    int port = of(Settings.GOSSIP_PORT);
+    return of(Settings.JOIN).stream().map(host -> ValueTypes.endpoint(host, port)).toList();
   }
 
   /** The Hazelcast port of a node follows from its gossip port. */
   private void checkJoin() {
-    int distance = of(Options.HAZELCAST_PORT) - of(Options.GOSSIP_PORT);
+    int distance = of(Settings.HAZELCAST_PORT) - of(Settings.GOSSIP_PORT);
     for (Endpoint node : join()) {
       int hazelcast = node.port() + distance;
-      if (view() == ViewKind.HAZELCAST && (hazelcast < 1 || hazelcast > 65_535)) {
+      if (view() == ViewStoreKind.HAZELCAST && (hazelcast < 1 || hazelcast > 65_535)) {
         String bound = "hosts with a Hazelcast port of 1 to 65535 (gossip port %+d)";
         problems.add(
-            new Violation(Options.JOIN.name(), bound.formatted(distance), node.toString())
+            new Violation(Settings.JOIN.name(), bound.formatted(distance), node.toString())
                 .message());
       }
     }
   }
 
   private void checkAddresses() {
-    String advertise = of(Options.NODE_ADVERTISE);
+    String advertise = of(Settings.NODE_ADVERTISE);
     boolean isGiven = !advertise.isEmpty();
-    if (isGiven && Kinds.isWildcard(advertise)) {
-      violated(Options.NODE_ADVERTISE, "an address that others can reach");
+    if (isGiven && ValueTypes.isWildcard(advertise)) {
+      violated(Settings.NODE_ADVERTISE, "an address that others can reach");
     }
-    if (!isGiven && Kinds.isWildcard(of(Options.NODE_BIND))) {
+    if (!isGiven && ValueTypes.isWildcard(of(Settings.NODE_BIND))) {
       violated(
-          Options.NODE_ADVERTISE,
-          "an address that others can reach when node.bind is " + of(Options.NODE_BIND));
+          Settings.NODE_ADVERTISE,
+          "an address that others can reach when node.bind is " + of(Settings.NODE_BIND));
     }
   }
 
@@ -150,25 +151,25 @@ final class ConfigRules {
   private void checkPorts() {
     distinct(
         List.of(
-            Options.GOSSIP_PORT,
-            Options.HAZELCAST_PORT,
-            Options.HAZELCAST_BUS_PORT,
-            Options.TCP_PORT,
-            Options.HTTP_PORT,
-            Options.WEBSOCKET_PORT,
-            Options.MQTT_PORT,
-            Options.GRPC_PORT,
-            Options.HEALTH_PORT,
-            Options.TCP_TLS_PORT,
-            Options.HTTP_TLS_PORT,
-            Options.WEBSOCKET_TLS_PORT,
-            Options.MQTT_TLS_PORT));
-    distinct(List.of(Options.GOSSIP_PORT, Options.UDP_PORT));
+            Settings.GOSSIP_PORT,
+            Settings.HAZELCAST_PORT,
+            Settings.HAZELCAST_BUS_PORT,
+            Settings.TCP_PORT,
+            Settings.HTTP_PORT,
+            Settings.WEBSOCKET_PORT,
+            Settings.MQTT_PORT,
+            Settings.GRPC_PORT,
+            Settings.HEALTH_PORT,
+            Settings.TCP_TLS_PORT,
+            Settings.HTTP_TLS_PORT,
+            Settings.WEBSOCKET_TLS_PORT,
+            Settings.MQTT_TLS_PORT));
+    distinct(List.of(Settings.GOSSIP_PORT, Settings.UDP_PORT));
   }
 
-  private void distinct(List<Option<Integer>> ports) {
+  private void distinct(List<Setting<Integer>> ports) {
     for (int i = 0; i < ports.size(); i++) {
-      for (Option<Integer> earlier : ports.subList(0, i)) {
+      for (Setting<Integer> earlier : ports.subList(0, i)) {
         int port = of(ports.get(i));
         if (port > 0 && port == of(earlier)) {
           violated(ports.get(i), "different from " + earlier.name());
@@ -177,13 +178,13 @@ final class ConfigRules {
     }
   }
 
-  private <T extends Comparable<T>> void atLeast(Option<T> option, Option<T> least) {
+  private <T extends Comparable<T>> void atLeast(Setting<T> option, Setting<T> least) {
     if (of(option).compareTo(of(least)) < 0) {
       violated(option, "at least " + least.name() + " (" + least.kind().format(of(least)) + ")");
     }
   }
 
-  private <T> void violated(Option<T> option, String bound) {
+  private <T> void violated(Setting<T> option, String bound) {
     String value = option.kind().format(of(option));
     problems.add(new Violation(option.name(), bound, value).message());
   }
@@ -193,96 +194,96 @@ final class ConfigRules {
     return new NodeConfig(
         node(),
         new NodeConfig.Cluster(
-            of(Options.CLUSTER_NAME),
+            of(Settings.CLUSTER_NAME),
             join(),
             view(),
-            Limits.operationTimeout(of(Options.MEMBER_STABILITY)),
-            of(Options.CLUSTER_CHECKPOINT)),
+            DerivedLimits.operationTimeout(of(Settings.MEMBER_STABILITY)),
+            of(Settings.CLUSTER_CHECKPOINT)),
         gossip(),
-        new NodeConfig.Hazelcast(of(Options.HAZELCAST_PORT), of(Options.HAZELCAST_BUS_PORT)),
-        new NodeConfig.Tcp(of(Options.TCP_PORT), of(Options.TCP_TLS_PORT)),
+        new NodeConfig.Hazelcast(of(Settings.HAZELCAST_PORT), of(Settings.HAZELCAST_BUS_PORT)),
+        new NodeConfig.Tcp(of(Settings.TCP_PORT), of(Settings.TCP_TLS_PORT)),
         new NodeConfig.Udp(
-            of(Options.UDP_PORT),
-            Limits.admissionsPerSecond(of(Options.CLIENTS_REGISTRATIONS_MAX))),
+            of(Settings.UDP_PORT),
+            DerivedLimits.admissionsPerSecond(of(Settings.CLIENTS_REGISTRATIONS_MAX))),
         http(),
-        new NodeConfig.Health(of(Options.HEALTH_PORT)),
+        new NodeConfig.Health(of(Settings.HEALTH_PORT)),
         protocols(),
         members(),
         clients(),
         new NodeConfig.Log(
-            of(Options.LOG_FORMAT),
-            of(Options.LOG_LEVEL),
-            of(Options.LOG_LEVEL) == LogLevel.TRACE ? LogLevel.INFO : LogLevel.WARN),
-        new NodeConfig.Events(of(Options.EVENTS_CAPACITY)),
+            of(Settings.LOG_FORMAT),
+            of(Settings.LOG_LEVEL),
+            of(Settings.LOG_LEVEL) == LogLevel.TRACE ? LogLevel.INFO : LogLevel.WARN),
+        new NodeConfig.Events(of(Settings.EVENTS_CAPACITY)),
         new NodeConfig.Webhooks(
-            of(Options.WEBHOOKS_URLS),
+            of(Settings.WEBHOOKS_URLS),
             webhookSecret(),
-            Limits.WEBHOOK_TIMEOUT,
-            Limits.WEBHOOK_PAUSE_MAX),
-        of(Options.EVENTS_PRINT));
+            DerivedLimits.WEBHOOK_TIMEOUT,
+            DerivedLimits.WEBHOOK_PAUSE_MAX),
+        of(Settings.EVENTS_PRINT));
   }
 
   /** A node that is told of no other one is a lone node. */
-  private ViewKind view() {
-    ViewKind given = of(Options.CLUSTER_VIEW);
-    if (given != ViewKind.AUTO) {
+  private ViewStoreKind view() {
+    ViewStoreKind given = of(Settings.CLUSTER_VIEW);
+    if (given != ViewStoreKind.AUTO) {
       return given;
     }
-    return of(Options.JOIN).isEmpty() ? ViewKind.EMBEDDED : ViewKind.HAZELCAST;
+    return of(Settings.JOIN).isEmpty() ? ViewStoreKind.EMBEDDED : ViewStoreKind.HAZELCAST;
   }
 
   private Secret webhookSecret() {
-    byte[] given = of(Options.WEBHOOKS_SECRET);
-    String file = of(Options.WEBHOOKS_SECRET_FILE);
+    byte[] given = of(Settings.WEBHOOKS_SECRET);
+    String file = of(Settings.WEBHOOKS_SECRET_FILE);
     return given.length > 0 || file.isEmpty()
         ? new Secret(given)
-        : fromFile(Options.WEBHOOKS_SECRET_FILE, file, 1).get(0);
+        : fromFile(Settings.WEBHOOKS_SECRET_FILE, file, 1).get(0);
   }
 
   private NodeConfig.Node node() {
-    String advertise = of(Options.NODE_ADVERTISE);
-    int loops = of(Options.NODE_EVENT_LOOPS);
+    String advertise = of(Settings.NODE_ADVERTISE);
+    int loops = of(Settings.NODE_EVENT_LOOPS);
     return new NodeConfig.Node(
-        of(Options.NODE_ID),
-        of(Options.NODE_ZONE),
-        of(Options.NODE_CAPACITY),
-        of(Options.NODE_BIND),
-        advertise.isEmpty() ? of(Options.NODE_BIND) : advertise,
+        of(Settings.NODE_ID),
+        of(Settings.NODE_ZONE),
+        of(Settings.NODE_CAPACITY),
+        of(Settings.NODE_BIND),
+        advertise.isEmpty() ? of(Settings.NODE_BIND) : advertise,
         loops == 0 ? Math.min(64, Runtime.getRuntime().availableProcessors()) : loops,
-        of(Options.NODE_NATIVE_TRANSPORT),
-        of(Options.NODE_STOP_TIMEOUT),
-        of(Options.NODE_DATA_DIR));
+        of(Settings.NODE_NATIVE_TRANSPORT),
+        of(Settings.NODE_STOP_TIMEOUT),
+        of(Settings.NODE_DATA_DIR));
   }
 
   private NodeConfig.Gossip gossip() {
     return new NodeConfig.Gossip(
-        of(Options.GOSSIP_PORT),
-        of(Options.GOSSIP_SEAL),
+        of(Settings.GOSSIP_PORT),
+        of(Settings.GOSSIP_SEAL),
         keys(),
-        of(Options.GOSSIP_KEYS_FILE),
-        Limits.KEYS_RELOAD,
-        Limits.IDLE_TIMEOUT);
+        of(Settings.GOSSIP_KEYS_FILE),
+        DerivedLimits.KEYS_RELOAD,
+        DerivedLimits.IDLE_TIMEOUT);
   }
 
   private @Nullable KeyRing keys() {
-    if (of(Options.GOSSIP_SEAL) != SealKind.SEALED) {
+    if (of(Settings.GOSSIP_SEAL) != SealKind.SEALED) {
       warnings.add(
           "gossip.seal is "
-              + Options.GOSSIP_SEAL.kind().format(of(Options.GOSSIP_SEAL))
+              + Settings.GOSSIP_SEAL.kind().format(of(Settings.GOSSIP_SEAL))
               + ": whoever reaches the gossip port can forge what nodes tell each other");
     }
-    if (!of(Options.GOSSIP_KEYS).isEmpty()) {
+    if (!of(Settings.GOSSIP_KEYS).isEmpty()) {
       return shared(
-          KeyRing.parse(of(Options.GOSSIP_KEYS)),
-          Options.GOSSIP_KEYS,
+          KeyRing.parse(of(Settings.GOSSIP_KEYS)),
+          Settings.GOSSIP_KEYS,
           "keys beside the id of the cluster (cluster:ID; 'phial keygen' prints both)",
           Secret.MASK);
     }
-    String file = of(Options.GOSSIP_KEYS_FILE);
+    String file = of(Settings.GOSSIP_KEYS_FILE);
     if (!file.isEmpty()) {
       return keysFrom(file);
     }
-    return of(Options.GOSSIP_SEAL) == SealKind.PLAIN ? null : ownKey();
+    return of(Settings.GOSSIP_SEAL) == SealKind.PLAIN ? null : ownKey();
   }
 
   private @Nullable KeyRing keysFrom(String file) {
@@ -290,20 +291,20 @@ final class ConfigRules {
       if (Files.size(Path.of(file)) <= KeyRing.TEXT_CHARS_MAX) {
         return shared(
             KeyRing.parse(Files.readString(Path.of(file), StandardCharsets.US_ASCII)),
-            Options.GOSSIP_KEYS_FILE,
+            Settings.GOSSIP_KEYS_FILE,
             "a file that holds the id of the cluster, too ('phial keygen --file FILE' adds it)",
             file);
       }
     } catch (IOException | IllegalArgumentException e) {
       // Told below; the cause may quote the content.
     }
-    violated(Options.GOSSIP_KEYS_FILE, "a readable file with " + Options.GOSSIP_KEYS.bound());
+    violated(Settings.GOSSIP_KEYS_FILE, "a readable file with " + Settings.GOSSIP_KEYS.bound());
     return null;
   }
 
   /** Keys of nodes that share Hazelcast have the id by which it knows them. */
-  private KeyRing shared(KeyRing ring, Option<String> option, String bound, String shown) {
-    if (view() == ViewKind.HAZELCAST && ring.clusterId().isEmpty()) {
+  private KeyRing shared(KeyRing ring, Setting<String> option, String bound, String shown) {
+    if (view() == ViewStoreKind.HAZELCAST && ring.clusterId().isEmpty()) {
       problems.add(new Violation(option.name(), bound, shown).message());
     }
     return ring;
@@ -324,90 +325,93 @@ final class ConfigRules {
 
   private NodeConfig.Http http() {
     return new NodeConfig.Http(
-        of(Options.HTTP_PORT),
-        of(Options.HTTP_TLS_PORT),
-        Limits.HTTP_CONNECTIONS,
-        Limits.httpIdleTimeout(of(Options.HTTP_EVENT_KEEP_ALIVE)),
-        Limits.HTTP_CONNECTIONS,
-        of(Options.HTTP_QUERY_TIMEOUT),
-        Limits.EVENT_READERS,
-        of(Options.HTTP_EVENT_KEEP_ALIVE));
+        of(Settings.HTTP_PORT),
+        of(Settings.HTTP_TLS_PORT),
+        DerivedLimits.HTTP_CONNECTIONS,
+        DerivedLimits.httpIdleTimeout(of(Settings.HTTP_EVENT_KEEP_ALIVE)),
+        DerivedLimits.HTTP_CONNECTIONS,
+        of(Settings.HTTP_QUERY_TIMEOUT),
+        DerivedLimits.EVENT_READERS,
+        of(Settings.HTTP_EVENT_KEEP_ALIVE));
   }
 
-  private Protocols protocols() {
-    return new Protocols(
-        new Protocols.Payloads(
+  private ProtocolSettings protocols() {
+    return new ProtocolSettings(
+        new ProtocolSettings.Payloads(
             profiles().stream()
                 .mapToInt(Profile::payloadBytesMax)
-                .reduce(Limits.PAYLOAD_BYTES, Math::max)),
-        new Protocols.Sockets(of(Options.TLS_CERT), of(Options.TLS_KEY), Limits.TLS_RELOAD),
-        new Protocols.WebSocket(of(Options.WEBSOCKET_PORT), of(Options.WEBSOCKET_TLS_PORT)),
-        new Protocols.Mqtt(of(Options.MQTT_PORT), of(Options.MQTT_TLS_PORT)),
-        new Protocols.Grpc(of(Options.GRPC_PORT)),
-        new Protocols.Probes(
-            of(Options.PROBE_TARGETS), Limits.concurrentProbes(of(Options.PROBE_TARGETS).size())));
+                .reduce(DerivedLimits.PAYLOAD_BYTES, Math::max)),
+        new ProtocolSettings.Sockets(
+            of(Settings.TLS_CERT), of(Settings.TLS_KEY), DerivedLimits.TLS_RELOAD),
+        new ProtocolSettings.WebSocket(
+            of(Settings.WEBSOCKET_PORT), of(Settings.WEBSOCKET_TLS_PORT)),
+        new ProtocolSettings.Mqtt(of(Settings.MQTT_PORT), of(Settings.MQTT_TLS_PORT)),
+        new ProtocolSettings.Grpc(of(Settings.GRPC_PORT)),
+        new ProtocolSettings.Probes(
+            of(Settings.PROBE_TARGETS),
+            DerivedLimits.concurrentProbes(of(Settings.PROBE_TARGETS).size())));
   }
 
   private NodeConfig.Members members() {
     return new NodeConfig.Members(
-        of(Options.MEMBER_INTERVAL),
-        of(Options.MEMBER_OBSERVERS),
-        of(Options.MEMBER_SUSPECT_PHI),
-        of(Options.MEMBER_STABILITY));
+        of(Settings.MEMBER_INTERVAL),
+        of(Settings.MEMBER_OBSERVERS),
+        of(Settings.MEMBER_SUSPECT_PHI),
+        of(Settings.MEMBER_STABILITY));
   }
 
   private NodeConfig.Clients clients() {
     List<Secret> secrets = secrets();
     return new NodeConfig.Clients(
-        of(Options.CLIENTS_MAX),
-        of(Options.CLIENTS_SUSPECT_PHI),
-        of(Options.CLIENTS_DEAD_PHI),
-        of(Options.CLIENTS_GRACE_INTERVALS),
-        of(Options.CLIENTS_GRACE_MIN),
-        of(Options.CLIENTS_RECONNECT_GRACE),
-        of(Options.CLIENTS_REDIRECT),
-        of(Options.CLIENTS_DEAD_RETENTION),
-        Limits.INTERVAL_MIN,
-        Limits.INTERVAL_MAX,
-        Limits.BUSY_MAX,
-        of(Options.CLIENTS_REGISTRATIONS_MAX),
-        Limits.admissionsPerSecond(of(Options.CLIENTS_REGISTRATIONS_MAX)),
+        of(Settings.CLIENTS_MAX),
+        of(Settings.CLIENTS_SUSPECT_PHI),
+        of(Settings.CLIENTS_DEAD_PHI),
+        of(Settings.CLIENTS_GRACE_INTERVALS),
+        of(Settings.CLIENTS_GRACE_MIN),
+        of(Settings.CLIENTS_RECONNECT_GRACE),
+        of(Settings.CLIENTS_REDIRECT),
+        of(Settings.CLIENTS_DEAD_RETENTION),
+        DerivedLimits.INTERVAL_MIN,
+        DerivedLimits.INTERVAL_MAX,
+        DerivedLimits.BUSY_MAX,
+        of(Settings.CLIENTS_REGISTRATIONS_MAX),
+        DerivedLimits.admissionsPerSecond(of(Settings.CLIENTS_REGISTRATIONS_MAX)),
         secrets.get(0),
         secrets.subList(1, secrets.size()),
         profiles());
   }
 
   private List<Profile> profiles() {
-    return profileNames().stream().map(name -> ProfileOptions.read(name, this)).toList();
+    return profileNames().stream().map(name -> ProfileSettings.read(name, this)).toList();
   }
 
   /** That in use first. */
   private List<Secret> secrets() {
-    byte[] given = of(Options.CLIENTS_SECRET);
-    String file = of(Options.CLIENTS_SECRET_FILE);
+    byte[] given = of(Settings.CLIENTS_SECRET);
+    String file = of(Settings.CLIENTS_SECRET_FILE);
     if (given.length > 0) {
       return List.of(new Secret(given));
     }
     if (!file.isEmpty()) {
-      return fromFile(Options.CLIENTS_SECRET_FILE, file, CLIENT_SECRETS_MAX);
+      return fromFile(Settings.CLIENTS_SECRET_FILE, file, CLIENT_SECRETS_MAX);
     }
     warnings.add(
         "no clients.secret is configured: the key of the clients' beats is derived from the name"
             + " of the cluster, so whoever knows that name can forge beats; set "
-            + Options.CLIENTS_SECRET.environmentName()
+            + Settings.CLIENTS_SECRET.environmentName()
             + " or clients.secret-file");
-    return List.of(new Secret(derived(of(Options.CLUSTER_NAME))));
+    return List.of(new Secret(derived(of(Settings.CLUSTER_NAME))));
   }
 
   /** One secret a line. */
-  private List<Secret> fromFile(Option<String> option, String file, int max) {
+  private List<Secret> fromFile(Setting<String> option, String file, int max) {
     try {
       if (Files.size(Path.of(file)) <= SECRET_FILE_BYTES_MAX) {
         String text = Files.readString(Path.of(file), StandardCharsets.US_ASCII);
         List<Secret> found = new ArrayList<>();
         for (String line : text.split("\n", -1)) {
           if (!line.isBlank()) {
-            found.add(new Secret(Options.CLIENTS_SECRET.kind().parse(line.strip())));
+            found.add(new Secret(Settings.CLIENTS_SECRET.kind().parse(line.strip())));
           }
         }
         if (!found.isEmpty() && found.size() <= max) {
@@ -422,9 +426,10 @@ final class ConfigRules {
     return List.of(new Secret(new byte[0]));
   }
 
-  private void refuseSecretFile(Option<String> option, String file) {
+  private void refuseSecretFile(Setting<String> option, String file) {
     problems.add(
-        new Violation(option.name(), "a readable file with " + Options.CLIENTS_SECRET.bound(), file)
+        new Violation(
+                option.name(), "a readable file with " + Settings.CLIENTS_SECRET.bound(), file)
             .message());
   }
 
@@ -440,7 +445,7 @@ final class ConfigRules {
 
   // Each value was put there by the option's own kind.
   @SuppressWarnings("unchecked")
-  <T> T of(Option<T> option) {
+  <T> T of(Setting<T> option) {
     return (T) values.get(option.name());
   }
 }

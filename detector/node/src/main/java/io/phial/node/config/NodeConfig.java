@@ -21,7 +21,7 @@ public record NodeConfig(
     Udp udp,
     Http http,
     Health health,
-    Protocols protocols,
+    ProtocolSettings protocols,
     Members members,
     Clients clients,
     Log log,
@@ -59,14 +59,14 @@ public record NodeConfig(
    * @param name label that keeps clusters apart
    * @param join where the gossip of some nodes is; may be empty, may hold this node. A host may be
    *     a name, which stands for all its addresses
-   * @param view where the shared view lives; never {@link ViewKind#AUTO} any more
+   * @param view where the shared view lives; never {@link ViewStoreKind#AUTO} any more
    * @param operationTimeout an operation on the shared view fails after this long
    * @param checkpoint how often the records of living clients are written again
    */
   public record Cluster(
       String name,
       List<Endpoint> join,
-      ViewKind view,
+      ViewStoreKind view,
       Duration operationTimeout,
       Duration checkpoint) {
     /** Time limit for joining. */
@@ -120,12 +120,12 @@ public record NodeConfig(
    * Plain connections of clients.
    *
    * @param port 0 for any free one
-   * @param tlsPort the same inside TLS; 0 for any free one, {@link Protocols#OFF} for none
+   * @param tlsPort the same inside TLS; 0 for any free one, {@link ProtocolSettings#OFF} for none
    */
   public record Tcp(int port, int tlsPort) {
     /** Connections beyond this are refused. */
     public int connectionsMax() {
-      return Limits.byHeap(100_000);
+      return DerivedLimits.byHeap(100_000);
     }
 
     /** A connection without a heartbeat is closed after this time. */
@@ -148,7 +148,7 @@ public record NodeConfig(
 
     /** Size of the kernel buffer of each event loop. */
     public int receiveBufferBytes() {
-      return Limits.byHeap(4 << 20);
+      return DerivedLimits.byHeap(4 << 20);
     }
   }
 
@@ -156,7 +156,7 @@ public record NodeConfig(
    * The HTTP API.
    *
    * @param port 0 for any free one
-   * @param tlsPort the same inside TLS; 0 for any free one, {@link Protocols#OFF} for none
+   * @param tlsPort the same inside TLS; 0 for any free one, {@link ProtocolSettings#OFF} for none
    * @param connectionsMax connections beyond are closed at once
    * @param idleTimeout a connection without traffic is closed after this long
    * @param forwardsMax beats that wait for the owners of their clients at other nodes
@@ -237,12 +237,12 @@ public record NodeConfig(
       List<Profile> profiles) {
     /** Registrations or connections per second of one tenant. */
     public int tenantPerSecondMax() {
-      return Limits.admissionsPerSecond(registrationsPerSecondMax);
+      return DerivedLimits.admissionsPerSecond(registrationsPerSecondMax);
     }
 
     /** Tenants that admission tells apart. */
     public int tenantsMax() {
-      return Limits.byHeap(1024);
+      return DerivedLimits.byHeap(1024);
     }
 
     /** Longest time that a client is told to wait. */
@@ -252,7 +252,7 @@ public record NodeConfig(
 
     /** How many deferred clients are remembered. */
     public int sentAwayMax() {
-      return Limits.byHeap(100_000);
+      return DerivedLimits.byHeap(100_000);
     }
 
     /** Tasks that may wait for one event loop. */
@@ -269,7 +269,7 @@ public record NodeConfig(
   public record Events(int capacity) {
     /** Events that may wait for the log; beyond this the oldest is dropped. */
     public int queueMax() {
-      return Math.max(Limits.byHeap(65_536), capacity);
+      return Math.max(DerivedLimits.byHeap(65_536), capacity);
     }
   }
 

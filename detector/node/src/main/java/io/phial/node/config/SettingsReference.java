@@ -12,18 +12,18 @@ public final class SettingsReference {
     StringBuilder general =
         new StringBuilder(
             "| Setting, flag, environment | Default | Must be | Meaning |\n|---|---|---|---|\n");
-    for (Option<?> option : Options.general()) {
+    for (Setting<?> option : Settings.general()) {
       String flags = option.isSecret() ? "no flag" : code(option.flags());
       String names = "`%s`<br>%s<br>`%s`".formatted(option.name(), flags, option.environmentName());
       String value =
-          option.equals(Options.NODE_ID) ? "the host name" : code(List.of(option.defaultText()));
+          option.equals(Settings.NODE_ID) ? "the host name" : code(List.of(option.defaultText()));
       general.append(row(names, value, option.bound(), option.help()));
     }
     StringBuilder profiles =
         new StringBuilder(
-            row("Setting", "Defaults of " + code(ProfileOptions.NAMES), "Must be", "Meaning"));
+            row("Setting", "Defaults of " + code(ProfileSettings.NAMES), "Must be", "Meaning"));
     profiles.append("|---|---|---|---|\n");
-    for (ProfileOptions.Key<?> key : ProfileOptions.KEYS) {
+    for (ProfileSettings.Key<?> key : ProfileSettings.KEYS) {
       String name = "`profiles.<name>." + key.name() + "`";
       profiles.append(row(name, code(key.defaults()), key.kind().bound(), key.help()));
     }
@@ -31,7 +31,9 @@ public final class SettingsReference {
   }
 
   private static String row(String name, String value, String bound, String help) {
-    return "| " + String.join(" | ", name, value, bound.replace(Kinds.UNITS, ""), help) + " |\n";
+    return "| "
+        + String.join(" | ", name, value, bound.replace(ValueTypes.UNITS, ""), help)
+        + " |\n";
   }
 
   private static String code(List<String> texts) {

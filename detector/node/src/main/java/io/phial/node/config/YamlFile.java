@@ -98,11 +98,16 @@ final class YamlFile {
   }
 
   private void value(String name, Node node, int line, int depth) {
-    if (node instanceof MappingNode mapping && Options.byName(name).isEmpty()) {
+    if (node instanceof MappingNode mapping && Settings.byName(name).isEmpty()) {
       mapping(name + ".", mapping, depth + 1);
-    } else if (Options.byName(name).isEmpty()) {
+    } else if (Settings.byName(name).isEmpty()) {
       problems.add(
-          "unknown option " + name + " in " + path + at(line) + Options.advice(name, Option::name));
+          "unknown option "
+              + name
+              + " in "
+              + path
+              + at(line)
+              + Settings.advice(name, Setting::name));
     } else if (values.containsKey(name)) {
       problems.add(name + " must be given once in " + path + ", was given again" + at(line));
     } else {

@@ -50,8 +50,8 @@ public interface DatagramPort {
   static Future<DatagramPort> open(Context context, PortOptions options, Receiver receiver) {
     EventLoop loop = loopOf(context);
     return isShareable(context) && SocketCalls.AVAILABLE
-        ? KernelPort.open((IoEventLoop) loop, options, receiver)
-        : ChannelPort.open(loop, isShareable(context), options, receiver);
+        ? NativeDatagramPort.open((IoEventLoop) loop, options, receiver)
+        : NettyDatagramPort.open(loop, isShareable(context), options, receiver);
   }
 
   private static EventLoop loopOf(Context context) {

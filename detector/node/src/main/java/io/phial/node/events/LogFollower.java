@@ -44,10 +44,10 @@ final class LogFollower {
   private final Counter doubled;
   private final Counter malformed;
   private final Counter restarts;
-  private final Map<String, SeenNumbers> seen =
+  private final Map<String, SeenSequenceNumbers> seen =
       new LinkedHashMap<>(16, 0.75f, true) {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, SeenNumbers> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<String, SeenSequenceNumbers> eldest) {
           return size() > LIVES_MAX;
         }
       };
@@ -97,13 +97,13 @@ final class LogFollower {
     if (origin != null
         && event.kind() == VerdictEvent.Kind.CLIENT
         && journal.isLoaded()
-        && numbersOf(origin).see(origin.number()) != SeenNumbers.Sight.AGAIN) {
+        && numbersOf(origin).see(origin.number()) != SeenSequenceNumbers.Sight.AGAIN) {
       journal.tell(event);
     }
   }
 
-  private SeenNumbers numbersOf(EventOrigin origin) {
-    return seen.computeIfAbsent(lifeOf(origin), unseen -> new SeenNumbers());
+  private SeenSequenceNumbers numbersOf(EventOrigin origin) {
+    return seen.computeIfAbsent(lifeOf(origin), unseen -> new SeenSequenceNumbers());
   }
 
   private static String lifeOf(EventOrigin origin) {
@@ -234,17 +234,17 @@ final class LogFollower {
       journal.place(position, event);
       return;
     }
-    SeenNumbers numbers = numbersOf(origin);
-    SeenNumbers.Sight sight = numbers.see(origin.number());
+    SeenSequenceNumbers numbers = numbersOf(origin);
+    SeenSequenceNumbers.Sight sight = numbers.see(origin.number());
     checkForGap(position, origin, numbers);
-    boolean isLate = restarted || sight == SeenNumbers.Sight.LATE;
+    boolean isLate = restarted || sight == SeenSequenceNumbers.Sight.LATE;
     if (!journal.place(position, event)
-        && (sight == SeenNumbers.Sight.AGAIN || !journal.append(position, event, isLate))) {
+        && (sight == SeenSequenceNumbers.Sight.AGAIN || !journal.append(position, event, isLate))) {
       doubled.increment();
     }
   }
 
-  private void checkForGap(long position, EventOrigin origin, SeenNumbers numbers) {
+  private void checkForGap(long position, EventOrigin origin, SeenSequenceNumbers numbers) {
     long before = numbers.logged();
     long missed = numbers.missedBefore(origin.number());
     long untold = gap(lifeOf(origin), missed);

@@ -1,19 +1,19 @@
 package io.phial.node.gossip;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.member.Discovery;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberOptions;
-import io.phial.core.member.MemberOutbox;
 import io.phial.core.member.MemberState;
 import io.phial.core.member.Membership;
+import io.phial.core.member.MembershipActions;
+import io.phial.core.member.PreJoinDiscovery;
+import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.NodeKeys;
-import io.phial.node.config.CoreOptions;
+import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -118,14 +118,14 @@ public final class GossipLoop extends VerticleBase {
 
   private final NodeConfig config;
   private final NodeInfo self;
-  private final @Nullable NodeKeys keys;
-  private final ClusterProblems problems;
+  private final @Nullable CurrentKeyRing keys;
+  private final MisconfigurationReport problems;
   private final MeterRegistry registry;
   private final MemberOptions options;
   private final Listener listener;
   private final ArrayDeque<MemberEvent> events = new ArrayDeque<>();
   private final Membership membership;
-  private final GossipStart start;
+  private final PreJoinPhase start;
   private @Nullable GossipTransport transport;
   private volatile Snapshot snapshot;
   private long snapshotNanos;
@@ -136,8 +136,8 @@ public final class GossipLoop extends VerticleBase {
       NodeConfig config,
       NodeInfo self,
       long incarnation,
-      @Nullable NodeKeys keys,
-      ClusterProblems problems,
+      @Nullable CurrentKeyRing keys,
+      MisconfigurationReport problems,
       MeterRegistry registry,
       Listener listener) {
     this.config = config;
@@ -145,14 +145,14 @@ public final class GossipLoop extends VerticleBase {
     this.keys = keys;
     this.problems = problems;
     this.registry = registry;
-    this.options = CoreOptions.member(config.members());
+    this.options = CoreOptionsMapper.member(config.members());
     RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     this.listener = listener;
     this.membership = new Membership(options, self, incarnation, random, new Outbox());
     this.start =
-        new GossipStart(
+        new PreJoinPhase(
             self,
-            new Discovery(self, incarnation, (to, frame) -> require().send(to, frame)),
+            new PreJoinDiscovery(self, incarnation, (to, frame) -> require().send(to, frame)),
             problems);
     this.snapshot = new Snapshot(List.of(), true, false, incarnation);
   }
@@ -351,7 +351,7 @@ public final class GossipLoop extends VerticleBase {
     }
   }
 
-  private final class Outbox implements MemberOutbox {
+  private final class Outbox implements MembershipActions {
     @Override
     public void datagram(Endpoint to, Frame frame) {
       require().send(to, frame);

@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
-import io.phial.core.wire.ByteBudget.Share;
+import io.phial.core.wire.GossipBandwidthLimit.Share;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import java.util.EnumMap;
 import java.util.List;

@@ -4,10 +4,10 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.AesGcmSeal;
+import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.FrameSeal;
 import io.phial.core.wire.KeyRing;
-import io.phial.core.wire.NodeKeys;
 import io.phial.core.wire.ReplayGuard;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.SealKind;
@@ -43,11 +43,14 @@ public final class GossipSeal {
   private final FrameCodec streams;
   private final Counter changed;
   private final Counter failed;
-  private final @Nullable NodeKeys keys;
+  private final @Nullable CurrentKeyRing keys;
   private String trouble = "";
 
   GossipSeal(
-      String cluster, NodeConfig.Gossip config, @Nullable NodeKeys keys, MeterRegistry meters) {
+      String cluster,
+      NodeConfig.Gossip config,
+      @Nullable CurrentKeyRing keys,
+      MeterRegistry meters) {
     this.config = config;
     this.keys = keys;
     if (keys == null) {
@@ -85,7 +88,7 @@ public final class GossipSeal {
         .register(meters);
   }
 
-  private AesGcmSeal seal(String cluster, NodeKeys sealing) {
+  private AesGcmSeal seal(String cluster, CurrentKeyRing sealing) {
     return new AesGcmSeal(cluster, sealing.ring(), sealing::newSalt, guard);
   }
 
@@ -127,7 +130,7 @@ public final class GossipSeal {
 
   /** Begins to look at the file of keys, on the caller's loop; nothing to do without one. */
   void watch(Vertx vertx) {
-    NodeKeys changing = keys;
+    CurrentKeyRing changing = keys;
     if (!config.keysFile().isEmpty() && changing != null) {
       vertx.setTimer(
           config.keysReload().toMillis(),
@@ -151,7 +154,7 @@ public final class GossipSeal {
         .map(text -> KeyRing.parse(text.toString(StandardCharsets.US_ASCII)));
   }
 
-  private void take(NodeKeys changing, KeyRing next) {
+  private void take(CurrentKeyRing changing, KeyRing next) {
     trouble = "";
     KeyRing before = changing.ring();
     if (!next.equals(before)) {

@@ -1,13 +1,13 @@
 package io.phial.node.gossip;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.NodeKeys;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
-import io.phial.node.config.ViewKind;
+import io.phial.node.config.ViewStoreKind;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
@@ -30,18 +30,18 @@ public final class GossipService implements MembershipSource {
   private final Vertx vertx;
   private final NodeConfig config;
   private final MeterRegistry meters;
-  private final ClusterProblems problems;
-  private final SeedNames seedNames;
+  private final MisconfigurationReport problems;
+  private final SeedResolver seedNames;
   private volatile @Nullable GossipLoop loop;
-  private volatile @Nullable Solitude soleSurvivor;
+  private volatile @Nullable SoleSurvivorCheck soleSurvivor;
 
   /** Creates it; opens nothing. */
   public GossipService(Vertx vertx, NodeConfig config, MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
     this.meters = meters;
-    this.problems = new ClusterProblems(meters);
-    this.seedNames = new SeedNames(config.cluster().join(), InetAddress::getAllByName);
+    this.problems = new MisconfigurationReport(meters);
+    this.seedNames = new SeedResolver(config.cluster().join(), InetAddress::getAllByName);
   }
 
   /**
@@ -51,7 +51,10 @@ public final class GossipService implements MembershipSource {
    * @param keys null when gossip is not sealed
    */
   public Future<Void> open(
-      NodeInfo self, long lastIncarnation, @Nullable NodeKeys keys, GossipLoop.Listener listener) {
+      NodeInfo self,
+      long lastIncarnation,
+      @Nullable CurrentKeyRing keys,
+      GossipLoop.Listener listener) {
     // A clock that was set back must not make this start look older than the last one.
     long incarnation = Math.max(System.currentTimeMillis() / 1_000, lastIncarnation + 1);
     GossipLoop opening =
@@ -89,10 +92,10 @@ public final class GossipService implements MembershipSource {
       LongFunction<Future<Boolean>> hearsClients) {
     String id = config.node().id();
     opened().join();
-    ApartCheck check =
-        new ApartCheck(id, this::seeds, hazelcastMembers, problems, System.nanoTime());
+    JoinFailureCheck check =
+        new JoinFailureCheck(id, this::seeds, hazelcastMembers, problems, System.nanoTime());
     vertx.setPeriodic(JOIN_CHECK_MILLIS, timer -> check.look(heard(), System.nanoTime()));
-    Solitude started = new Solitude(id, hearsClients, storeSize, this::heard);
+    SoleSurvivorCheck started = new SoleSurvivorCheck(id, hearsClients, storeSize, this::heard);
     soleSurvivor = started;
     started.start(vertx);
   }
@@ -121,7 +124,7 @@ public final class GossipService implements MembershipSource {
 
   @Override
   public GossipLoop.Snapshot all() {
-    Solitude check = soleSurvivor;
+    SoleSurvivorCheck check = soleSurvivor;
     return check == null ? heard() : check.seen(heard());
   }
 
@@ -145,7 +148,7 @@ public final class GossipService implements MembershipSource {
   }
 
   private boolean isEmbedded() {
-    return config.cluster().view() == ViewKind.EMBEDDED;
+    return config.cluster().view() == ViewStoreKind.EMBEDDED;
   }
 
   private GossipLoop opened() {

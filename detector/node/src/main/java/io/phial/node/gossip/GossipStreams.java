@@ -52,8 +52,8 @@ final class GossipStreams {
   private final BiConsumer<Endpoint, Frame> onFrame;
   private final BiConsumer<String, Boolean> onLost;
   private final NetClient client;
-  private final Map<String, Lifeline> lifelines = new HashMap<>();
-  private final LinkedHashSet<Reader> strangers = new LinkedHashSet<>();
+  private final Map<String, CrashDetectionConnection> crashConnections = new HashMap<>();
+  private final LinkedHashSet<Reader> unauthenticated = new LinkedHashSet<>();
   private int strangersBytes;
   private @Nullable NetServer server;
   private int inbound;
@@ -103,8 +103,8 @@ final class GossipStreams {
   }
 
   Future<Void> stop() {
-    lifelines.values().forEach(Lifeline::end);
-    lifelines.clear();
+    crashConnections.values().forEach(CrashDetectionConnection::end);
+    crashConnections.clear();
     return Future.join(server == null ? Future.succeededFuture() : server.close(), client.close())
         .mapEmpty();
   }
@@ -162,7 +162,7 @@ final class GossipStreams {
 
   /** Keeps a connection open to each of these nodes and to no others. */
   void observe(Map<String, Endpoint> subjects) {
-    lifelines
+    crashConnections
         .entrySet()
         .removeIf(
             entry -> {
@@ -172,13 +172,13 @@ final class GossipStreams {
               }
               return gone;
             });
-    subjects.forEach((id, to) -> lifelines.computeIfAbsent(id, key -> open(key, to)));
+    subjects.forEach((id, to) -> crashConnections.computeIfAbsent(id, key -> open(key, to)));
   }
 
-  private Lifeline open(String id, Endpoint to) {
+  private CrashDetectionConnection open(String id, Endpoint to) {
     // A frame that asks for nothing: the sender's name under the seal is all that it is for.
-    Lifeline line =
-        new Lifeline(
+    CrashDetectionConnection line =
+        new CrashDetectionConnection(
             vertx,
             client,
             to,
@@ -197,7 +197,7 @@ final class GossipStreams {
     }
     inbound++;
     Reader reader = new Reader(connection);
-    strangers.add(reader);
+    unauthenticated.add(reader);
     long timer = vertx.setTimer(STRANGER_MILLIS, id -> reader.closeStranger());
     connection.handler(reader::read);
     connection.exceptionHandler(e -> connection.close().otherwiseEmpty());
@@ -209,11 +209,11 @@ final class GossipStreams {
   }
 
   private boolean closeEldestStranger() {
-    if (strangers.isEmpty()) {
+    if (unauthenticated.isEmpty()) {
       return false;
     }
     meters.refused();
-    strangers.iterator().next().close();
+    unauthenticated.iterator().next().close();
     return true;
   }
 
@@ -232,7 +232,7 @@ final class GossipStreams {
     }
 
     void closeStranger() {
-      if (strangers.contains(this)) {
+      if (unauthenticated.contains(this)) {
         close();
       }
     }
@@ -253,7 +253,7 @@ final class GossipStreams {
     }
 
     private void noStranger() {
-      if (strangers.remove(this)) {
+      if (unauthenticated.remove(this)) {
         strangersBytes -= unproven;
       }
     }
@@ -264,7 +264,7 @@ final class GossipStreams {
       }
       meters.streamIn(chunk.length());
       pending.appendBuffer(chunk);
-      if (strangers.contains(this)) {
+      if (unauthenticated.contains(this)) {
         unproven += chunk.length();
         strangersBytes += chunk.length();
         while (strangersBytes > STRANGERS_BYTES_MAX) {

@@ -2,14 +2,14 @@ package io.phial.node.gossip;
 
 import io.netty.util.NetUtil;
 import io.phial.core.member.ProbeResult;
-import io.phial.core.wire.ByteBudget;
-import io.phial.core.wire.ByteBudget.Share;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
+import io.phial.core.wire.GossipBandwidthLimit;
+import io.phial.core.wire.GossipBandwidthLimit.Share;
+import io.phial.core.wire.GossipRefusal;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.MalformedFrameException.Kind;
-import io.phial.core.wire.Refusal;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.datagram.DatagramPort;
 import io.phial.node.datagram.PortOptions;
@@ -64,7 +64,7 @@ final class GossipTransport {
   private final FrameCodec codec;
   private final Listener listener;
   private final GossipMeters meters;
-  private final ByteBudget budget;
+  private final GossipBandwidthLimit budget;
   private final GossipStreams streams;
   private final ByteBuffer out = ByteBuffer.allocate(FrameCodec.DATAGRAM_BYTES_MAX);
   private final AtomicInteger forwards = new AtomicInteger();
@@ -85,7 +85,7 @@ final class GossipTransport {
     this.codec = seal.datagrams();
     this.listener = listener;
     this.meters = meters;
-    this.budget = new ByteBudget(config.bytesPerSecondMax());
+    this.budget = new GossipBandwidthLimit(config.bytesPerSecondMax());
     this.streams =
         new GossipStreams(
             vertx,
@@ -125,7 +125,7 @@ final class GossipTransport {
     }
     out.clear();
     int length = codec.encode(frame, out);
-    Share share = ByteBudget.shareOf(frame);
+    Share share = GossipBandwidthLimit.shareOf(frame);
     if (!budget.take(share, length + GossipMeters.UDP_HEADER_BYTES, System.nanoTime())) {
       meters.withheld(share);
       return;
@@ -153,7 +153,7 @@ final class GossipTransport {
   void forward(Endpoint to, Frame frame) {
     if (forwards.incrementAndGet() > FORWARDS_MAX) {
       forwards.decrementAndGet();
-      meters.withheld(ByteBudget.shareOf(frame));
+      meters.withheld(GossipBandwidthLimit.shareOf(frame));
       return;
     }
     context.runOnContext(
@@ -166,7 +166,7 @@ final class GossipTransport {
   /** Sends a frame over a connection of its own; best effort. */
   void stream(Endpoint to, Frame frame) {
     Buffer bytes = streams.encode(frame);
-    Share share = ByteBudget.shareOf(frame);
+    Share share = GossipBandwidthLimit.shareOf(frame);
     if (!budget.take(share, bytes.length(), System.nanoTime()) || !streams.send(to, bytes)) {
       meters.withheld(share);
     }
@@ -211,7 +211,7 @@ final class GossipTransport {
   }
 
   private void onPacket(Endpoint from, byte[] bytes) {
-    Kind refusal = Refusal.decode(bytes);
+    Kind refusal = GossipRefusal.decode(bytes);
     if (refusal != null) {
       listener.onRefused(from, refusal, true);
       return;
@@ -226,9 +226,9 @@ final class GossipTransport {
 
   // Whoever is set up wrongly hears nothing that it understands, and would blame the network.
   private void refuse(Endpoint to, int length, Kind reason) {
-    byte[] refusal = Refusal.encode(reason);
+    byte[] refusal = GossipRefusal.encode(reason);
     long now = System.nanoTime();
-    if (refusal == null || length < Refusal.BYTES || stopped) {
+    if (refusal == null || length < GossipRefusal.BYTES || stopped) {
       return;
     }
     listener.onRefused(to, reason, false);

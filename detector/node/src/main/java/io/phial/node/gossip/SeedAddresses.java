@@ -16,10 +16,10 @@ final class SeedAddresses {
   private static final long LOOKUP_MILLIS = 2_000;
 
   private final Vertx vertx;
-  private final SeedNames configured;
+  private final SeedResolver configured;
   private final List<Endpoint> remembered;
 
-  SeedAddresses(Vertx vertx, SeedNames configured, List<Endpoint> remembered) {
+  SeedAddresses(Vertx vertx, SeedResolver configured, List<Endpoint> remembered) {
     this.vertx = vertx;
     this.configured = configured;
     this.remembered = List.copyOf(remembered);

@@ -13,7 +13,7 @@ import org.slf4j.event.KeyValuePair;
  * One JSON object a line: at, level, logger, thread, message, then the keys of the event, then
  * stack when there is one.
  */
-final class JsonLine implements Line {
+final class JsonLine implements LineFormat {
   private final JsonFactory factory = new JsonFactory();
 
   @Override
@@ -23,10 +23,10 @@ final class JsonLine implements Line {
       json.writeStartObject();
       json.writeStringField("at", TextLine.TIME.format(event.getInstant()));
       json.writeStringField("level", event.getLevel().toString());
-      json.writeStringField("logger", Line.shortName(event.getLoggerName()));
+      json.writeStringField("logger", LineFormat.shortName(event.getLoggerName()));
       json.writeStringField("thread", event.getThreadName());
       json.writeStringField("message", event.getFormattedMessage());
-      for (KeyValuePair pair : Line.pairs(event)) {
+      for (KeyValuePair pair : LineFormat.pairs(event)) {
         write(pair, json);
       }
       if (event.getThrowableProxy() != null) {

@@ -26,12 +26,12 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   private final AtomicLong accepted = new AtomicLong();
   private final AtomicLong written = new AtomicLong();
   private final AtomicLong dropped = new AtomicLong();
-  private final Line line;
+  private final LineFormat line;
   private final OutputStream out;
   private final Thread writer = new Thread(this::write, "phial-log");
   private long droppedTold;
 
-  QueueAppender(Line line, OutputStream out) {
+  QueueAppender(LineFormat line, OutputStream out) {
     this.line = line;
     this.out = out;
   }

@@ -10,7 +10,7 @@ import org.slf4j.event.KeyValuePair;
  * One line for people: {@code time LEVEL logger message key=value…}. A stack trace follows on lines
  * of its own. Control characters are escaped, so that no client can forge a line by its name.
  */
-final class TextLine implements Line {
+final class TextLine implements LineFormat {
   static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
 
@@ -19,9 +19,9 @@ final class TextLine implements Line {
     StringBuilder line = new StringBuilder(160);
     line.append(TIME.format(event.getInstant())).append(' ');
     line.append("%-5s".formatted(event.getLevel())).append(' ');
-    line.append(Line.shortName(event.getLoggerName())).append(' ');
+    line.append(LineFormat.shortName(event.getLoggerName())).append(' ');
     escape(event.getFormattedMessage(), line);
-    for (KeyValuePair pair : Line.pairs(event)) {
+    for (KeyValuePair pair : LineFormat.pairs(event)) {
       line.append(' ').append(pair.key).append('=');
       value(String.valueOf(pair.value), line);
     }

@@ -13,21 +13,21 @@ import org.jspecify.annotations.Nullable;
 /** Starts and stops the upkeep of the view. Thread-safe; calls before the start do nothing. */
 public final class ViewService {
   private final Vertx vertx;
-  private final SlotRouter slots;
+  private final SlotOwners slots;
   private final ClusterStore store;
   private final MembershipSource members;
-  private volatile Optional<ViewKeeper> keeper = Optional.empty();
+  private volatile Optional<ViewCoordinator> viewCoordinator = Optional.empty();
 
   /** Creates it; starts nothing. */
   public ViewService(Vertx vertx, String selfId, ClusterStore store, MembershipSource members) {
     this.vertx = vertx;
-    this.slots = new SlotRouter(selfId);
+    this.slots = new SlotOwners(selfId);
     this.store = store;
     this.members = members;
   }
 
   /** Who owns which slot right now. */
-  public SlotRouter slots() {
+  public SlotOwners slots() {
     return slots;
   }
 
@@ -45,30 +45,30 @@ public final class ViewService {
             inView.tryComplete();
           }
         };
-    ViewKeeper started =
-        new ViewKeeper(slots, store, members::sharing, listener::accept, System::nanoTime);
-    keeper = Optional.of(started);
+    ViewCoordinator started =
+        new ViewCoordinator(slots, store, members::sharing, listener::accept, System::nanoTime);
+    viewCoordinator = Optional.of(started);
     return vertx.deployVerticle(started).compose(deployed -> inView.future());
   }
 
   /** Checks at once whether the view has to change. */
   public void onMembersChanged() {
-    keeper.ifPresent(ViewKeeper::wake);
+    viewCoordinator.ifPresent(ViewCoordinator::wake);
   }
 
   /** Reads the view again after this node has rejoined the store. */
   public void reload() {
-    keeper.ifPresent(ViewKeeper::reload);
+    viewCoordinator.ifPresent(ViewCoordinator::reload);
   }
 
   /** Hands this node's slots to the others. */
   public Future<Void> drain() {
-    return keeper.map(ViewKeeper::drain).orElse(Future.succeededFuture());
+    return viewCoordinator.map(ViewCoordinator::drain).orElse(Future.succeededFuture());
   }
 
   /** Stops following the view. */
   public Future<Void> stop() {
-    return keeper
+    return viewCoordinator
         .map(running -> vertx.undeploy(running.deploymentID()))
         .orElse(Future.succeededFuture());
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.wire.ClientSecret;
+import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.access.udp.UdpIngress;
 import io.phial.node.access.udp.UdpIngressOptions;
 import io.vertx.core.Vertx;
@@ -29,12 +29,12 @@ class PythonClientTest {
     String code = document.split("```python\n", -1)[1].split("```", -1)[0];
     Path script = Files.writeString(directory.resolve("client.py"), code);
     Vertx vertx = Vertx.vertx();
-    RecordingDesk desk = new RecordingDesk();
+    RecordingSink sink = new RecordingSink();
     UdpIngress ingress =
         new UdpIngress(
             UdpIngressOptions.of("127.0.0.1", 0),
-            ClientSecret.of(new byte[16]),
-            desk,
+            SessionMasterSecret.of(new byte[16]),
+            sink,
             new SimpleMeterRegistry());
     Await.completed(ingress.start(java.util.List.of(vertx.getOrCreateContext())));
     Process client =
@@ -45,14 +45,14 @@ class PythonClientTest {
     try (BufferedReader output = client.inputReader()) {
       assertThat(Arrays.asList(output.readLine(), output.readLine()))
           .containsExactly("ack 1", "ack 2");
-      desk.forgetful = true;
-      Await.isTrue(() -> desk.calls.size() >= 2);
+      sink.forgetful = true;
+      Await.isTrue(() -> sink.calls.size() >= 2);
     } finally {
       client.destroyForcibly().waitFor();
       Await.completed(ingress.stop());
       Await.completed(vertx.close());
     }
-    assertThat(desk.calls).startsWith("register sensor-1", "register sensor-1");
+    assertThat(sink.calls).startsWith("register sensor-1", "register sensor-1");
   }
 
   private static boolean isPythonThere() throws InterruptedException {

@@ -3,11 +3,11 @@ package io.phial.node.access;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
-import io.phial.client.StandingListener;
 import io.phial.core.registry.Transport;
-import io.phial.core.wire.ClientSecret;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.access.tcp.TcpIngress;
 import io.phial.node.access.tcp.TcpIngressOptions;
 import io.phial.node.access.udp.UdpIngress;
@@ -27,15 +27,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The SDK against real ingresses over real sockets. */
 @Timeout(60)
 class SdkIngressTest {
-  private static final ClientSecret SECRET = ClientSecret.of(new byte[16]);
+  private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);
 
   /** One node's ingresses. */
   private final class Node {
-    final RecordingDesk desk = new RecordingDesk();
+    final RecordingSink sink = new RecordingSink();
     final TcpIngress tcp =
-        new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), desk, meters);
+        new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, meters);
     final UdpIngress udp =
-        new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), SECRET, desk, meters);
+        new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), SECRET, sink, meters);
 
     void start() throws Exception {
       Await.completed(tcp.start());
@@ -75,26 +75,26 @@ class SdkIngressTest {
   @ParameterizedTest
   @EnumSource(Transport.class)
   void shouldRegisterBeatAndSayGoodbye(Transport transport) throws Exception {
-    Phial phial = connect(transport, "a", "127.0.0.1", new StandingListener() {});
+    Phial phial = connect(transport, "a", "127.0.0.1", new ConnectionStatusListener() {});
     assertThat(phial.awaitRegistered(Duration.ofSeconds(20))).isTrue();
-    Await.isTrue(() -> first.desk.beats.get() >= 5);
-    Await.isTrue(() -> phial.standing().acknowledged() >= 4);
-    assertThat(first.desk.specs.get(0).intervalNanos()).isEqualTo(50_000_000);
-    assertThat(first.desk.specs.get(0).incarnation()).isEqualTo(9);
-    assertThat(phial.standing().registrations()).isEqualTo(1);
+    Await.isTrue(() -> first.sink.beats.get() >= 5);
+    Await.isTrue(() -> phial.status().acknowledged() >= 4);
+    assertThat(first.sink.specs.get(0).intervalNanos()).isEqualTo(50_000_000);
+    assertThat(first.sink.specs.get(0).incarnation()).isEqualTo(9);
+    assertThat(phial.status().registrations()).isEqualTo(1);
 
     phial.close();
     String goodbye = transport == Transport.TCP ? "goodbye a" : "goodbye 1";
-    assertThat(first.desk.calls).last().isEqualTo(goodbye);
-    assertThat(second.desk.calls).isEmpty();
+    assertThat(first.sink.calls).last().isEqualTo(goodbye);
+    assertThat(second.sink.calls).isEmpty();
   }
 
   @ParameterizedTest
   @EnumSource(Transport.class)
   void shouldFailOverWhenItsNodeAnswersNoMore(Transport transport) throws Exception {
     List<String> told = new CopyOnWriteArrayList<>();
-    StandingListener listener =
-        new StandingListener() {
+    ConnectionStatusListener listener =
+        new ConnectionStatusListener() {
           @Override
           public void onRedirected(Endpoint from, Endpoint to) {
             told.add(from.port() + " -> " + to.port());
@@ -102,10 +102,10 @@ class SdkIngressTest {
         };
     Phial phial = connect(transport, "a", "127.0.0.1", listener);
     phial.awaitRegistered(Duration.ofSeconds(20));
-    Await.isTrue(() -> first.desk.beats.get() >= 2);
+    Await.isTrue(() -> first.sink.beats.get() >= 2);
     first.stop();
-    Await.isTrue(() -> second.desk.beats.get() >= 3);
-    Await.isTrue(() -> phial.standing().node().equals(second.endpoint(transport, "127.0.0.1")));
+    Await.isTrue(() -> second.sink.beats.get() >= 3);
+    Await.isTrue(() -> phial.status().node().equals(second.endpoint(transport, "127.0.0.1")));
     Await.isTrue(() -> !told.isEmpty());
     assertThat(told.get(0))
         .isEqualTo(
@@ -117,7 +117,7 @@ class SdkIngressTest {
   @ParameterizedTest
   @EnumSource(Transport.class)
   void shouldLookNamesUp(Transport transport) throws Exception {
-    Phial phial = connect(transport, "a", "localhost", new StandingListener() {});
+    Phial phial = connect(transport, "a", "localhost", new ConnectionStatusListener() {});
     assertThat(phial.awaitRegistered(Duration.ofSeconds(20))).isTrue();
   }
 
@@ -125,7 +125,7 @@ class SdkIngressTest {
   @EnumSource(Transport.class)
   void shouldServeManyClientsOnOneThread(Transport transport) throws Exception {
     for (int i = 0; i < 100; i++) {
-      connect(transport, "c" + i, "127.0.0.1", new StandingListener() {});
+      connect(transport, "c" + i, "127.0.0.1", new ConnectionStatusListener() {});
     }
     for (Phial phial : clients) {
       assertThat(phial.awaitRegistered(Duration.ofSeconds(20))).isTrue();
@@ -139,36 +139,37 @@ class SdkIngressTest {
 
   @Test
   void shouldRegisterAgainWhenItsSessionIsForgotten() throws Exception {
-    Phial phial = connect(Transport.UDP, "a", "127.0.0.1", new StandingListener() {});
+    Phial phial = connect(Transport.UDP, "a", "127.0.0.1", new ConnectionStatusListener() {});
     phial.awaitRegistered(Duration.ofSeconds(20));
-    first.desk.forgetful = true;
-    Await.isTrue(() -> first.desk.calls.size() >= 2);
-    first.desk.forgetful = false;
-    Await.isTrue(() -> phial.standing().registrations() >= 2);
+    first.sink.forgetful = true;
+    Await.isTrue(() -> first.sink.calls.size() >= 2);
+    first.sink.forgetful = false;
+    Await.isTrue(() -> phial.status().registrations() >= 2);
   }
 
   @Test
   void shouldCloseTheConnectionWithoutAGoodbyeWhenAbandoned() throws Exception {
-    Phial phial = connect(Transport.TCP, "a", "127.0.0.1", new StandingListener() {});
+    Phial phial = connect(Transport.TCP, "a", "127.0.0.1", new ConnectionStatusListener() {});
     phial.awaitRegistered(Duration.ofSeconds(20));
     phial.abandon();
-    Await.until(() -> first.desk.calls, List.of("connect a", "closed a"));
+    Await.until(() -> first.sink.calls, List.of("connect a", "closed a"));
   }
 
   @Test
   void shouldGoOnWhenItsListenerThrows() throws Exception {
-    StandingListener broken =
-        new StandingListener() {
+    ConnectionStatusListener broken =
+        new ConnectionStatusListener() {
           @Override
           public void onAcknowledged(Endpoint node, Duration roundTrip) {
             throw new IllegalStateException("a listener's defect, on purpose");
           }
         };
     Phial phial = connect(Transport.UDP, "a", "127.0.0.1", broken);
-    Await.isTrue(() -> phial.standing().acknowledged() >= 3);
+    Await.isTrue(() -> phial.status().acknowledged() >= 3);
   }
 
-  private Phial connect(Transport transport, String id, String host, StandingListener listener) {
+  private Phial connect(
+      Transport transport, String id, String host, ConnectionStatusListener listener) {
     Phial phial =
         Phial.builder()
             .id(id)

@@ -3,7 +3,7 @@ package io.phial.node.access;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.registry.Transport;
-import io.phial.core.wire.Usage;
+import io.phial.core.wire.ClientTraits;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import java.io.IOException;
@@ -53,13 +53,13 @@ class TextDecodersPropertyTest {
   @Property(tries = 3_000)
   void shouldReadAQueryOrSayWhatIsWrong(@ForAll("queries") String query) {
     try {
-      Map<String, String> parameters = BeatText.parameters(query, KEYS);
+      Map<String, String> parameters = BeatUrlParameters.parameters(query, KEYS);
       assertThat(KEYS).containsAll(parameters.keySet());
-      Usage usage = BeatText.usage(parameters);
-      assertThat(usage.natLimitSeconds()).isBetween(-1, Usage.NAT_SECONDS_MAX);
-      long nanos = BeatText.spec("id", Transport.TCP, parameters).intervalNanos();
+      ClientTraits usage = BeatUrlParameters.usage(parameters);
+      assertThat(usage.natLimitSeconds()).isBetween(-1, ClientTraits.NAT_SECONDS_MAX);
+      long nanos = BeatUrlParameters.spec("id", Transport.TCP, parameters).intervalNanos();
       assertThat(nanos).isBetween(0L, 86_400_000_000_000L);
-    } catch (BeatText.Unreadable e) {
+    } catch (BeatUrlParameters.Unreadable e) {
       assertThat(e).hasMessageContaining(" must be ");
     }
   }
@@ -67,8 +67,8 @@ class TextDecodersPropertyTest {
   @Property(tries = 2_000)
   void shouldReadAnIdOrSayWhatIsWrong(@ForAll("queries") String encoded) {
     try {
-      assertThat(BeatText.id(encoded)).hasSizeBetween(1, 128);
-    } catch (BeatText.Unreadable e) {
+      assertThat(BeatUrlParameters.id(encoded)).hasSizeBetween(1, 128);
+    } catch (BeatUrlParameters.Unreadable e) {
       assertThat(e).hasMessageContaining(" must be ");
     }
   }

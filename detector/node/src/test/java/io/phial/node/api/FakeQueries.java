@@ -20,7 +20,8 @@ import java.util.TreeMap;
 final class FakeQueries implements NodeQueries {
   final TreeMap<String, ClientRow> clients = new TreeMap<>();
   final List<ClientsQuery> asked = new ArrayList<>();
-  volatile Health ready = new Health(Map.of("view", Health.OK, "gossip", Health.OK));
+  volatile HealthReport ready =
+      new HealthReport(Map.of("view", HealthReport.OK, "gossip", HealthReport.OK));
   volatile boolean isFailing;
   volatile boolean isSilent;
 
@@ -102,8 +103,8 @@ final class FakeQueries implements NodeQueries {
   }
 
   @Override
-  public Future<Health> live() {
-    return answer(new Health(Map.of("loops", Health.OK)));
+  public Future<HealthReport> live() {
+    return answer(new HealthReport(Map.of("loops", HealthReport.OK)));
   }
 
   @Override
@@ -112,7 +113,7 @@ final class FakeQueries implements NodeQueries {
   }
 
   @Override
-  public Future<Health> ready() {
+  public Future<HealthReport> ready() {
     return answer(ready);
   }
 }

@@ -246,7 +246,8 @@ class HttpApiTest {
     assertThat(api.get("/livez").body())
         .isEqualTo("{\"status\":\"ok\",\"checks\":{\"loops\":\"ok\"}}");
     assertThat(api.get("/readyz").statusCode()).isEqualTo(200);
-    api.queries.ready = new Health(Map.of("view", "not written yet", "gossip", Health.OK));
+    api.queries.ready =
+        new HealthReport(Map.of("view", "not written yet", "gossip", HealthReport.OK));
     HttpResponse<String> response = api.get("/readyz");
 
     assertThat(response.statusCode()).isEqualTo(503);

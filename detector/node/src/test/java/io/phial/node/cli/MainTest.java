@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.phial.node.config.Options;
+import io.phial.node.config.Settings;
 import io.phial.node.config.Version;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -134,7 +134,7 @@ class MainTest {
         .containsPattern("node.zone +- +default\n")
         .doesNotContain("0011")
         .doesNotContain("AAEC");
-    assertThat(phial.out.toString().lines()).hasSize(Options.all().size() + 1);
+    assertThat(phial.out.toString().lines()).hasSize(Settings.all().size() + 1);
   }
 
   @Test
@@ -142,7 +142,7 @@ class MainTest {
     assertThat(phial.run("config", "--json", "--zone", "z1")).isZero();
     JsonNode json = JsonMapper.builder().build().readTree(phial.out.toString());
 
-    assertThat(json).hasSize(Options.all().size());
+    assertThat(json).hasSize(Settings.all().size());
     assertThat(json.path("node.zone").path("value").textValue()).isEqualTo("z1");
     assertThat(json.path("node.zone").path("source").textValue()).isEqualTo("flag");
     assertThat(phial.err.toString()).contains("WARN no clients.secret is configured");

@@ -3,7 +3,7 @@ package io.phial.node.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.registry.Verdict;
-import io.phial.node.access.ClientDesk.Connected;
+import io.phial.node.access.BeatSink.Connected;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
@@ -19,15 +19,16 @@ import org.junit.jupiter.api.Test;
 class ClientPagesTest {
   private static final int CLIENTS = 9_000;
 
-  private final Parts parts = new Parts("n1", new RecordingStore());
+  private final ShardsFixture parts = new ShardsFixture("n1", new RecordingStore());
   private final ClientPages pages = new ClientPages(parts.clients, "n1");
   private final List<Connected> connections = new ArrayList<>();
 
   @BeforeEach
   void start() {
-    parts.adopt(Parts.view("n1"));
+    parts.adopt(ShardsFixture.view("n1"));
     for (int i = 0; i < CLIENTS; i++) {
-      connections.add(parts.desk.connect(Parts.tcp(id(i)), (client, refused) -> {}));
+      connections.add(
+          parts.clientRouter.connect(ShardsFixture.tcp(id(i)), (client, refused) -> {}));
       parts.turn();
     }
   }

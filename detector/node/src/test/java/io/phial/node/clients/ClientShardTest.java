@@ -1,13 +1,13 @@
 package io.phial.node.clients;
 
-import static io.phial.node.clients.Parts.idOf;
+import static io.phial.node.clients.ShardsFixture.idOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.placement.View;
-import io.phial.core.registry.Capacity;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.SharedCapacity;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
 import io.phial.node.cluster.RecordingStore;
@@ -23,8 +23,8 @@ class ClientShardTest {
   private static final long TICK = 10_000_000L;
   private static final int TASKS = 64;
 
-  private final Parts parts = new Parts("n1", new RecordingStore());
-  private final View view = Parts.view("n1");
+  private final ShardsFixture parts = new ShardsFixture("n1", new RecordingStore());
+  private final View view = ShardsFixture.view("n1");
   private final String id = idOf(view, "n1", 0);
   private final ClientShard shard = parts.clients.ofId(id);
   private int session;
@@ -61,8 +61,8 @@ class ClientShardTest {
 
   /** How long after its last beat the first client of a shard is suspected. */
   private static long suspectedNanos(long restingTickNanos) {
-    Parts fresh = new Parts("n1", new RecordingStore());
-    View own = Parts.view("n1");
+    ShardsFixture fresh = new ShardsFixture("n1", new RecordingStore());
+    View own = ShardsFixture.view("n1");
     String first = idOf(own, "n1", 0);
     fresh.adopt(own);
     for (long left = Duration.ofMinutes(1).toNanos(); left > 0; left -= restingTickNanos) {
@@ -96,7 +96,7 @@ class ClientShardTest {
     ClientShard alone =
         new ClientShard(
             ShardOptions.defaults(),
-            Capacity.OWN,
+            SharedCapacity.OWN,
             1,
             1_024,
             (clients, change, now) -> {},

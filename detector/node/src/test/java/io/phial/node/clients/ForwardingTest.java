@@ -1,22 +1,22 @@
 package io.phial.node.clients;
 
-import static io.phial.node.clients.Parts.idOf;
-import static io.phial.node.clients.Parts.node;
-import static io.phial.node.clients.Parts.udp;
+import static io.phial.node.clients.ShardsFixture.idOf;
+import static io.phial.node.clients.ShardsFixture.node;
+import static io.phial.node.clients.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalTerms;
+import io.phial.core.registry.IntervalRequest;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.ForwardedBeats;
-import io.phial.core.wire.ForwardedSilence;
-import io.phial.core.wire.ForwardedWord;
+import io.phial.core.wire.ForwardedPayload;
+import io.phial.core.wire.ForwardedSilenceAnnouncement;
 import io.phial.core.wire.UnknownSessions;
-import io.phial.node.access.ClientDesk.Registration;
+import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.cluster.RecordingStore;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -29,9 +29,9 @@ class ForwardingTest {
   private static final Endpoint FROM = node("n1").gossip();
 
   private final RecordingStore store = new RecordingStore();
-  private final Parts ingress = new Parts("n1", store);
-  private final Parts owner = new Parts("n2", store);
-  private final View view = Parts.view("n1", "n2");
+  private final ShardsFixture ingress = new ShardsFixture("n1", store);
+  private final ShardsFixture owner = new ShardsFixture("n2", store);
+  private final View view = ShardsFixture.view("n1", "n2");
   private final String id = idOf(view, "n2", 0);
 
   @BeforeEach
@@ -42,7 +42,7 @@ class ForwardingTest {
 
   private ForwardedBeats gathered() {
     ingress.forwarder.flush();
-    Parts.Sent sent = ingress.frames.remove(0);
+    ShardsFixture.Sent sent = ingress.frames.remove(0);
     assertThat(sent.to()).isEqualTo(node("n2").gossip());
     return (ForwardedBeats) sent.frame();
   }
@@ -137,7 +137,7 @@ class ForwardingTest {
     owner.turn();
     assertThat(word()).isEqualTo("one");
     ingress.datagramWord(session, 2, "two");
-    ForwardedWord forwarded = (ForwardedWord) ingress.frames.remove(0).frame();
+    ForwardedPayload forwarded = (ForwardedPayload) ingress.frames.remove(0).frame();
     owner.relay.onFrame(FROM, forwarded);
     owner.turn();
     assertThat(word()).isEqualTo("two");
@@ -167,7 +167,8 @@ class ForwardingTest {
   void shouldBringAnAnnouncedSilenceToTheOwner() {
     int session = owner.register(udp(id));
     ingress.datagramSilence(session, 5, 60_000);
-    ForwardedSilence forwarded = (ForwardedSilence) ingress.frames.remove(0).frame();
+    ForwardedSilenceAnnouncement forwarded =
+        (ForwardedSilenceAnnouncement) ingress.frames.remove(0).frame();
     owner.relay.onFrame(FROM, forwarded);
     // Sent before it, and only late.
     owner.datagramBeat(session, 4);
@@ -207,32 +208,36 @@ class ForwardingTest {
     assertThat(ingress.datagramBeat(session, 1)).isTrue();
     owner.relay.onFrame(FROM, gathered());
     owner.turn();
-    Parts.Sent answer = owner.frames.remove(0);
+    ShardsFixture.Sent answer = owner.frames.remove(0);
     assertThat(answer.to()).isEqualTo(FROM);
     assertThat(answer.frame()).isEqualTo(new UnknownSessions("n2", new int[] {session}));
-    assertThat(owner.strangers.contains(session)).as("kept where nobody asks for it").isFalse();
+    assertThat(owner.reregistrations.contains(session))
+        .as("kept where nobody asks for it")
+        .isFalse();
 
     ingress.relay.onFrame(node("n2").gossip(), answer.frame());
     assertThat(ingress.datagramBeat(session, 2)).isFalse();
   }
 
   private final ClientSpec paced =
-      udp(id).withProfile(2, 1_000_000_000L).withTerms(new IntervalTerms(true, true, 0, false, 0));
+      udp(id)
+          .withProfile(2, 1_000_000_000L)
+          .withTerms(new IntervalRequest(true, true, 0, false, 0));
 
-  private Parts owner() {
+  private ShardsFixture owner() {
     ShardOptions options =
-        ShardOptions.defaults().withProfiles(Parts.config().clients().profiles());
-    Parts loaded = new Parts("n2", store, options);
+        ShardOptions.defaults().withProfiles(ShardsFixture.config().clients().profiles());
+    ShardsFixture loaded = new ShardsFixture("n2", store, options);
     loaded.adopt(view);
     return loaded;
   }
 
-  private static void slowDown(Parts loaded) {
+  private static void slowDown(ShardsFixture loaded) {
     loaded.clients.all().forEach(shard -> shard.shard().pacing().loadSteps(3));
   }
 
   /** Beats by way of the other node until the owner wants the client to be told an interval. */
-  private int beatUntilTold(Parts loaded, int session) {
+  private int beatUntilTold(ShardsFixture loaded, int session) {
     int sequence = 0;
     while (loaded.frames.isEmpty()) {
       loaded.pass(Duration.ofSeconds(1));
@@ -245,39 +250,39 @@ class ForwardingTest {
 
   @Test
   void shouldTellNoIntervalOfLongAgoToAClientThatComesBack() {
-    Parts loaded = owner();
+    ShardsFixture loaded = owner();
     int session = loaded.register(paced);
     slowDown(loaded);
     int sequence = beatUntilTold(loaded, session);
     ingress.relay.onFrame(node("n2").gossip(), loaded.frames.remove(0).frame());
-    assertThat(ingress.desk.ackIntervalMillis(session, sequence + 100))
+    assertThat(ingress.clientRouter.ackIntervalMillis(session, sequence + 100))
         .as("it was at other nodes for 100 beats, and was told other intervals there")
         .isZero();
   }
 
   @Test
   void shouldTellNoIntervalOfBeforeARegistration() {
-    Parts loaded = owner();
+    ShardsFixture loaded = owner();
     int session = loaded.register(paced);
     slowDown(loaded);
     int sequence = beatUntilTold(loaded, session);
     ingress.relay.onFrame(node("n2").gossip(), loaded.frames.remove(0).frame());
     ingress.bus.others.put("n2", loaded.bus);
-    Future<Registration> again = ingress.desk.register(paced);
+    Future<Registration> again = ingress.clientRouter.register(paced);
     loaded.turn();
     int next = Slots.sessionAfter(session);
     assertThat(again.result())
         .as("slowed down as it was")
         .isEqualTo(new Registration.Accepted(next, 4_000));
-    assertThat(ingress.desk.ackIntervalMillis(next, sequence + 1)).isZero();
+    assertThat(ingress.clientRouter.ackIntervalMillis(next, sequence + 1)).isZero();
   }
 
   @Test
   void shouldRegisterWithAnIntervalThatItsOwnerCanBear() {
-    Parts loaded = owner();
+    ShardsFixture loaded = owner();
     slowDown(loaded);
     ingress.bus.others.put("n2", loaded.bus);
-    Future<Registration> answer = ingress.desk.register(paced);
+    Future<Registration> answer = ingress.clientRouter.register(paced);
     loaded.turn();
     assertThat(((Registration.Accepted) answer.result()).intervalMillis()).isEqualTo(4_000);
     loaded.pass(Duration.ofSeconds(15));
@@ -286,7 +291,7 @@ class ForwardingTest {
 
   @Test
   void shouldHaveTheNextAckTellANewInterval() {
-    Parts loaded = owner();
+    ShardsFixture loaded = owner();
     int session = loaded.register(paced);
     slowDown(loaded);
     int sequence = beatUntilTold(loaded, session);
@@ -295,11 +300,11 @@ class ForwardingTest {
         .as("whoever takes over expects it as late")
         .isEqualTo(4_000_000_000L);
     ingress.relay.onFrame(node("n2").gossip(), loaded.frames.remove(0).frame());
-    assertThat(ingress.desk.ackIntervalMillis(session, sequence + 1)).isEqualTo(4_000);
-    assertThat(ingress.desk.ackIntervalMillis(session, sequence + 1)).as("once").isZero();
+    assertThat(ingress.clientRouter.ackIntervalMillis(session, sequence + 1)).isEqualTo(4_000);
+    assertThat(ingress.clientRouter.ackIntervalMillis(session, sequence + 1)).as("once").isZero();
     loaded.datagramBeat(session, ++sequence);
     loaded.turn();
-    assertThat(loaded.desk.ackIntervalMillis(session, ++sequence))
+    assertThat(loaded.clientRouter.ackIntervalMillis(session, ++sequence))
         .as("until it follows")
         .isEqualTo(4_000);
   }
@@ -318,7 +323,7 @@ class ForwardingTest {
 
   @Test
   void shouldDropBeatsBeforeTheFirstView() {
-    Parts young = new Parts("n3", store);
+    ShardsFixture young = new ShardsFixture("n3", store);
     assertThat(young.datagramBeat(1 << 12, 1)).isTrue();
     young.forwarder.flush();
     young.turn();

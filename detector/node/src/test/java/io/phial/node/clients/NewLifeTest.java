@@ -1,6 +1,6 @@
 package io.phial.node.clients;
 
-import static io.phial.node.clients.Parts.udp;
+import static io.phial.node.clients.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.registry.ClientSpec;
@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 
 /** Datagram clients that start again. */
 class NewLifeTest {
-  private final Parts first = new Parts("n1", new RecordingStore());
+  private final ShardsFixture first = new ShardsFixture("n1", new RecordingStore());
   private final String mine = "device";
 
   @BeforeEach
   void start() {
-    first.adopt(Parts.view("n1"));
+    first.adopt(ShardsFixture.view("n1"));
   }
 
   @Test

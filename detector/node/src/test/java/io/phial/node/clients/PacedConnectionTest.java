@@ -1,17 +1,17 @@
 package io.phial.node.clients;
 
-import static io.phial.node.clients.Parts.idOf;
-import static io.phial.node.clients.Parts.tcp;
-import static io.phial.node.clients.Parts.view;
+import static io.phial.node.clients.ShardsFixture.idOf;
+import static io.phial.node.clients.ShardsFixture.tcp;
+import static io.phial.node.clients.ShardsFixture.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalTerms;
+import io.phial.core.registry.IntervalRequest;
 import io.phial.core.registry.ShardOptions;
-import io.phial.node.access.ClientDesk.Connected;
-import io.phial.node.access.ClientDesk.Listener;
-import io.phial.node.access.ClientDesk.Registration.Refused;
+import io.phial.node.access.BeatSink.Connected;
+import io.phial.node.access.BeatSink.Listener;
+import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.cluster.RecordingStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,11 +26,13 @@ class PacedConnectionTest {
   private final View view = view("n1", "n2");
   private final String id = idOf(view, "n1", 0);
   private final ClientSpec spec =
-      tcp(id).withProfile(2, SECOND).withTerms(new IntervalTerms(true, true, 0, false, 0));
+      tcp(id).withProfile(2, SECOND).withTerms(new IntervalRequest(true, true, 0, false, 0));
   private final RecordingStore store = new RecordingStore();
-  private final Parts loaded =
-      new Parts(
-          "n1", store, ShardOptions.defaults().withProfiles(Parts.config().clients().profiles()));
+  private final ShardsFixture loaded =
+      new ShardsFixture(
+          "n1",
+          store,
+          ShardOptions.defaults().withProfiles(ShardsFixture.config().clients().profiles()));
   private final List<Integer> told = new ArrayList<>();
   private Connected connection;
 
@@ -48,7 +50,7 @@ class PacedConnectionTest {
             told.add(millis);
           }
         };
-    connection = loaded.desk.connect(spec, listener);
+    connection = loaded.clientRouter.connect(spec, listener);
     loaded.turn();
     load(3);
   }

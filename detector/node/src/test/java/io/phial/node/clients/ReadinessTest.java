@@ -3,7 +3,7 @@ package io.phial.node.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.NodeFixture;
-import io.phial.node.cluster.ClusterLink;
+import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.RecordingStore;
 import io.phial.node.gossip.GossipLoop;
 import io.vertx.core.Vertx;
@@ -15,16 +15,16 @@ import org.junit.jupiter.api.Test;
 class ReadinessTest {
   private final Vertx vertx = Vertx.vertx();
   private final RecordingStore store = new RecordingStore();
-  private final Parts parts = new Parts("n1", store);
+  private final ShardsFixture parts = new ShardsFixture("n1", store);
   private GossipLoop.Snapshot gossip = gossip(false, true);
-  private final LiveQueries queries =
-      new LiveQueries(
+  private final ClusterQueries queries =
+      new ClusterQueries(
           vertx,
-          parts.router,
+          parts.slotOwners,
           parts.clients,
-          new ClusterLink(store, parts.bus, null),
-          Parts.members(() -> gossip, "a problem"),
-          () -> NodeMemory.NONE);
+          new ClusterBackend(store, parts.bus, null),
+          ShardsFixture.members(() -> gossip, "a problem"),
+          () -> SavedNodeState.NONE);
 
   @AfterEach
   void close() throws Exception {
@@ -42,22 +42,22 @@ class ReadinessTest {
   @Test
   void shouldNotBeReadyBeforeAViewNamesIt() {
     assertThat(isReady()).isFalse();
-    parts.adopt(Parts.view("n2", "n3"));
+    parts.adopt(ShardsFixture.view("n2", "n3"));
     assertThat(isReady()).isFalse();
-    parts.adopt(Parts.view("n1", "n2", "n3"));
+    parts.adopt(ShardsFixture.view("n1", "n2", "n3"));
     assertThat(isReady()).isTrue();
   }
 
   @Test
   void shouldStayReadyWhenTheStoreIsAwayFromAll() {
-    parts.adopt(Parts.view("n1", "n2", "n3"));
+    parts.adopt(ShardsFixture.view("n1", "n2", "n3"));
     store.away = true;
     assertThat(isReady()).isTrue();
   }
 
   @Test
   void shouldLeaveClientsToTheOthersWhileItIsIllAndTheyAreThere() {
-    parts.adopt(Parts.view("n1", "n2", "n3"));
+    parts.adopt(ShardsFixture.view("n1", "n2", "n3"));
     gossip = gossip(true, true);
     assertThat(isReady()).isFalse();
     gossip = gossip(true, false);

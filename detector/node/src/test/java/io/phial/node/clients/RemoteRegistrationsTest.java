@@ -1,10 +1,10 @@
 package io.phial.node.clients;
 
-import static io.phial.node.clients.Parts.udp;
+import static io.phial.node.clients.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.node.access.ClientDesk.Registration;
+import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.cluster.RecordingBus;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -1,6 +1,6 @@
 package io.phial.node.clients;
 
-import static io.phial.node.clients.Parts.udp;
+import static io.phial.node.clients.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.Slots;
@@ -17,14 +17,14 @@ class SessionsTest {
 
   private final RecordingStore store = new RecordingStore();
   private final SplittableRandom random = new SplittableRandom(3);
-  private Parts node = new Parts("n1", store);
+  private ShardsFixture node = new ShardsFixture("n1", store);
   private int session;
   private int counter;
   private int registrations;
 
   @BeforeEach
   void start() {
-    node.adopt(Parts.view("n1"));
+    node.adopt(ShardsFixture.view("n1"));
     register(0);
   }
 
@@ -97,9 +97,9 @@ class SessionsTest {
     beat(10, 0);
     session = node.register(udp(ID));
     counter = 0;
-    node = new Parts("n2", store);
+    node = new ShardsFixture("n2", store);
     store.holding = true;
-    node.adopt(Parts.view("n2"));
+    node.adopt(ShardsFixture.view("n2"));
     beat(1, 0);
     store.answer();
     node.turn();

@@ -28,16 +28,16 @@ class SnapshotRoundsTest {
 
   private final Vertx vertx = Vertx.vertx();
   private final RecordingStore store = new RecordingStore();
-  private final Parts parts = new Parts("n1", store);
+  private final ShardsFixture parts = new ShardsFixture("n1", store);
   private WarmRestart warm;
   private Path file;
 
   @BeforeEach
   void start() throws Exception {
-    View view = Parts.view("n1");
+    View view = ShardsFixture.view("n1");
     parts.adopt(view);
     for (int i = 0; i < 5; i++) {
-      parts.register(Parts.udp(Parts.idOf(view, "n1", i)));
+      parts.register(ShardsFixture.udp(ShardsFixture.idOf(view, "n1", i)));
     }
     file = directory.resolve("clients.snapshot");
     warm = restarted();
@@ -50,7 +50,7 @@ class SnapshotRoundsTest {
 
   private WarmRestart restarted() throws Exception {
     NodeConfig config =
-        Parts.config(Map.of("node.id", "n1", "node.data-dir", directory.toString()));
+        ShardsFixture.config(Map.of("node.id", "n1", "node.data-dir", directory.toString()));
     WarmRestart next =
         new WarmRestart(
             vertx, config, parts.clients, store, () -> GossipLoop.Snapshot.NONE, parts.meters);

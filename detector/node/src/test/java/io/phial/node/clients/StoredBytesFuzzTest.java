@@ -6,13 +6,13 @@ import io.phial.core.placement.ViewCodec;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.registry.Verdict;
-import io.phial.node.Reach;
-import io.phial.node.access.ClientDesk.Registration;
+import io.phial.node.ClientEndpoints;
+import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.api.Json;
-import io.phial.node.cluster.Records;
+import io.phial.node.cluster.SharedValueDecoder;
 import io.phial.node.events.EventLine;
 import io.phial.node.events.EventOrigin;
 import io.phial.node.events.VerdictEvent;
@@ -32,20 +32,24 @@ import net.jqwik.api.Property;
  */
 class StoredBytesFuzzTest {
   private static final ClientRecord RECORD =
-      new ClientRecord(Parts.udp("sensor-1"), "n1", Verdict.ALIVE, 5, new byte[25], 9);
+      new ClientRecord(ShardsFixture.udp("sensor-1"), "n1", Verdict.ALIVE, 5, new byte[25], 9);
   private static final VerdictEvent EVENT =
       new VerdictEvent(1, VerdictEvent.Kind.CLIENT, "a", "ALIVE", "DEAD", "silent", 8.5, 3);
 
   @Property(tries = 10_000)
   void shouldReadRecordsOfClientsOrRefuseThem(@ForAll long seed) {
     List<byte[]> valid = List.of(ClientRecordCodec.encode(RECORD));
-    Fuzz.check(new Fuzz(seed).bytes(valid), Records::decode, IllegalArgumentException.class);
+    Fuzz.check(
+        new Fuzz(seed).bytes(valid), SharedValueDecoder::decode, IllegalArgumentException.class);
   }
 
   @Property(tries = 2_000)
   void shouldReadViewsOrRefuseThem(@ForAll long seed) {
-    List<byte[]> valid = List.of(ViewCodec.encode(Parts.view("n1", "n2", "n3")));
-    Fuzz.check(new Fuzz(seed).bytes(valid), Records::decodeView, IllegalArgumentException.class);
+    List<byte[]> valid = List.of(ViewCodec.encode(ShardsFixture.view("n1", "n2", "n3")));
+    Fuzz.check(
+        new Fuzz(seed).bytes(valid),
+        SharedValueDecoder::decodeView,
+        IllegalArgumentException.class);
   }
 
   @Property(tries = 10_000)
@@ -95,18 +99,19 @@ class StoredBytesFuzzTest {
 
   @Property(tries = 10_000)
   void shouldReadShortAnswersOfNodesOrRefuseThem(@ForAll long seed) {
-    Reach reach = new Reach("10.0.0.1", 1, 2, 3, 4, 5, 6, 7);
+    ClientEndpoints reach = new ClientEndpoints("10.0.0.1", 1, 2, 3, 4, 5, 6, 7);
     List<byte[]> valid =
         List.of(
             reach.encode().getBytes(),
-            RegistrationBytes.encode(new Registration.Accepted(77)).getBytes(),
-            RegistrationBytes.encode(new Registration.Accepted(77, 4_000)).getBytes(),
-            RegistrationBytes.encode(new Registration.Refused("busy", 500)).getBytes());
+            RegistrationReplyCodec.encode(new Registration.Accepted(77)).getBytes(),
+            RegistrationReplyCodec.encode(new Registration.Accepted(77, 4_000)).getBytes(),
+            RegistrationReplyCodec.encode(new Registration.Refused("busy", 500)).getBytes());
     byte[] bytes = new Fuzz(seed).bytes(valid);
-    Fuzz.check(bytes, body -> Reach.decode(Buffer.buffer(body)), IllegalArgumentException.class);
+    Fuzz.check(
+        bytes, body -> ClientEndpoints.decode(Buffer.buffer(body)), IllegalArgumentException.class);
     Fuzz.check(
         bytes,
-        body -> RegistrationBytes.decode(Buffer.buffer(body)),
+        body -> RegistrationReplyCodec.decode(Buffer.buffer(body)),
         IllegalArgumentException.class);
   }
 
@@ -114,7 +119,7 @@ class StoredBytesFuzzTest {
   @Property(tries = 10_000)
   void shouldReadRegistrationsOfNodesOrRefuseThem(@ForAll long seed) {
     byte[] record = ClientRecordCodec.encode(RECORD);
-    byte[] accepted = RegistrationBytes.encode(new Registration.Accepted(77)).getBytes();
+    byte[] accepted = RegistrationReplyCodec.encode(new Registration.Accepted(77)).getBytes();
     List<byte[]> valid = List.of(twice(record), twice(accepted));
     byte[] bytes = new Fuzz(seed).bytes(valid);
     Fuzz.check(
@@ -137,13 +142,14 @@ class StoredBytesFuzzTest {
 
   @Property(tries = 5_000)
   void shouldReadTheMemoryOfNodesOrRefuseIt(@ForAll long seed) {
-    NodeMemory memory =
-        new NodeMemory(7, "era", List.of(new NodeMemory.Row(Parts.node("n1"), "ALIVE", 7)));
+    SavedNodeState memory =
+        new SavedNodeState(
+            7, "era", List.of(new SavedNodeState.Row(ShardsFixture.node("n1"), "ALIVE", 7)));
     List<byte[]> valid = memory.encode();
     Fuzz fuzz = new Fuzz(seed);
     byte[] own = fuzz.bytes(valid);
     Fuzz.check(
-        fuzz.bytes(valid), bytes -> NodeMemory.decode(List.of(own, bytes)), IOException.class);
+        fuzz.bytes(valid), bytes -> SavedNodeState.decode(List.of(own, bytes)), IOException.class);
   }
 
   @Property(tries = 500)

@@ -1,10 +1,10 @@
 package io.phial.node.clients;
 
-import static io.phial.node.clients.Parts.after;
-import static io.phial.node.clients.Parts.idOf;
-import static io.phial.node.clients.Parts.record;
-import static io.phial.node.clients.Parts.tcp;
-import static io.phial.node.clients.Parts.udp;
+import static io.phial.node.clients.ShardsFixture.after;
+import static io.phial.node.clients.ShardsFixture.idOf;
+import static io.phial.node.clients.ShardsFixture.record;
+import static io.phial.node.clients.ShardsFixture.tcp;
+import static io.phial.node.clients.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.Slots;
@@ -12,7 +12,7 @@ import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Verdict;
-import io.phial.node.access.ClientDesk.Connected;
+import io.phial.node.access.BeatSink.Connected;
 import io.phial.node.cluster.RecordingStore;
 import java.time.Duration;
 import java.util.stream.IntStream;
@@ -22,8 +22,8 @@ class TakeoverTest {
   private static final Duration LONG = Duration.ofSeconds(30);
 
   private final RecordingStore store = new RecordingStore();
-  private final Parts parts = new Parts("n1", store);
-  private final View both = Parts.view("n1", "n2");
+  private final ShardsFixture parts = new ShardsFixture("n1", store);
+  private final View both = ShardsFixture.view("n1", "n2");
   private final View alone = after(both, "n1");
   private final String mine = idOf(both, "n1", 0);
   private final String theirs = idOf(both, "n2", 0);
@@ -45,14 +45,15 @@ class TakeoverTest {
 
   @Test
   void shouldDropTheClientsOfLostSlotsWithoutAWord() {
-    parts.adopt(Parts.view("n1"));
+    parts.adopt(ShardsFixture.view("n1"));
     parts.register(udp(mine));
     parts.register(udp(theirs));
-    Connected connection = parts.desk.connect(tcp(idOf(both, "n2", 1)), (client, refused) -> {});
+    Connected connection =
+        parts.clientRouter.connect(tcp(idOf(both, "n2", 1)), (client, refused) -> {});
     parts.turn();
     parts.events.clear();
 
-    parts.adopt(after(parts.router.view(), "n1", "n2"));
+    parts.adopt(after(parts.slotOwners.view(), "n1", "n2"));
     assertThat(parts.holds(mine)).isTrue();
     assertThat(parts.holds(theirs)).isFalse();
     assertThat(parts.holds(idOf(both, "n2", 1))).as("judged where its connection is").isTrue();
@@ -66,10 +67,10 @@ class TakeoverTest {
     begin(both);
     keep(udp(theirs), "n2", Verdict.ALIVE);
     int session = store.records.get(theirs).spec().session();
-    parts.router.adopt(alone);
+    parts.slotOwners.adopt(alone);
     assertThat(parts.datagramBeat(session, 6)).isTrue();
     parts.turn();
-    assertThat(parts.strangers.contains(session)).as("the takeover has not begun").isFalse();
+    assertThat(parts.reregistrations.contains(session)).as("the takeover has not begun").isFalse();
     store.holding = true;
     parts.takeover.onView(both, alone);
     parts.turn();
@@ -84,7 +85,7 @@ class TakeoverTest {
     assertThat(parts.verdict(theirs)).as("a repeat is no beat").isEqualTo(Verdict.DEAD);
     assertThat(parts.datagramBeat(session ^ 0x10000, 1)).isTrue();
     parts.turn();
-    assertThat(parts.strangers.contains(session ^ 0x10000)).isTrue();
+    assertThat(parts.reregistrations.contains(session ^ 0x10000)).isTrue();
   }
 
   @Test
@@ -141,7 +142,7 @@ class TakeoverTest {
   void shouldTellTheOwnerOfASlotWhoseClientConnectsElsewhere() {
     begin(both);
     keep(udp(theirs), "n3", Verdict.ALIVE);
-    parts.desk.connect(tcp(theirs), (client, refused) -> {});
+    parts.clientRouter.connect(tcp(theirs), (client, refused) -> {});
     parts.turn();
     assertThat(parts.bus.asked).containsExactly("n2 moved");
   }
@@ -210,7 +211,7 @@ class TakeoverTest {
   void shouldLeaveAClientAloneThatIsHereAlready() {
     begin(both);
     keep(tcp(mine), "n2", Verdict.ALIVE);
-    parts.desk.connect(tcp(mine), (client, refused) -> {});
+    parts.clientRouter.connect(tcp(mine), (client, refused) -> {});
     parts.turn();
     keep(tcp(mine), "n2", Verdict.ALIVE);
     parts.adopt(alone);
@@ -224,7 +225,10 @@ class TakeoverTest {
     parts.adopt(alone);
     assertThat(parts.told(mine)).containsExactly("ALIVE UNKNOWN");
     assertThat(store.records.get(mine).home()).isEqualTo("n2");
-    assertThat(parts.timers).singleElement().extracting(Parts.Timer::millis).isEqualTo(2000L);
+    assertThat(parts.timers)
+        .singleElement()
+        .extracting(ShardsFixture.Timer::millis)
+        .isEqualTo(2000L);
 
     fire();
     assertThat(parts.holds(mine)).as("it named no other home").isTrue();
@@ -236,7 +240,7 @@ class TakeoverTest {
 
   @Test
   void shouldReleaseAConnectionsClientWhoseRecordNamesAnotherHome() {
-    View three = Parts.view("n1", "n2", "n3");
+    View three = ShardsFixture.view("n1", "n2", "n3");
     String moving = idOf(after(three, "n1", "n3"), "n1", 0);
     begin(three);
     keep(tcp(moving), "n2", Verdict.ALIVE);
@@ -255,7 +259,7 @@ class TakeoverTest {
     begin(both);
     keep(tcp(mine), "n2", Verdict.ALIVE);
     parts.adopt(alone);
-    parts.desk.connect(tcp(mine), (client, refused) -> {});
+    parts.clientRouter.connect(tcp(mine), (client, refused) -> {});
     parts.turn();
     fire();
     assertThat(parts.verdict(mine)).isEqualTo(Verdict.ALIVE);
@@ -265,7 +269,7 @@ class TakeoverTest {
   /** Two nodes die at once, and the first view without one of them still counts on the other. */
   @Test
   void shouldTakeOverTheConnectionsOfADeadNodeWhoseHeirDiedBeforeItClaimedThem() {
-    View four = Parts.view("n1", "n2", "n3", "n4");
+    View four = ShardsFixture.view("n1", "n2", "n3", "n4");
     View second = after(four, "n1", "n2", "n4");
     View third = after(second, "n1", "n4");
     String client =
@@ -314,7 +318,7 @@ class TakeoverTest {
     begin(both);
     keep(tcp(mine), "n2", Verdict.ALIVE);
     parts.adopt(alone);
-    Connected connection = parts.desk.connect(tcp(mine), (client, refused) -> {});
+    Connected connection = parts.clientRouter.connect(tcp(mine), (client, refused) -> {});
     parts.turn();
     connection.goodbye();
     parts.turn();
@@ -329,7 +333,10 @@ class TakeoverTest {
     keep(udp(theirs), "n2", Verdict.ALIVE);
     store.away = true;
     parts.adopt(alone);
-    assertThat(parts.timers).singleElement().extracting(Parts.Timer::millis).isEqualTo(500L);
+    assertThat(parts.timers)
+        .singleElement()
+        .extracting(ShardsFixture.Timer::millis)
+        .isEqualTo(500L);
     fire();
     assertThat(parts.timers).hasSize(1);
     assertThat(parts.holds(theirs)).isFalse();
@@ -345,7 +352,7 @@ class TakeoverTest {
     keep(udp(theirs), "n2", Verdict.ALIVE);
     store.holding = true;
     parts.adopt(alone);
-    parts.router.adopt(after(alone, "n1", "n2"));
+    parts.slotOwners.adopt(after(alone, "n1", "n2"));
     store.answer();
     parts.turn();
     assertThat(parts.holds(theirs)).isFalse();
@@ -358,7 +365,7 @@ class TakeoverTest {
     keep(udp(theirs), "n2", Verdict.ALIVE);
     store.holding = true;
     parts.adopt(alone);
-    parts.router.outdate();
+    parts.slotOwners.outdate();
     parts.takeover.forgetAll();
     store.answer();
     parts.turn();
@@ -371,7 +378,7 @@ class TakeoverTest {
     begin(both);
     store.away = true;
     parts.adopt(alone);
-    parts.router.outdate();
+    parts.slotOwners.outdate();
     parts.takeover.forgetAll();
     fire();
     assertThat(parts.timers).isEmpty();
@@ -417,7 +424,7 @@ class TakeoverTest {
     parts.adopt(after(both, "n2"));
     assertThat(parts.holds(theirs)).isFalse();
     assertThat(parts.events).isEmpty();
-    parts.adopt(after(parts.router.view(), "n1", "n2"));
+    parts.adopt(after(parts.slotOwners.view(), "n1", "n2"));
     assertThat(parts.holds(theirs)).isTrue();
   }
 
@@ -425,7 +432,7 @@ class TakeoverTest {
   void shouldForgetAllWithoutAWordWhenAViewLeavesThisNodeOut() {
     begin(both);
     parts.register(udp(mine));
-    parts.desk.connect(tcp(theirs), (client, refused) -> {});
+    parts.clientRouter.connect(tcp(theirs), (client, refused) -> {});
     parts.turn();
     parts.events.clear();
     parts.adopt(after(both, "n2"));

@@ -1,9 +1,9 @@
 package io.phial.node.clients;
 
-import static io.phial.node.clients.Parts.idOf;
-import static io.phial.node.clients.Parts.record;
-import static io.phial.node.clients.Parts.tcp;
-import static io.phial.node.clients.Parts.udp;
+import static io.phial.node.clients.ShardsFixture.idOf;
+import static io.phial.node.clients.ShardsFixture.record;
+import static io.phial.node.clients.ShardsFixture.tcp;
+import static io.phial.node.clients.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.Counter;
@@ -11,7 +11,7 @@ import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
-import io.phial.node.access.ClientDesk.Connected;
+import io.phial.node.access.BeatSink.Connected;
 import io.phial.node.cluster.RecordingBus;
 import io.phial.node.cluster.RecordingStore;
 import io.vertx.core.Future;
@@ -27,8 +27,8 @@ class VerdictPublisherTest {
   private static final Duration LONG = Duration.ofSeconds(30);
 
   private final RecordingStore store = new RecordingStore();
-  private final Parts parts = new Parts("n1", store);
-  private final View view = Parts.view("n1", "n2");
+  private final ShardsFixture parts = new ShardsFixture("n1", store);
+  private final View view = ShardsFixture.view("n1", "n2");
   private final String mine = idOf(view, "n1", 0);
 
   @BeforeEach
@@ -41,13 +41,13 @@ class VerdictPublisherTest {
   private void otherSays(boolean connected) {
     RecordingBus other = new RecordingBus();
     Buffer answer = Buffer.buffer().appendByte((byte) (connected ? 1 : 0));
-    other.serve(Claims.CONNECTED, request -> Future.succeededFuture(answer));
-    other.serve(Claims.MOVED, request -> Future.succeededFuture(Buffer.buffer()));
+    other.serve(ConnectionOwnership.CONNECTED, request -> Future.succeededFuture(answer));
+    other.serve(ConnectionOwnership.MOVED, request -> Future.succeededFuture(Buffer.buffer()));
     parts.bus.others.put("n2", other);
   }
 
   private Connected connect(ClientSpec spec) {
-    Connected connection = parts.desk.connect(spec, (client, refused) -> {});
+    Connected connection = parts.clientRouter.connect(spec, (client, refused) -> {});
     parts.turn();
     return connection;
   }
@@ -99,7 +99,7 @@ class VerdictPublisherTest {
   @Test
   void shouldForgetAClientWhoseSlotIsNotMineAnyMore() {
     parts.register(udp(mine));
-    parts.router.adopt(Parts.after(view, "n2"));
+    parts.slotOwners.adopt(ShardsFixture.after(view, "n2"));
     parts.pass(LONG);
     assertThat(parts.told(mine)).containsExactly("UNKNOWN ALIVE");
     assertThat(parts.holds(mine)).isFalse();

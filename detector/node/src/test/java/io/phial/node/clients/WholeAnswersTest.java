@@ -1,9 +1,9 @@
 package io.phial.node.clients;
 
-import static io.phial.node.clients.Parts.idOf;
-import static io.phial.node.clients.Parts.node;
-import static io.phial.node.clients.Parts.tcp;
-import static io.phial.node.clients.Parts.udp;
+import static io.phial.node.clients.ShardsFixture.idOf;
+import static io.phial.node.clients.ShardsFixture.node;
+import static io.phial.node.clients.ShardsFixture.tcp;
+import static io.phial.node.clients.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.member.Member;
@@ -11,7 +11,7 @@ import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
 import io.phial.core.registry.Verdict;
 import io.phial.node.NodeFixture;
-import io.phial.node.cluster.ClusterLink;
+import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.RecordingStore;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventOrigin;
@@ -34,23 +34,23 @@ class WholeAnswersTest {
 
   private final Vertx vertx = Vertx.vertx();
   private final RecordingStore store = new RecordingStore();
-  private final Parts first = new Parts("n1", store);
-  private final Parts second = new Parts("n2", store);
-  private final View view = Parts.view("n1", "n2");
+  private final ShardsFixture first = new ShardsFixture("n1", store);
+  private final ShardsFixture second = new ShardsFixture("n2", store);
+  private final View view = ShardsFixture.view("n1", "n2");
   private final String theirs = idOf(view, "n2", 0);
   private List<Member> members = List.of();
-  private final LiveQueries queries = queries(first);
+  private final ClusterQueries queries = queries(first);
   private final EventJournal journal = new EventJournal(8);
-  private final ClusterStatus status = new ClusterStatus(journal, queries);
+  private final ClusterStatusFeed status = new ClusterStatusFeed(journal, queries);
 
-  private LiveQueries queries(Parts parts) {
-    return new LiveQueries(
+  private ClusterQueries queries(ShardsFixture parts) {
+    return new ClusterQueries(
         vertx,
-        parts.router,
+        parts.slotOwners,
         parts.clients,
-        new ClusterLink(store, parts.bus, null),
-        Parts.members(this::gossip),
-        () -> NodeMemory.NONE);
+        new ClusterBackend(store, parts.bus, null),
+        ShardsFixture.members(this::gossip),
+        () -> SavedNodeState.NONE);
   }
 
   private GossipLoop.Snapshot gossip() {
@@ -92,7 +92,7 @@ class WholeAnswersTest {
   void shouldBeWholeOnceAllNodesOfTheViewAnswer() {
     queries(second).serve();
     second.adopt(view);
-    second.desk.connect(tcp(theirs), (client, refused) -> {});
+    second.clientRouter.connect(tcp(theirs), (client, refused) -> {});
     assertWhole(false);
     first.adopt(view);
     assertWhole(false);
@@ -108,7 +108,7 @@ class WholeAnswersTest {
     join();
     first.bus.others.put("n2", second.bus);
     queries(second).serve();
-    second.router.adopt(view);
+    second.slotOwners.adopt(view);
     assertWhole(false);
     second.takeover.onView(null, view);
     assertWhole(true);
@@ -117,8 +117,8 @@ class WholeAnswersTest {
   @Test
   void shouldCountAClientThatWasTakenOverAmongTheLiving() {
     first.adopt(view);
-    store.records.put(theirs, Parts.record(udp(theirs), "n2", Verdict.ALIVE));
-    first.adopt(Parts.view("n1"));
+    store.records.put(theirs, ShardsFixture.record(udp(theirs), "n2", Verdict.ALIVE));
+    first.adopt(ShardsFixture.view("n1"));
     Status unheard = answer(status.alive(theirs)).statuses().get(0);
     assertThat(unheard.verdict()).isEqualTo("UNKNOWN");
     assertThat(unheard.lasting().verdict()).isEqualTo("ALIVE");

@@ -10,10 +10,10 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
+import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import io.phial.core.wire.NodeInfo;
-import io.phial.core.wire.NodeKeys;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -44,12 +44,12 @@ final class ClusterFixture {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** The same key in all processes. */
-  static final NodeKeys KEYS = keys(CLUSTER + KEY);
+  static final CurrentKeyRing KEYS = keys(CLUSTER + KEY);
 
   private ClusterFixture() {}
 
-  static NodeKeys keys(String ring) {
-    return new NodeKeys(KeyRing.parse(ring), RANDOM::nextLong);
+  static CurrentKeyRing keys(String ring) {
+    return new CurrentKeyRing(KeyRing.parse(ring), RANDOM::nextLong);
   }
 
   /** Hazelcast tells of every connection and migration; only its warnings matter here. */
@@ -121,7 +121,7 @@ final class ClusterFixture {
       int port,
       List<Integer> ports,
       Vertx vertx,
-      @Nullable NodeKeys keys,
+      @Nullable CurrentKeyRing keys,
       MeterRegistry meters) {
     ClusterOptions options = options(nodeId, cluster, "127.0.0.1", port, members(ports));
     return new HazelcastCluster(options, () -> INCARNATION, any -> true, vertx, keys, meters);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.wire.NodeKeys;
+import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.ValueSeal;
 import io.phial.testkit.Fuzz;
 import io.vertx.core.buffer.Buffer;
@@ -42,7 +42,7 @@ final class ClusterValuesTest {
   }
 
   private static BusSeal busSeal(SimpleMeterRegistry meters) {
-    NodeKeys keys = ClusterFixture.keys(ClusterFixture.CLUSTER + ClusterFixture.KEY);
+    CurrentKeyRing keys = ClusterFixture.keys(ClusterFixture.CLUSTER + ClusterFixture.KEY);
     return new BusSeal(new ValueSeal("test", keys), new ClusterMeters(meters));
   }
 

@@ -17,8 +17,8 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
+import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.KeyRing;
-import io.phial.core.wire.NodeKeys;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -49,7 +49,7 @@ final class HazelcastClusterKeysTest {
 
   private final List<Integer> ports = freePorts(3);
   private final List<HazelcastCluster> nodes = new ArrayList<>();
-  private final List<NodeKeys> keys = new ArrayList<>();
+  private final List<CurrentKeyRing> keys = new ArrayList<>();
   private final List<SimpleMeterRegistry> meters = new ArrayList<>();
   private final List<String> heard = new CopyOnWriteArrayList<>();
   private Vertx vertx;
@@ -73,7 +73,7 @@ final class HazelcastClusterKeysTest {
     return start(keys.get(keys.size() - 1));
   }
 
-  private HazelcastCluster start(@Nullable NodeKeys own) throws Exception {
+  private HazelcastCluster start(@Nullable CurrentKeyRing own) throws Exception {
     String id = "n" + (nodes.size() + 1);
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     HazelcastCluster node =
@@ -148,8 +148,8 @@ final class HazelcastClusterKeysTest {
 
   @Test
   void shouldShareInPlainTextWithoutKeys() throws Exception {
-    HazelcastCluster first = start((NodeKeys) null);
-    HazelcastCluster second = start((NodeKeys) null);
+    HazelcastCluster first = start((CurrentKeyRing) null);
+    HazelcastCluster second = start((CurrentKeyRing) null);
     assertThat(ask(first, "n2")).hasToString("hello");
     assertThatThrownBy(() -> await(first.request("n2", "none", Buffer.buffer(), LIMIT)))
         .hasMessageContaining("none is not served here");
@@ -217,14 +217,14 @@ final class HazelcastClusterKeysTest {
     long expiry = clients.getEntryView("c7").getExpirationTime();
 
     for (String ring : List.of(KEY + NEW, NEW + KEY)) {
-      for (NodeKeys own : keys) {
+      for (CurrentKeyRing own : keys) {
         own.ring(KeyRing.parse(CLUSTER + ring));
         assertAllReadable();
       }
     }
     assertThat(left()).isPositive();
     until("nothing under the old key", 120, () -> left() == 0);
-    for (NodeKeys own : keys) {
+    for (CurrentKeyRing own : keys) {
       own.ring(KeyRing.parse(CLUSTER + NEW));
       assertAllReadable();
     }

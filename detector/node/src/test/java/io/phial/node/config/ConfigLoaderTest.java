@@ -119,9 +119,10 @@ class ConfigLoaderTest {
 
   @Test
   void shouldEmbedTheViewOfANodeThatKnowsNoOther() throws ConfigException {
-    assertThat(flags(Map.of("join", "127.0.0.1")).cluster().view()).isEqualTo(ViewKind.HAZELCAST);
+    assertThat(flags(Map.of("join", "127.0.0.1")).cluster().view())
+        .isEqualTo(ViewStoreKind.HAZELCAST);
     assertThat(flags(Map.of("cluster.view", "hazelcast")).cluster().view())
-        .isEqualTo(ViewKind.HAZELCAST);
+        .isEqualTo(ViewStoreKind.HAZELCAST);
   }
 
   @Test
@@ -131,7 +132,7 @@ class ConfigLoaderTest {
     assertThat(config.node().bind()).isEqualTo("127.0.0.1");
     assertThat(config.node().advertise()).isEqualTo("127.0.0.1");
     assertThat(config.node().eventLoops()).isPositive();
-    assertThat(config.cluster().view()).isEqualTo(ViewKind.EMBEDDED);
+    assertThat(config.cluster().view()).isEqualTo(ViewStoreKind.EMBEDDED);
     assertThat(config.gossip().port()).isEqualTo(7946);
     assertThat(config.cluster().join()).isEmpty();
     assertThat(config.gossip().seal()).isEqualTo(SealKind.SEALED);
@@ -143,9 +144,9 @@ class ConfigLoaderTest {
   void shouldGiveTheCoreItsOwnDefaults() throws ConfigException {
     NodeConfig config = flags(Map.of());
 
-    assertThat(CoreOptions.shard(config.clients()))
+    assertThat(CoreOptionsMapper.shard(config.clients()))
         .isEqualTo(ShardOptions.defaults().withProfiles(config.clients().profiles()));
-    assertThat(CoreOptions.member(config.members())).isEqualTo(MemberOptions.defaults());
+    assertThat(CoreOptionsMapper.member(config.members())).isEqualTo(MemberOptions.defaults());
   }
 
   @ParameterizedTest
@@ -166,8 +167,8 @@ class ConfigLoaderTest {
     }
     NodeConfig config = flags(values);
 
-    assertThat(CoreOptions.member(config.members())).isNotNull();
-    assertThat(CoreOptions.shard(config.clients())).isNotNull();
+    assertThat(CoreOptionsMapper.member(config.members())).isNotNull();
+    assertThat(CoreOptionsMapper.shard(config.clients())).isNotNull();
   }
 
   @ParameterizedTest
@@ -215,7 +216,7 @@ class ConfigLoaderTest {
   }
 
   static Stream<String> names() {
-    return Options.all().stream().filter(option -> !option.isSecret()).map(Option::name);
+    return Settings.all().stream().filter(option -> !option.isSecret()).map(Setting::name);
   }
 
   @ParameterizedTest
@@ -224,7 +225,7 @@ class ConfigLoaderTest {
     assertThat(problems(Map.of(name, "!\0!")))
         .singleElement()
         .asString()
-        .startsWith(name + " must be " + Options.byName(name).orElseThrow().bound() + ", was !");
+        .startsWith(name + " must be " + Settings.byName(name).orElseThrow().bound() + ", was !");
   }
 
   @Test
@@ -289,16 +290,16 @@ class ConfigLoaderTest {
     assertThat(loaded.config().udp().port()).isEqualTo(3003);
     assertThat(loaded.settings())
         .contains(
-            new Setting("gossip.port", "1001", "file " + file),
-            new Setting("tcp.port", "2002", "environment PHIAL_TCP_PORT"),
-            new Setting("udp.port", "3003", "flag"),
-            new Setting("http.port", "8080", "default"));
+            new EffectiveSetting("gossip.port", "1001", "file " + file),
+            new EffectiveSetting("tcp.port", "2002", "environment PHIAL_TCP_PORT"),
+            new EffectiveSetting("udp.port", "3003", "flag"),
+            new EffectiveSetting("http.port", "8080", "default"));
   }
 
   @ParameterizedTest
   @MethodSource("names")
   void shouldKnowEveryOptionInTheEnvironment(String name) {
-    Option<?> option = Options.byName(name).orElseThrow();
+    Setting<?> option = Settings.byName(name).orElseThrow();
     ConfigException refused =
         catchThrowableOfType(
             ConfigException.class,

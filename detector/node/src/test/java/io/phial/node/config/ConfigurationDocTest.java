@@ -27,6 +27,6 @@ class ConfigurationDocTest {
 
   @Test
   void shouldExplainEverySetting() {
-    assertThat(Options.general()).allMatch(option -> option.help().endsWith("."));
+    assertThat(Settings.general()).allMatch(option -> option.help().endsWith("."));
   }
 }

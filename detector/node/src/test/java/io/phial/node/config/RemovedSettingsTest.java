@@ -42,7 +42,7 @@ class RemovedSettingsTest {
   @ParameterizedTest
   @CsvSource({"0,100", "1,100", "4,400", "8589934591,1000"})
   void shouldScaleWithinBounds(long units, int limit) {
-    assertThat(Limits.scaled(100, units)).isEqualTo(limit);
+    assertThat(DerivedLimits.scaled(100, units)).isEqualTo(limit);
   }
 
   @Test

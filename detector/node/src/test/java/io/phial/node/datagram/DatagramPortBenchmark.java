@@ -22,9 +22,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares the event loop's processor time per datagram for {@link KernelPort} and {@link
- * ChannelPort}, in alternating rounds. Runs only when asked for by name; docs/decisions.md has the
- * command and the results.
+ * Compares the event loop's processor time per datagram for {@link NativeDatagramPort} and {@link
+ * NettyDatagramPort}, in alternating rounds. Runs only when asked for by name; docs/decisions.md
+ * has the command and the results.
  */
 class DatagramPortBenchmark {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
@@ -68,8 +68,8 @@ class DatagramPortBenchmark {
 
   private static void compare(IoEventLoop loop, Load load) throws Exception {
     CountingReceiver receiver = new CountingReceiver(load);
-    DatagramPort kernel = Await.completed(KernelPort.open(loop, OPTIONS, receiver));
-    DatagramPort channel = Await.completed(ChannelPort.open(loop, true, OPTIONS, receiver));
+    DatagramPort kernel = Await.completed(NativeDatagramPort.open(loop, OPTIONS, receiver));
+    DatagramPort channel = Await.completed(NettyDatagramPort.open(loop, true, OPTIONS, receiver));
     long[] kernelNanos = new long[WARM_ROUNDS + ROUNDS];
     long[] channelNanos = new long[WARM_ROUNDS + ROUNDS];
     for (int round = 0; round < kernelNanos.length; round++) {

@@ -129,8 +129,8 @@ class DatagramPortTest {
     Echo echo = new Echo(ports.size());
     Future<DatagramPort> opened =
         way == Way.KERNEL
-            ? KernelPort.open((IoEventLoop) loop, options, echo)
-            : ChannelPort.open(loop, way == Way.EPOLL, options, echo);
+            ? NativeDatagramPort.open((IoEventLoop) loop, options, echo)
+            : NettyDatagramPort.open(loop, way == Way.EPOLL, options, echo);
     DatagramPort port = Await.completed(opened);
     ports.add(port);
     return port;

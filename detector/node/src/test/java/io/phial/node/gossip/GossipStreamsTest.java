@@ -102,8 +102,8 @@ class GossipStreamsTest {
   void shouldKeepLittleOfWhatStrangersSend() throws Exception {
     byte[] half = new byte[FrameCodec.STREAM_BYTES_MAX / 2];
     ByteBuffer.wrap(half).putInt(FrameCodec.STREAM_BYTES_MAX);
-    int strangers = 50;
-    for (int i = 0; i < strangers; i++) {
+    int unauthenticated = 50;
+    for (int i = 0; i < unauthenticated; i++) {
       try {
         connect().getOutputStream().write(half);
       } catch (IOException e) {
@@ -111,7 +111,7 @@ class GossipStreamsTest {
       }
     }
     int kept = 8 * 1024 * 1024 / half.length;
-    until("some to be closed", () -> refused() >= strangers - kept);
+    until("some to be closed", () -> refused() >= unauthenticated - kept);
     shouldHearANode();
   }
 }

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.phial.node.config.LogFormat;
 import io.phial.node.config.LogLevel;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.events.TransitionLog;
+import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -44,7 +44,7 @@ class LoggingTest {
 
   @Test
   void shouldLogATransitionAsOneLineWithItsKeysInOrder() {
-    String text = logged(LogFormat.TEXT, LogLevel.INFO, () -> TransitionLog.log(EVENT));
+    String text = logged(LogFormat.TEXT, LogLevel.INFO, () -> TransitionLogger.log(EVENT));
 
     assertThat(text)
         .matches("[0-9-]{10}T[0-9:.]{12}Z INFO  TransitionLog [^\n]*\n")
@@ -55,7 +55,7 @@ class LoggingTest {
 
   @Test
   void shouldLogATransitionAsJson() throws IOException {
-    String text = logged(LogFormat.JSON, LogLevel.INFO, () -> TransitionLog.log(EVENT));
+    String text = logged(LogFormat.JSON, LogLevel.INFO, () -> TransitionLogger.log(EVENT));
     JsonNode line = JsonMapper.builder().build().readTree(text);
     List<String> keys = new ArrayList<>();
     line.fieldNames().forEachRemaining(keys::add);

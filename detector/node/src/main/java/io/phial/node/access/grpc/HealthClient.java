@@ -86,7 +86,7 @@ public final class HealthClient {
     try {
       return whole
           && HealthMessages.statusOf(body.getBuffer(HealthMessages.PREFIX_BYTES, body.length()))
-              == Serving.SERVING;
+              == ServingStatus.SERVING;
     } catch (InvalidProtocolBufferException e) {
       return false;
     }

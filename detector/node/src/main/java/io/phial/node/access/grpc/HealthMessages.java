@@ -35,15 +35,15 @@ final class HealthMessages {
   }
 
   /** {@code HealthCheckResponse}. */
-  static Buffer response(Serving status) {
+  static Buffer response(ServingStatus status) {
     // A field that has its default value is not written.
-    return status == Serving.UNKNOWN
+    return status == ServingStatus.UNKNOWN
         ? Buffer.buffer()
         : field(1, Field.newBuilder().addVarint(status.code()));
   }
 
   /** {@code HealthListResponse}. */
-  static Buffer list(Map<String, Serving> statuses) {
+  static Buffer list(Map<String, ServingStatus> statuses) {
     Buffer all = Buffer.buffer();
     statuses.forEach(
         (service, status) -> {
@@ -69,9 +69,11 @@ final class HealthMessages {
   }
 
   /** The status of a {@code HealthCheckResponse}. */
-  static Serving statusOf(Buffer message) throws InvalidProtocolBufferException {
+  static ServingStatus statusOf(Buffer message) throws InvalidProtocolBufferException {
     List<Long> values = firstField(message).getVarintList();
-    return values.isEmpty() ? Serving.UNKNOWN : Serving.of(values.get(values.size() - 1));
+    return values.isEmpty()
+        ? ServingStatus.UNKNOWN
+        : ServingStatus.of(values.get(values.size() - 1));
   }
 
   private static Field firstField(Buffer message) throws InvalidProtocolBufferException {

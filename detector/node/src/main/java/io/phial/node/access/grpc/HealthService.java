@@ -36,8 +36,8 @@ final class HealthService {
    *
    * @param isSure false when it may be another one without a change that tells so: ask again
    */
-  record Answer(Serving serving, boolean isSure) {
-    private static Future<Answer> sure(Serving serving) {
+  record Answer(ServingStatus serving, boolean isSure) {
+    private static Future<Answer> sure(ServingStatus serving) {
       return Future.succeededFuture(new Answer(serving, true));
     }
   }
@@ -47,7 +47,9 @@ final class HealthService {
     if (service.isEmpty()) {
       // No event tells when this node becomes ready, or ceases to be.
       return feed.ready()
-          .map(ready -> new Answer(ready ? Serving.SERVING : Serving.NOT_SERVING, false));
+          .map(
+              ready ->
+                  new Answer(ready ? ServingStatus.SERVING : ServingStatus.NOT_SERVING, false));
     }
     if (service.startsWith(CLIENT) && service.length() > CLIENT.length()) {
       return feed.one(service.substring(CLIENT.length())).compose(HealthService::client);
@@ -55,17 +57,20 @@ final class HealthService {
     if (service.startsWith(GROUP) && service.length() > GROUP.length()) {
       return group(service.substring(GROUP.length()));
     }
-    return Answer.sure(Serving.SERVICE_UNKNOWN);
+    return Answer.sure(ServingStatus.SERVICE_UNKNOWN);
   }
 
   private static Future<Answer> client(Present found) {
     return found.statuses().isEmpty()
         ? unknown(found)
-        : Future.succeededFuture(new Answer(Serving.of(found.statuses().get(0)), found.isWhole()));
+        : Future.succeededFuture(
+            new Answer(ServingStatus.of(found.statuses().get(0)), found.isWhole()));
   }
 
   private static Future<Answer> unknown(Present found) {
-    return found.isWhole() ? Answer.sure(Serving.SERVICE_UNKNOWN) : Future.failedFuture(SILENT);
+    return found.isWhole()
+        ? Answer.sure(ServingStatus.SERVICE_UNKNOWN)
+        : Future.failedFuture(SILENT);
   }
 
   private Future<Answer> group(String prefix) {
@@ -73,7 +78,7 @@ final class HealthService {
         .compose(
             alive -> {
               if (!alive.statuses().isEmpty()) {
-                return Answer.sure(Serving.SERVING);
+                return Answer.sure(ServingStatus.SERVING);
               }
               return alive.isWhole() ? silentGroup(prefix) : Future.failedFuture(SILENT);
             });
@@ -81,7 +86,8 @@ final class HealthService {
 
   private Future<Answer> silentGroup(String prefix) {
     return feed.page(before(prefix), 1)
-        .compose(any -> begins(any, prefix) ? Answer.sure(Serving.NOT_SERVING) : unknown(any));
+        .compose(
+            any -> begins(any, prefix) ? Answer.sure(ServingStatus.NOT_SERVING) : unknown(any));
   }
 
   private static boolean begins(Present page, String prefix) {
@@ -104,17 +110,17 @@ final class HealthService {
    * Everything that has a name, but groups; one more than allowed when there are too many. Fails
    * when a node does not answer.
    */
-  Future<Map<String, Serving>> list() {
+  Future<Map<String, ServingStatus>> list() {
     return check("").compose(self -> feed.page("", LIST_MAX).compose(page -> list(self, page)));
   }
 
-  private static Future<Map<String, Serving>> list(Answer self, Present page) {
+  private static Future<Map<String, ServingStatus>> list(Answer self, Present page) {
     if (!page.isWhole()) {
       return Future.failedFuture(SILENT);
     }
-    Map<String, Serving> all = new LinkedHashMap<>();
+    Map<String, ServingStatus> all = new LinkedHashMap<>();
     all.put("", self.serving());
-    page.statuses().forEach(status -> all.put(CLIENT + status.id(), Serving.of(status)));
+    page.statuses().forEach(status -> all.put(CLIENT + status.id(), ServingStatus.of(status)));
     return Future.succeededFuture(all);
   }
 }

@@ -19,26 +19,27 @@ import io.netty.handler.codec.mqtt.MqttUnsubscribeMessage;
 import io.netty.util.ReferenceCountUtil;
 import io.phial.core.registry.ClientSpec;
 import io.phial.node.access.AnsweringConnection;
-import io.phial.node.access.BeatText;
-import io.phial.node.access.ClientDesk;
-import io.phial.node.access.ClientDesk.Connected;
-import io.phial.node.access.ClientDesk.Registration.Refused;
-import io.phial.node.access.Rounds;
+import io.phial.node.access.BeatSink;
+import io.phial.node.access.BeatSink.Connected;
+import io.phial.node.access.BeatSink.Registration.Refused;
+import io.phial.node.access.BeatUrlParameters;
+import io.phial.node.access.ConnectionTimingWheel;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** One MQTT connection; belongs to its event loop. */
-final class MqttConnection extends AnsweringConnection implements ClientDesk.Listener, Rounds.Item {
+final class MqttConnection extends AnsweringConnection
+    implements BeatSink.Listener, ConnectionTimingWheel.Item {
   // Until CONNECT says how long its silence may last, a connection is looked at this often.
   private static final long STRANGER_NANOS = 500_000_000L;
   private static final int CODE_NOT_AUTHORIZED = 0x87;
   private static final int CODE_QUOTA = 0x97;
   private static final int CODE_PAYLOAD_INVALID = 0x99;
 
-  private final Shared shared;
+  private final SharedIngressState shared;
   // Both from its CONNECT.
   private String clientId = "";
-  private @Nullable Terms terms;
+  private @Nullable SessionParameters terms;
   private @Nullable Connected client;
   private @Nullable Subscriptions subscriptions;
   private volatile @Nullable Refused refusal;
@@ -55,7 +56,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
   private boolean silent;
   private boolean ended;
 
-  MqttConnection(Channel channel, Shared shared, long nowNanos) {
+  MqttConnection(Channel channel, SharedIngressState shared, long nowNanos) {
     super(channel);
     this.shared = shared;
     this.heardNanos = nowNanos;
@@ -91,7 +92,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
       return false;
     }
     // Whoever reads a CONNECT speaks its version from then on: that of the others must not.
-    Terms agreed = PacketCodec.isConnect(bytes) ? null : terms;
+    SessionParameters agreed = PacketCodec.isConnect(bytes) ? null : terms;
     MqttMessage packet = shared.codec(agreed).read(bytes);
     if (packet == null) {
       return false;
@@ -125,7 +126,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
     if (terms == null && cause instanceof MqttUnacceptableProtocolVersionException) {
       // Of 3.1.1, since the client does not speak 5 (MQTT 5, section 3.1.2.2).
       send(
-          Packets.connAck(
+          OutgoingPackets.connAck(
               MqttConnectReturnCode.CONNECTION_REFUSED_UNACCEPTABLE_PROTOCOL_VERSION,
               MqttProperties.NO_PROPERTIES));
     }
@@ -138,22 +139,22 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
       expel(Disconnect.PROTOCOL_ERROR);
       return;
     }
-    Greeting.Outcome outcome =
-        Greeting.of(connect, shared.options(), shared.desk(), shared.leavingFor(isSsl()));
-    Greeting accepted = outcome.greeting();
+    ConnectNegotiation.Outcome outcome =
+        ConnectNegotiation.of(connect, shared.options(), shared.sink(), shared.leavingFor(isSsl()));
+    ConnectNegotiation accepted = outcome.negotiation();
     if (accepted == null) {
       shared.counters().refused.increment();
-      send(Packets.connAck(outcome.code(), outcome.properties()));
+      send(OutgoingPackets.connAck(outcome.code(), outcome.properties()));
       close();
       return;
     }
     if (!accepted.isObserver()) {
-      Connected speaker = shared.desk().connect(accepted.spec(), this);
+      Connected speaker = shared.sink().connect(accepted.spec(), this);
       Refused known = refusal;
       if (known != null) {
         // Better than a welcome and a DISCONNECT: after a welcome many clients come back at once.
         shared.counters().refused.increment();
-        send(Greeting.refusal(known, accepted.terms().isV5()));
+        send(ConnectNegotiation.refusal(known, accepted.terms().isV5()));
         close();
         return;
       }
@@ -162,10 +163,10 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
     }
     clientId = accepted.id();
     terms = shared.terms(accepted.terms());
-    suit(shared.sockets(), shared.desk().longestIntervalNanos(accepted.spec()));
+    suit(shared.sockets(), shared.sink().longestIntervalNanos(accepted.spec()));
     isPunctual = terms.patienceSeconds() == terms.keepAliveSeconds();
     dueNanos = heardNanos + terms.limitNanos();
-    send(Packets.connAck(outcome.code(), outcome.properties()));
+    send(OutgoingPackets.connAck(outcome.code(), outcome.properties()));
   }
 
   private void takeOfClient(MqttMessage packet, long idleNanos) {
@@ -173,7 +174,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
       case PINGREQ -> {
         beat();
         lookAtPace(idleNanos);
-        answer(Packets.pingResp());
+        answer(OutgoingPackets.pingResp());
       }
       case PUBLISH -> onPublish((MqttPublishMessage) packet);
       case PUBREL -> {
@@ -182,7 +183,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
           beat();
         }
         int id = ((MqttMessageIdVariableHeader) packet.variableHeader()).messageId();
-        answer(Packets.reply(MqttMessageType.PUBCOMP, id, 0));
+        answer(OutgoingPackets.reply(MqttMessageType.PUBCOMP, id, 0));
       }
       case PUBACK -> {
         beat();
@@ -203,7 +204,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
 
   // Who was told a shorter keep alive than it asked for shows by its pings whether it listens.
   private void lookAtPace(long idleNanos) {
-    Terms known = java.util.Objects.requireNonNull(terms);
+    SessionParameters known = java.util.Objects.requireNonNull(terms);
     if (!isPunctual && known.isTold(Math.max(idleNanos, heardNanos - sentNanos))) {
       isPunctual = true;
       if (client != null) {
@@ -227,10 +228,10 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
     int reason = payload(topic, publish);
     int id = publish.variableHeader().packetId();
     if (qos == MqttQoS.AT_LEAST_ONCE) {
-      answer(Packets.reply(MqttMessageType.PUBACK, id, isV5() ? reason : 0));
+      answer(OutgoingPackets.reply(MqttMessageType.PUBACK, id, isV5() ? reason : 0));
     } else if (qos == MqttQoS.EXACTLY_ONCE) {
       // A payload replaces the one before, so that a repeat does no harm.
-      answer(Packets.reply(MqttMessageType.PUBREC, id, 0));
+      answer(OutgoingPackets.reply(MqttMessageType.PUBREC, id, 0));
     }
   }
 
@@ -261,13 +262,14 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
 
   private int silence(Connected speaker, MqttPublishMessage publish) {
     try {
-      int millis = BeatText.silenceMillis(publish.payload().toString(StandardCharsets.US_ASCII));
+      int millis =
+          BeatUrlParameters.silenceMillis(publish.payload().toString(StandardCharsets.US_ASCII));
       shared.counters().beats.increment();
       beatNanos = heardNanos;
       silent = true;
       speaker.silent(millis);
       return 0;
-    } catch (BeatText.Unreadable e) {
+    } catch (BeatUrlParameters.Unreadable e) {
       shared.counters().malformed.increment();
       beat();
       return CODE_PAYLOAD_INVALID;
@@ -313,7 +315,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
   private Subscriptions subscriptions() {
     Subscriptions own = subscriptions;
     if (own == null) {
-      Terms known = java.util.Objects.requireNonNull(terms);
+      SessionParameters known = java.util.Objects.requireNonNull(terms);
       own = new Subscriptions(this, shared, known);
       subscriptions = own;
     }
@@ -359,7 +361,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
   // MQTT 3.1.1 has no DISCONNECT of the server: it only closes.
   private void end(Disconnect reason, MqttProperties properties) {
     if (isV5()) {
-      send(Packets.disconnect(reason, properties));
+      send(OutgoingPackets.disconnect(reason, properties));
     }
     close();
   }
@@ -378,7 +380,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
 
   @Override
   public void onDue(long nowNanos) {
-    Terms known = terms;
+    SessionParameters known = terms;
     if (known == null) {
       dueNanos = nowNanos + STRANGER_NANOS;
       if (nowNanos - heardNanos >= shared.sockets().handshakeNanosMax()) {
@@ -426,7 +428,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
             // The welcome was faster.
             shared.counters().refused.increment();
             client = null;
-            end(Disconnect.SERVER_BUSY, Greeting.retry(told));
+            end(Disconnect.SERVER_BUSY, ConnectNegotiation.retry(told));
           }
         });
   }
@@ -447,7 +449,7 @@ final class MqttConnection extends AnsweringConnection implements ClientDesk.Lis
     if (dropped != null) {
       dropped.dropped();
     }
-    end(Disconnect.USE_ANOTHER_SERVER, Greeting.reference(shared.leavingFor(isSsl())));
+    end(Disconnect.USE_ANOTHER_SERVER, ConnectNegotiation.reference(shared.leavingFor(isSsl())));
   }
 
   @Override

@@ -2,16 +2,16 @@ package io.phial.node.access.mqtt;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
-import io.phial.node.access.ClientDesk;
-import io.phial.node.access.ClientPorts;
-import io.phial.node.access.Elsewhere;
+import io.phial.node.access.AlternativeEndpoints;
+import io.phial.node.access.BeatSink;
+import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
-import io.phial.node.access.Rounds;
+import io.phial.node.access.PlainAndTlsListener;
 import io.phial.node.access.TimerOnDemand;
-import io.phial.node.config.Protocols;
+import io.phial.node.config.ProtocolSettings;
 import io.phial.node.events.StatusFeed;
-import io.phial.node.sockets.OwnLoop;
-import io.phial.node.sockets.Sockets;
+import io.phial.node.sockets.DedicatedEventLoop;
+import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -36,12 +36,13 @@ public final class MqttIngress {
   private final Vertx vertx;
   private final MqttIngressOptions options;
   private final int tlsPortWanted;
-  private final ClientPorts ports;
-  private final Shared shared;
+  private final PlainAndTlsListener ports;
+  private final SharedIngressState shared;
   private final IngressCounters counters;
 
   // Below: the event loop's own, but for the volatile ones.
-  private final Rounds<MqttConnection> rounds = new Rounds<>(System.nanoTime());
+  private final ConnectionTimingWheel<MqttConnection> rounds =
+      new ConnectionTimingWheel<>(System.nanoTime());
   private final ArrayDeque<Runnable> waitingScans = new ArrayDeque<>();
   private int scans;
   private @Nullable Context context;
@@ -51,37 +52,41 @@ public final class MqttIngress {
   public MqttIngress(
       Vertx vertx,
       MqttIngressOptions options,
-      ClientDesk desk,
+      BeatSink sink,
       StatusFeed feed,
       MeterRegistry meters) {
-    this(vertx, options, Sockets.plain(), Protocols.OFF, desk, feed, meters);
+    this(vertx, options, ServerSocketSetup.plain(), ProtocolSettings.OFF, sink, feed, meters);
   }
 
   /**
    * Creates the ingress; starts nothing.
    *
-   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link Protocols#OFF} for none
+   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link ProtocolSettings#OFF} for
+   *     none
    */
   public MqttIngress(
       Vertx vertx,
       MqttIngressOptions options,
-      Sockets sockets,
+      ServerSocketSetup sockets,
       int tlsPort,
-      ClientDesk desk,
+      BeatSink sink,
       StatusFeed feed,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.options = options;
     this.tlsPortWanted = tlsPort;
     this.counters = new IngressCounters(meters, "mqtt");
-    this.ports = new ClientPorts(vertx, sockets, options.host(), counters, this::onConnection);
-    this.turns = new TimerOnDemand(vertx, Rounds.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
-    this.shared = new Shared(vertx, options, sockets, desk, feed, counters, this::ask);
+    this.ports =
+        new PlainAndTlsListener(vertx, sockets, options.host(), counters, this::onConnection);
+    this.turns =
+        new TimerOnDemand(
+            vertx, ConnectionTimingWheel.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
+    this.shared = new SharedIngressState(vertx, options, sockets, sink, feed, counters, this::ask);
   }
 
   /** Opens the port; on an event loop of its own. Call once. */
   public Future<Void> start() {
-    Context own = OwnLoop.of(vertx);
+    Context own = DedicatedEventLoop.of(vertx);
     context = own;
     Promise<Void> started = Promise.promise();
     own.runOnContext(unused -> ports.open(options.port(), tlsPortWanted).onComplete(started));
@@ -103,7 +108,7 @@ public final class MqttIngress {
    *
    * @param others where else to go
    */
-  public void drain(Elsewhere others) {
+  public void drain(AlternativeEndpoints others) {
     Context own = context;
     if (own != null) {
       own.runOnContext(unused -> shared.leaving(others));
@@ -116,7 +121,7 @@ public final class MqttIngress {
    *
    * @param others where else to go
    */
-  public Future<Void> stop(Elsewhere others) {
+  public Future<Void> stop(AlternativeEndpoints others) {
     Context own = context;
     if (own == null) {
       return Future.succeededFuture();
@@ -126,7 +131,7 @@ public final class MqttIngress {
     return stopped.future();
   }
 
-  private Future<Void> close(Elsewhere others) {
+  private Future<Void> close(AlternativeEndpoints others) {
     turns.end();
     shared.leaving(others);
     shared.connections().all().forEach(MqttConnection::leave);

@@ -15,7 +15,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The subscribing half of a connection: filters in, messages out. Belongs to its event loop. */
-final class Subscriptions implements Subscriber.Sink {
+final class Subscriptions implements StatusSubscriber.Sink {
   private static final int GRANTED_QOS_MAX = 1;
   private static final int FAILURE = 0x80;
   private static final int FILTER_INVALID = 0x8F;
@@ -25,13 +25,13 @@ final class Subscriptions implements Subscriber.Sink {
   private static final int PACKET_IDS = 65_535;
 
   private final MqttConnection connection;
-  private final Shared shared;
-  private final Terms terms;
+  private final SharedIngressState shared;
+  private final SessionParameters terms;
   private final Set<Integer> unacked = new HashSet<>();
-  private @Nullable Subscriber subscriber;
+  private @Nullable StatusSubscriber subscriber;
   private int lastPacketId;
 
-  Subscriptions(MqttConnection connection, Shared shared, Terms terms) {
+  Subscriptions(MqttConnection connection, SharedIngressState shared, SessionParameters terms) {
     this.connection = connection;
     this.shared = shared;
     this.terms = terms;
@@ -63,7 +63,7 @@ final class Subscriptions implements Subscriber.Sink {
         reasons.add(terms.isV5() ? fault : FAILURE);
       }
     }
-    connection.answer(Packets.subAck(header.messageId(), reasons));
+    connection.answer(OutgoingPackets.subAck(header.messageId(), reasons));
     adding.forEach(Runnable::run);
   }
 
@@ -84,9 +84,9 @@ final class Subscriptions implements Subscriber.Sink {
   }
 
   private void add(MqttTopicSubscription wanted, int qos) {
-    Subscriber own = subscriber;
+    StatusSubscriber own = subscriber;
     if (own == null) {
-      own = new Subscriber(this, shared.feed(), shared.turns(), Vertx.currentContext());
+      own = new StatusSubscriber(this, shared.feed(), shared.turns(), Vertx.currentContext());
       subscriber = own;
       shared.subscribers().add(connection);
     }
@@ -96,7 +96,7 @@ final class Subscriptions implements Subscriber.Sink {
             || (policy == RetainedHandlingPolicy.SEND_AT_SUBSCRIBE_IF_NOT_YET_EXISTS
                 && !own.has(wanted.topicFilter()));
     own.add(
-        new Subscriber.Subscription(
+        new StatusSubscriber.Subscription(
             wanted.topicFilter(), qos, wanted.option().isRetainAsPublished()),
         replay);
   }
@@ -111,7 +111,8 @@ final class Subscriptions implements Subscriber.Sink {
       boolean had = subscriber != null && subscriber.remove(filter);
       reasons.add(had ? (short) 0 : NO_SUBSCRIPTION);
     }
-    connection.answer(Packets.unsubAck(packet.variableHeader().messageId(), reasons, terms.isV5()));
+    connection.answer(
+        OutgoingPackets.unsubAck(packet.variableHeader().messageId(), reasons, terms.isV5()));
   }
 
   void acked(int packetId) {
@@ -141,13 +142,13 @@ final class Subscriptions implements Subscriber.Sink {
 
   @Override
   public void send(Message message) {
-    if (Packets.publishBytes(message, terms.isV5()) > terms.packetBytesMax()) {
+    if (OutgoingPackets.publishBytes(message, terms.isV5()) > terms.packetBytesMax()) {
       // MQTT 5, section 3.1.2.11.4: dropped as if it had been sent.
       shared.counters().unsent.increment();
       return;
     }
     int packetId = message.qos() == 0 ? 0 : nextPacketId();
-    connection.send(Packets.publish(message, packetId));
+    connection.send(OutgoingPackets.publish(message, packetId));
   }
 
   private int nextPacketId() {

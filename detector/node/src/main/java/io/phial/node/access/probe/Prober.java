@@ -4,12 +4,12 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
-import io.phial.node.access.Rounds;
-import io.phial.node.access.SlotDesk;
+import io.phial.node.access.ConnectionTimingWheel;
+import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.access.grpc.HealthClient;
 import io.phial.node.config.ProbeTarget;
-import io.phial.node.config.Protocols;
-import io.phial.node.sockets.OwnLoop;
+import io.phial.node.config.ProtocolSettings;
+import io.phial.node.sockets.DedicatedEventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -37,8 +37,8 @@ public final class Prober {
   private static final byte[] NOTHING = {};
 
   private final Vertx vertx;
-  private final Protocols.Probes config;
-  private final SlotDesk desk;
+  private final ProtocolSettings.Probes config;
+  private final SessionlessBeatSink sink;
   private final HttpClient http;
   private final NetClient tcp;
   private final HealthClient grpc;
@@ -47,17 +47,18 @@ public final class Prober {
   private final Counter leftOut;
 
   // Below: the event loop's own.
-  private final Rounds<Turn> rounds = new Rounds<>(System.nanoTime());
+  private final ConnectionTimingWheel<Turn> rounds = new ConnectionTimingWheel<>(System.nanoTime());
   private @Nullable Context context;
   private long timer;
   private int underWay;
   private boolean stopped;
 
   /** Creates it; asks nobody. */
-  public Prober(Vertx vertx, Protocols.Probes config, SlotDesk desk, MeterRegistry meters) {
+  public Prober(
+      Vertx vertx, ProtocolSettings.Probes config, SessionlessBeatSink sink, MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
-    this.desk = desk;
+    this.sink = sink;
     // Each probe has a connection of its own: one that is kept open says nothing about accepting.
     this.http =
         vertx.createHttpClient(
@@ -72,20 +73,21 @@ public final class Prober {
 
   /** Begins to probe; on an event loop of its own. Call once. */
   public Future<Void> start() {
-    context = OwnLoop.of(vertx);
-    return OwnLoop.call(context, this::schedule);
+    context = DedicatedEventLoop.of(vertx);
+    return DedicatedEventLoop.call(context, this::schedule);
   }
 
   private Future<Void> schedule() {
     long nowNanos = System.nanoTime();
     config.targets().forEach(target -> rounds.add(new Turn(target, nowNanos)));
-    timer = vertx.setPeriodic(Rounds.TICK_MILLIS, id -> rounds.turn(System.nanoTime()));
+    timer =
+        vertx.setPeriodic(ConnectionTimingWheel.TICK_MILLIS, id -> rounds.turn(System.nanoTime()));
     return Future.succeededFuture();
   }
 
   /** Probes no more; those under way end by their time-outs. */
   public Future<Void> stop() {
-    return OwnLoop.callIfStarted(context, this::cancel);
+    return DedicatedEventLoop.callIfStarted(context, this::cancel);
   }
 
   private Future<Void> cancel() {
@@ -95,7 +97,7 @@ public final class Prober {
   }
 
   private void probe(ProbeTarget target) {
-    if (!(desk.ownerOf(target.id()) instanceof SlotDesk.Owner.Here)) {
+    if (!(sink.ownerOf(target.id()) instanceof SessionlessBeatSink.Owner.Here)) {
       return;
     }
     if (underWay >= config.concurrencyMax()) {
@@ -124,7 +126,7 @@ public final class Prober {
     ClientSpec spec =
         new ClientSpec(target.id(), 0, 0, Transport.UDP, target.interval().toNanos(), false);
     if (!stopped) {
-      desk.beat(spec, "probe", NOTHING).onFailure(e -> failed.increment());
+      sink.beat(spec, "probe", NOTHING).onFailure(e -> failed.increment());
     }
   }
 
@@ -167,7 +169,7 @@ public final class Prober {
     return Future.succeededFuture(matches);
   }
 
-  private final class Turn implements Rounds.Item {
+  private final class Turn implements ConnectionTimingWheel.Item {
     private final ProbeTarget target;
     private long dueNanos;
 

@@ -6,16 +6,16 @@ import io.netty.channel.Channel;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatLine;
+import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.IntervalLine;
 import io.phial.core.wire.LineParser;
-import io.phial.core.wire.LineSink;
-import io.phial.core.wire.Usage;
+import io.phial.core.wire.LineParserListener;
+import io.phial.node.access.AlternativeEndpoints;
+import io.phial.node.access.BeatSink.Connected;
+import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.access.ClientConnection;
-import io.phial.node.access.ClientDesk.Connected;
-import io.phial.node.access.ClientDesk.Registration.Refused;
-import io.phial.node.access.Elsewhere;
+import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
-import io.phial.node.access.Rounds;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * makes it an anonymous client when its chunk is read, so a chunk that goes on to name the client
  * never makes an anonymous one.
  */
-final class TcpConnection extends ClientConnection implements LineSink, Rounds.Movable {
+final class TcpConnection extends ClientConnection
+    implements LineParserListener, ConnectionTimingWheel.Movable {
   // A client that was sent elsewhere goes within this time; a later end of the connection has
   // another reason.
   private static final long MOVING_NANOS_MAX = 10_000_000_000L;
@@ -35,7 +36,7 @@ final class TcpConnection extends ClientConnection implements LineSink, Rounds.M
   // Only in the middle of a message, and of a stream that has not beaten or made errors.
   private @Nullable LineParser parser;
   private @Nullable ClientSpec spec;
-  private Usage usage = Usage.NONE;
+  private ClientTraits usage = ClientTraits.NONE;
   // Only while there is something to say: most connections are silent most of the time.
   private @Nullable StringBuilder answer;
   private boolean beaten;
@@ -175,7 +176,7 @@ final class TcpConnection extends ClientConnection implements LineSink, Rounds.M
     say("\n");
     canPing |= line.canPing();
     canMove |= line.canMove();
-    if (current == null || Declared.differs(line, current, usage)) {
+    if (current == null || DeclaredParameters.differs(line, current, usage)) {
       identify(line, heardNanos);
       beaten = false;
       nameInterval(line, current);
@@ -203,7 +204,8 @@ final class TcpConnection extends ClientConnection implements LineSink, Rounds.M
   private void nameInterval(BeatLine line, @Nullable ClientSpec before) {
     if (spec != null && spec.terms().follows() && spec.intervalNanos() > 0) {
       long nanos = spec.intervalNanos();
-      if (nanos != Declared.nanos(line) || (before != null && nanos != before.intervalNanos())) {
+      if (nanos != DeclaredParameters.nanos(line)
+          || (before != null && nanos != before.intervalNanos())) {
         say(IntervalLine.encode((int) (nanos / 1_000_000)) + "\n");
       }
     }
@@ -238,7 +240,7 @@ final class TcpConnection extends ClientConnection implements LineSink, Rounds.M
   // inside TLS, since only the owner's plain port is known here.
   private void nameOwner() {
     if (canMove && movedNanos == null && spec != null && !spec.anonymous() && !isSsl()) {
-      String owner = ingress.desk().elsewhere(spec.id());
+      String owner = ingress.sink().elsewhere(spec.id());
       if (owner != null) {
         sendElsewhere(owner);
       }
@@ -251,7 +253,7 @@ final class TcpConnection extends ClientConnection implements LineSink, Rounds.M
   }
 
   /** This node leaves; others are taken in turn. */
-  void move(Elsewhere others, int turn) {
+  void move(AlternativeEndpoints others, int turn) {
     List<String> choice = others.of(isSsl(), turn);
     if (!ended && canMove && !choice.isEmpty()) {
       sendElsewhere(choice.get(0));
@@ -283,7 +285,7 @@ final class TcpConnection extends ClientConnection implements LineSink, Rounds.M
    * interval: before that, who has just beaten is not asked.
    */
   private long firstNanos(ClientSpec named) {
-    int phaseMillis = ingress.desk().firstBeatMillis((int) (named.intervalNanos() / 1_000_000));
+    int phaseMillis = ingress.sink().firstBeatMillis((int) (named.intervalNanos() / 1_000_000));
     return (named.intervalNanos() + phaseMillis * 1_000_000L) / 2 + 1;
   }
 
@@ -343,10 +345,10 @@ final class TcpConnection extends ClientConnection implements LineSink, Rounds.M
     if (current != null && !current.id().equals(id)) {
       release(Connected::dropped);
     }
-    long intervalNanos = Declared.nanos(line);
+    long intervalNanos = DeclaredParameters.nanos(line);
     long incarnation = line.incarnation();
     if (current != null && current.id().equals(id)) {
-      intervalNanos = intervalNanos > 0 ? intervalNanos : Declared.nanos(current);
+      intervalNanos = intervalNanos > 0 ? intervalNanos : DeclaredParameters.nanos(current);
       incarnation = incarnation > 0 ? incarnation : current.incarnation();
     }
     usage = line.usage().after(usage);
@@ -355,15 +357,15 @@ final class TcpConnection extends ClientConnection implements LineSink, Rounds.M
     // Plain programs are not told what to do: they keep what they declare. So does who declares an
     // interval in the background: it alone knows how long its connection lasts in silence.
     boolean follows = line.canFollow() || (current != null && current.terms().follows());
-    boolean keeps = usage.mode() == Usage.Mode.BACKGROUND && line.intervalMillis() > 0;
-    ClientSpec profiled = ingress.desk().profiled(declared, usage, follows && !keeps);
+    boolean keeps = usage.mode() == ClientTraits.Mode.BACKGROUND && line.intervalMillis() > 0;
+    ClientSpec profiled = ingress.sink().profiled(declared, usage, follows && !keeps);
     ClientSpec next = follows ? profiled.withTerms(profiled.terms().following()) : profiled;
     spec = next;
     beatNanos = nowNanos;
-    client = ingress.desk().connect(next, this);
+    client = ingress.sink().connect(next, this);
     counters().registrations.increment();
     ingress.identified(this);
-    suit(ingress.sockets(), ingress.desk().longestIntervalNanos(next));
+    suit(ingress.sockets(), ingress.sink().longestIntervalNanos(next));
   }
 
   @Override

@@ -4,16 +4,16 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
-import io.phial.node.access.ClientDesk;
-import io.phial.node.access.ClientPorts;
-import io.phial.node.access.Crowd;
-import io.phial.node.access.Elsewhere;
+import io.phial.node.access.AlternativeEndpoints;
+import io.phial.node.access.BeatSink;
+import io.phial.node.access.ConnectionGroup;
+import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
-import io.phial.node.access.Rounds;
+import io.phial.node.access.PlainAndTlsListener;
 import io.phial.node.access.TimerOnDemand;
-import io.phial.node.config.Protocols;
-import io.phial.node.sockets.OwnLoop;
-import io.phial.node.sockets.Sockets;
+import io.phial.node.config.ProtocolSettings;
+import io.phial.node.sockets.DedicatedEventLoop;
+import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -35,52 +35,57 @@ public final class TcpIngress {
 
   private final Vertx vertx;
   private final TcpIngressOptions options;
-  private final Sockets sockets;
+  private final ServerSocketSetup sockets;
   private final int tlsPortWanted;
-  private final ClientPorts ports;
-  private final ClientDesk desk;
+  private final PlainAndTlsListener ports;
+  private final BeatSink sink;
   private final IngressCounters counters;
 
   // Below: the event loop's own, but for the port.
-  private final Crowd<TcpConnection> connections = new Crowd<>();
+  private final ConnectionGroup<TcpConnection> connections = new ConnectionGroup<>();
   // With the time of their arrival and in that order: a sweep looks at the expired ones only.
-  private final LinkedHashMap<TcpConnection, Long> strangers = new LinkedHashMap<>();
+  private final LinkedHashMap<TcpConnection, Long> unauthenticated = new LinkedHashMap<>();
   private @Nullable Context context;
-  private final Rounds<TcpConnection> rounds = new Rounds<>(System.nanoTime());
+  private final ConnectionTimingWheel<TcpConnection> rounds =
+      new ConnectionTimingWheel<>(System.nanoTime());
   private long sweepTimer = -1;
   private final TimerOnDemand turns;
 
   /** Creates an ingress without TLS; starts nothing. */
-  public TcpIngress(Vertx vertx, TcpIngressOptions options, ClientDesk desk, MeterRegistry meters) {
-    this(vertx, options, Sockets.plain(), Protocols.OFF, desk, meters);
+  public TcpIngress(Vertx vertx, TcpIngressOptions options, BeatSink sink, MeterRegistry meters) {
+    this(vertx, options, ServerSocketSetup.plain(), ProtocolSettings.OFF, sink, meters);
   }
 
   /**
    * Creates the ingress; starts nothing.
    *
-   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link Protocols#OFF} for none
+   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link ProtocolSettings#OFF} for
+   *     none
    */
   public TcpIngress(
       Vertx vertx,
       TcpIngressOptions options,
-      Sockets sockets,
+      ServerSocketSetup sockets,
       int tlsPort,
-      ClientDesk desk,
+      BeatSink sink,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.options = options;
     this.sockets = sockets;
     this.tlsPortWanted = tlsPort;
-    this.desk = desk;
+    this.sink = sink;
     this.counters = new IngressCounters(meters, "tcp");
-    this.ports = new ClientPorts(vertx, sockets, options.host(), counters, this::onConnection);
-    this.turns = new TimerOnDemand(vertx, Rounds.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
+    this.ports =
+        new PlainAndTlsListener(vertx, sockets, options.host(), counters, this::onConnection);
+    this.turns =
+        new TimerOnDemand(
+            vertx, ConnectionTimingWheel.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
   }
 
   /** Binds the port; on an event loop of its own. Call once. */
   public Future<Void> start() {
-    context = OwnLoop.of(vertx);
-    return OwnLoop.call(context, this::listen);
+    context = DedicatedEventLoop.of(vertx);
+    return DedicatedEventLoop.call(context, this::listen);
   }
 
   /** The bound port, 0 before the start. */
@@ -98,7 +103,7 @@ public final class TcpIngress {
    *
    * @param others other nodes; may be empty
    */
-  public void drain(Elsewhere others) {
+  public void drain(AlternativeEndpoints others) {
     Context own = context;
     if (own != null) {
       own.runOnContext(
@@ -115,7 +120,7 @@ public final class TcpIngress {
    * Closes the ports and all connections. Nobody gets a verdict for that: the clients are dropped.
    */
   public Future<Void> stop() {
-    return OwnLoop.callIfStarted(context, this::close);
+    return DedicatedEventLoop.callIfStarted(context, this::close);
   }
 
   private Future<Void> listen() {
@@ -143,7 +148,7 @@ public final class TcpIngress {
     long nowNanos = System.nanoTime();
     TcpConnection connection = new TcpConnection(channel, this, nowNanos);
     connections.add(connection);
-    strangers.put(connection, nowNanos);
+    unauthenticated.put(connection, nowNanos);
     rounds.turn(nowNanos);
     rounds.add(connection);
     turns.begin();
@@ -163,7 +168,7 @@ public final class TcpIngress {
             .addListener(ChannelFutureListener.CLOSE);
   }
 
-  Sockets sockets() {
+  ServerSocketSetup sockets() {
     return sockets;
   }
 
@@ -171,8 +176,8 @@ public final class TcpIngress {
     return options;
   }
 
-  ClientDesk desk() {
-    return desk;
+  BeatSink sink() {
+    return sink;
   }
 
   IngressCounters counters() {
@@ -181,7 +186,7 @@ public final class TcpIngress {
 
   /** A connection has become a client's. */
   void identified(TcpConnection connection) {
-    strangers.remove(connection);
+    unauthenticated.remove(connection);
   }
 
   /** A connection is due earlier than it was. */
@@ -193,13 +198,13 @@ public final class TcpIngress {
   void ended(TcpConnection connection) {
     counters.connectionsClosed.increment();
     connections.remove(connection);
-    strangers.remove(connection);
+    unauthenticated.remove(connection);
   }
 
   private void sweep() {
     long nowNanos = System.nanoTime();
     long limitNanos = TimeUnit.MILLISECONDS.toNanos(options.strangerMillisMax());
-    Iterator<Map.Entry<TcpConnection, Long>> oldest = strangers.entrySet().iterator();
+    Iterator<Map.Entry<TcpConnection, Long>> oldest = unauthenticated.entrySet().iterator();
     while (oldest.hasNext()) {
       Map.Entry<TcpConnection, Long> stranger = oldest.next();
       if (nowNanos - stranger.getValue() < limitNanos) {

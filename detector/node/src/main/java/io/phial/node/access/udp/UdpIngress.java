@@ -3,8 +3,8 @@ package io.phial.node.access.udp;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
-import io.phial.core.wire.ClientSecret;
-import io.phial.node.access.ClientDesk;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.access.BeatSink;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.datagram.DatagramPort;
 import io.phial.node.datagram.KernelDrops;
@@ -30,19 +30,19 @@ public final class UdpIngress {
   private static final int DATAGRAM_BYTES_MAX = 256;
 
   private final UdpIngressOptions options;
-  private final ClientSecret secret;
-  private final ClientDesk desk;
+  private final SessionMasterSecret secret;
+  private final BeatSink sink;
   private final IngressCounters counters;
-  private final List<UdpSocket> sockets = new CopyOnWriteArrayList<>();
+  private final List<DatagramHandler> sockets = new CopyOnWriteArrayList<>();
   private volatile int port;
   private volatile boolean draining;
 
   /** Creates the ingress; starts nothing. */
   public UdpIngress(
-      UdpIngressOptions options, ClientSecret secret, ClientDesk desk, MeterRegistry meters) {
+      UdpIngressOptions options, SessionMasterSecret secret, BeatSink sink, MeterRegistry meters) {
     this.options = options;
     this.secret = secret;
-    this.desk = desk;
+    this.sink = sink;
     this.counters = new IngressCounters(meters, "udp");
     FunctionCounter.builder("phial_ingress_unread", this, UdpIngress::unread)
         .description("Datagrams that the kernel dropped because this node did not read in time")
@@ -95,8 +95,8 @@ public final class UdpIngress {
   }
 
   private Future<Void> open(Context loop, InetSocketAddress address, boolean shared, int count) {
-    UdpSocket socket =
-        new UdpSocket(loop, options.share(count), secret, desk, counters, () -> draining);
+    DatagramHandler socket =
+        new DatagramHandler(loop, options.share(count), secret, sink, counters, () -> draining);
     PortOptions wanted =
         new PortOptions(
             address,
@@ -116,7 +116,7 @@ public final class UdpIngress {
 
   // Asked when somebody reads the meters, which is done where files may be read.
   private double unread() {
-    return KernelDrops.of(sockets.stream().flatMap(UdpSocket::port).toList());
+    return KernelDrops.of(sockets.stream().flatMap(DatagramHandler::port).toList());
   }
 
   /** The bound port, 0 before the start. */
@@ -137,7 +137,7 @@ public final class UdpIngress {
   /** Closes the sockets. */
   public Future<Void> stop() {
     List<Future<Void>> closing = new ArrayList<>();
-    for (UdpSocket socket : sockets) {
+    for (DatagramHandler socket : sockets) {
       closing.add(socket.close());
     }
     sockets.clear();

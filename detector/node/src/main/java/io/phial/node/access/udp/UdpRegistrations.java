@@ -3,17 +3,17 @@ package io.phial.node.access.udp;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.ClientSecret;
-import io.phial.core.wire.Registration;
-import io.phial.core.wire.Registration.Challenge;
-import io.phial.core.wire.Registration.Hello;
-import io.phial.core.wire.Registration.Refused;
-import io.phial.core.wire.Registration.Welcome;
+import io.phial.core.wire.RegistrationMessage;
+import io.phial.core.wire.RegistrationMessage.Challenge;
+import io.phial.core.wire.RegistrationMessage.Hello;
+import io.phial.core.wire.RegistrationMessage.Refused;
+import io.phial.core.wire.RegistrationMessage.Welcome;
 import io.phial.core.wire.SessionKey;
-import io.phial.node.access.ClientDesk;
-import io.phial.node.access.ClientDesk.Registration.Accepted;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.access.BeatSink;
+import io.phial.node.access.BeatSink.Registration.Accepted;
 import io.phial.node.access.IngressCounters;
-import io.phial.node.sockets.NextTurn;
+import io.phial.node.sockets.EventLoopYield;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -24,43 +24,43 @@ import java.util.function.BiConsumer;
  * Registers clients that send datagrams: a challenge first, which costs the node no memory, then
  * the owner of the client's slot decides. Belongs to one event loop.
  */
-final class UdpRegistrations implements HelloQueue.Desk {
+final class UdpRegistrations implements RegistrationQueue.Sink {
   private static final long MILLI = 1_000_000L;
 
   private final Context loop;
   private final UdpIngressOptions options;
-  private final ClientSecret secret;
-  private final ClientDesk desk;
+  private final SessionMasterSecret secret;
+  private final BeatSink sink;
   private final IngressCounters counters;
   private final BiConsumer<byte[], InetSocketAddress> answer;
   private final RateLimit rate;
-  private final HelloQueue waiting;
+  private final RegistrationQueue waiting;
   private int pending;
 
   UdpRegistrations(
       Context loop,
       UdpIngressOptions options,
-      ClientSecret secret,
-      ClientDesk desk,
+      SessionMasterSecret secret,
+      BeatSink sink,
       IngressCounters counters,
       BiConsumer<byte[], InetSocketAddress> answer) {
     this.loop = loop;
     this.options = options;
     this.secret = secret;
-    this.desk = desk;
+    this.sink = sink;
     this.counters = counters;
     this.answer = answer;
     this.rate = new RateLimit(options.registrationsPerSecondMax(), System.nanoTime());
     this.waiting =
-        new HelloQueue(
+        new RegistrationQueue(
             options.registrationsWaitingMax(),
             this,
-            (nanos, task) -> NextTurn.run(loop, nanos, task),
+            (nanos, task) -> EventLoopYield.run(loop, nanos, task),
             System::nanoTime);
   }
 
   void onDatagram(byte[] data, int length, InetSocketAddress sender) {
-    if (!(Registration.decode(data, length) instanceof Hello hello)) {
+    if (!(RegistrationMessage.decode(data, length) instanceof Hello hello)) {
       counters.malformed.increment();
       return;
     }
@@ -109,12 +109,12 @@ final class UdpRegistrations implements HelloQueue.Desk {
             Transport.UDP,
             hello.intervalMillis() * MILLI,
             false);
-    ClientSpec profiled = desk.profiled(declared, hello.usage(), true);
+    ClientSpec profiled = sink.profiled(declared, hello.usage(), true);
     // Who says how it is used knows this part of the protocol, and that acks may tell an interval.
     ClientSpec spec =
         hello.usage().isSaid() ? profiled.withTerms(profiled.terms().following()) : profiled;
-    Future<ClientDesk.Registration> decision = desk.register(spec);
-    if (decision.succeeded() && decision.result() instanceof ClientDesk.Registration.Refused no) {
+    Future<BeatSink.Registration> decision = sink.register(spec);
+    if (decision.succeeded() && decision.result() instanceof BeatSink.Registration.Refused no) {
       // It cost nobody any work. Counted, the storm of one tenant would use up what others need.
       rate.giveBack();
       refuse(hello, no.reason(), no.retryAfterMillis(), sender);
@@ -128,7 +128,7 @@ final class UdpRegistrations implements HelloQueue.Desk {
   private void onDecided(
       Hello hello,
       ClientSpec spec,
-      AsyncResult<ClientDesk.Registration> decided,
+      AsyncResult<BeatSink.Registration> decided,
       InetSocketAddress sender) {
     pending--;
     if (decided.failed()) {
@@ -137,7 +137,7 @@ final class UdpRegistrations implements HelloQueue.Desk {
     } else if (decided.result() instanceof Accepted accepted) {
       counters.registrations.increment();
       welcome(hello, spec, accepted, sender);
-    } else if (decided.result() instanceof ClientDesk.Registration.Refused refused) {
+    } else if (decided.result() instanceof BeatSink.Registration.Refused refused) {
       refuse(hello, refused.reason(), refused.retryAfterMillis(), sender);
     }
   }
@@ -145,12 +145,12 @@ final class UdpRegistrations implements HelloQueue.Desk {
   private void welcome(Hello hello, ClientSpec spec, Accepted accepted, InetSocketAddress sender) {
     int session = accepted.session();
     int chosenMillis = accepted.intervalMillis();
-    int millis = chosenMillis > 0 ? chosenMillis : desk.intervalMillis(spec.intervalNanos());
+    int millis = chosenMillis > 0 ? chosenMillis : sink.intervalMillis(spec.intervalNanos());
     int intervalMillis =
         Math.min(Math.max(millis, ClientIds.INTERVAL_MILLIS_MIN), ClientIds.INTERVAL_MILLIS_MAX);
     SessionKey key = secret.keyOf(session);
     // Who says nothing of its usage may be too old to read a longer answer.
-    int firstBeatMillis = hello.usage().isSaid() ? desk.firstBeatMillis(intervalMillis) : -1;
+    int firstBeatMillis = hello.usage().isSaid() ? sink.firstBeatMillis(intervalMillis) : -1;
     answer.accept(
         new Welcome(hello.nonce(), session, key, intervalMillis, firstBeatMillis).encode(), sender);
   }

@@ -14,21 +14,21 @@ import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
 import io.phial.core.registry.ClientSpec;
-import io.phial.node.access.BeatText;
+import io.phial.node.access.AlternativeEndpoints;
+import io.phial.node.access.BeatSink;
+import io.phial.node.access.BeatSink.Connected;
+import io.phial.node.access.BeatSink.Registration.Refused;
+import io.phial.node.access.BeatUrlParameters;
 import io.phial.node.access.ClientConnection;
-import io.phial.node.access.ClientDesk;
-import io.phial.node.access.ClientDesk.Connected;
-import io.phial.node.access.ClientDesk.Registration.Refused;
-import io.phial.node.access.Elsewhere;
+import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
-import io.phial.node.access.Rounds;
-import io.phial.node.sockets.Sockets;
+import io.phial.node.sockets.ServerSocketSetup;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One client's WebSocket; belongs to its event loop. */
-final class WebSocketConnection extends ClientConnection implements Rounds.Item {
+final class WebSocketConnection extends ClientConnection implements ConnectionTimingWheel.Item {
   private static final int NORMAL = 1000;
   private static final int GOING_AWAY = 1001;
   private static final int NOT_TEXT = 1007;
@@ -62,7 +62,7 @@ final class WebSocketConnection extends ClientConnection implements Rounds.Item 
    */
   record Claim(ClientSpec spec, boolean messagesOnly) {}
 
-  WebSocketConnection(Opening opened, Claim claim, WebSocketIngress ingress, long nowNanos) {
+  WebSocketConnection(UpgradeHandler opened, Claim claim, WebSocketIngress ingress, long nowNanos) {
     super(opened);
     this.ingress = ingress;
     this.claim = claim;
@@ -72,17 +72,17 @@ final class WebSocketConnection extends ClientConnection implements Rounds.Item 
     this.intervalNanos = claim.spec().intervalNanos();
   }
 
-  void open(ClientDesk desk, Sockets sockets) {
-    startSomewhere(desk, heardNanos);
-    client = desk.connect(claim.spec(), this);
-    suit(sockets, desk.longestIntervalNanos(claim.spec()));
+  void open(BeatSink sink, ServerSocketSetup sockets) {
+    startSomewhere(sink, heardNanos);
+    client = sink.connect(claim.spec(), this);
+    suit(sockets, sink.longestIntervalNanos(claim.spec()));
     counters().registrations.increment();
   }
 
   /** Who comes, or is told another interval, together is not pinged together from then on. */
-  private void startSomewhere(ClientDesk desk, long nowNanos) {
+  private void startSomewhere(BeatSink sink, long nowNanos) {
     int intervalMillis = (int) (intervalNanos / 1_000_000);
-    dueNanos = nowNanos + desk.firstBeatMillis(intervalMillis) * 1_000_000L;
+    dueNanos = nowNanos + sink.firstBeatMillis(intervalMillis) * 1_000_000L;
   }
 
   @Override
@@ -157,7 +157,7 @@ final class WebSocketConnection extends ClientConnection implements Rounds.Item 
 
   private void onSilence(String duration) {
     try {
-      int millis = BeatText.silenceMillis(duration);
+      int millis = BeatUrlParameters.silenceMillis(duration);
       counters().beats.increment();
       heardNanos = System.nanoTime();
       beatNanos = heardNanos;
@@ -167,7 +167,7 @@ final class WebSocketConnection extends ClientConnection implements Rounds.Item 
         client.silent(millis);
       }
       answer("ACK");
-    } catch (BeatText.Unreadable e) {
+    } catch (BeatUrlParameters.Unreadable e) {
       counters().malformed.increment();
       beat(null);
       answer("ERR " + e.getMessage());
@@ -294,7 +294,7 @@ final class WebSocketConnection extends ClientConnection implements Rounds.Item 
   private void follow(long nanos) {
     if (nanos != intervalNanos) {
       intervalNanos = nanos;
-      startSomewhere(ingress.desk(), System.nanoTime());
+      startSomewhere(ingress.sink(), System.nanoTime());
     }
   }
 
@@ -330,7 +330,7 @@ final class WebSocketConnection extends ClientConnection implements Rounds.Item 
   }
 
   /** The node leaves: its client shall go elsewhere, without a verdict; others come in turn. */
-  void leave(Elsewhere others, int turn) {
+  void leave(AlternativeEndpoints others, int turn) {
     List<String> choice = others.of(isSsl(), turn);
     releaseQuietly(Connected::dropped);
     close(GOING_AWAY, use(choice));

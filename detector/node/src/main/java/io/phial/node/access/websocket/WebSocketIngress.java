@@ -7,20 +7,20 @@ import io.netty.channel.Channel;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.Usage;
-import io.phial.node.access.BareConnection;
-import io.phial.node.access.BeatText;
-import io.phial.node.access.BeatText.Unreadable;
-import io.phial.node.access.ClientDesk;
-import io.phial.node.access.ClientPorts;
-import io.phial.node.access.Crowd;
-import io.phial.node.access.Elsewhere;
+import io.phial.core.wire.ClientTraits;
+import io.phial.node.access.AlternativeEndpoints;
+import io.phial.node.access.BeatSink;
+import io.phial.node.access.BeatUrlParameters;
+import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.access.ConnectionGroup;
+import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
-import io.phial.node.access.Rounds;
+import io.phial.node.access.NettyConnection;
+import io.phial.node.access.PlainAndTlsListener;
 import io.phial.node.access.TimerOnDemand;
-import io.phial.node.config.Protocols;
-import io.phial.node.sockets.OwnLoop;
-import io.phial.node.sockets.Sockets;
+import io.phial.node.config.ProtocolSettings;
+import io.phial.node.sockets.DedicatedEventLoop;
+import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -60,18 +60,19 @@ public final class WebSocketIngress {
 
   private final Vertx vertx;
   private final WebSocketIngressOptions options;
-  private final Sockets sockets;
+  private final ServerSocketSetup sockets;
   private final int tlsPortWanted;
-  private final ClientPorts ports;
-  private final ClientDesk desk;
+  private final PlainAndTlsListener ports;
+  private final BeatSink sink;
   private final IngressCounters counters;
   private final ByteBuf page;
 
   // Below: the event loop's own, but for the port.
-  private final Crowd<WebSocketConnection> connections = new Crowd<>();
-  private final Rounds<WebSocketConnection> rounds = new Rounds<>(System.nanoTime());
+  private final ConnectionGroup<WebSocketConnection> connections = new ConnectionGroup<>();
+  private final ConnectionTimingWheel<WebSocketConnection> rounds =
+      new ConnectionTimingWheel<>(System.nanoTime());
   // Connections that are no WebSocket yet, in order of arrival.
-  private final LinkedHashSet<Opening> strangers = new LinkedHashSet<>();
+  private final LinkedHashSet<UpgradeHandler> unauthenticated = new LinkedHashSet<>();
   private int opening;
   private @Nullable Context context;
   private boolean leaving;
@@ -79,31 +80,34 @@ public final class WebSocketIngress {
 
   /** Creates an ingress without TLS; starts nothing. */
   public WebSocketIngress(
-      Vertx vertx, WebSocketIngressOptions options, ClientDesk desk, MeterRegistry meters) {
-    this(vertx, options, Sockets.plain(), Protocols.OFF, desk, meters);
+      Vertx vertx, WebSocketIngressOptions options, BeatSink sink, MeterRegistry meters) {
+    this(vertx, options, ServerSocketSetup.plain(), ProtocolSettings.OFF, sink, meters);
   }
 
   /**
    * Creates the ingress; starts nothing.
    *
-   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link Protocols#OFF} for none
+   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link ProtocolSettings#OFF} for
+   *     none
    */
   public WebSocketIngress(
       Vertx vertx,
       WebSocketIngressOptions options,
-      Sockets sockets,
+      ServerSocketSetup sockets,
       int tlsPort,
-      ClientDesk desk,
+      BeatSink sink,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.options = options;
     this.sockets = sockets;
     this.tlsPortWanted = tlsPort;
-    this.desk = desk;
+    this.sink = sink;
     this.counters = new IngressCounters(meters, "websocket");
-    this.ports = new ClientPorts(vertx, sockets, options.host(), counters, this::onConnection);
+    this.ports =
+        new PlainAndTlsListener(vertx, sockets, options.host(), counters, this::onConnection);
     this.page = examplePage();
-    this.turns = new TimerOnDemand(vertx, Rounds.TICK_MILLIS, () -> turn(System.nanoTime()));
+    this.turns =
+        new TimerOnDemand(vertx, ConnectionTimingWheel.TICK_MILLIS, () -> turn(System.nanoTime()));
   }
 
   private static ByteBuf examplePage() {
@@ -118,8 +122,8 @@ public final class WebSocketIngress {
 
   /** Opens the port; on an event loop of its own. Call once. */
   public Future<Void> start() {
-    context = OwnLoop.of(vertx);
-    return OwnLoop.call(context, () -> ports.open(options.port(), tlsPortWanted));
+    context = DedicatedEventLoop.of(vertx);
+    return DedicatedEventLoop.call(context, () -> ports.open(options.port(), tlsPortWanted));
   }
 
   /** The bound port, 0 before the start and when there is none. */
@@ -138,11 +142,11 @@ public final class WebSocketIngress {
    *
    * @param others where else to go
    */
-  public Future<Void> stop(Elsewhere others) {
-    return OwnLoop.callIfStarted(context, () -> close(others));
+  public Future<Void> stop(AlternativeEndpoints others) {
+    return DedicatedEventLoop.callIfStarted(context, () -> close(others));
   }
 
-  private Future<Void> close(Elsewhere others) {
+  private Future<Void> close(AlternativeEndpoints others) {
     turns.end();
     leaving = true;
     int turn = 0;
@@ -155,15 +159,15 @@ public final class WebSocketIngress {
   }
 
   private Future<Void> closePorts() {
-    List<BareConnection> left = new ArrayList<>(strangers);
+    List<NettyConnection> left = new ArrayList<>(unauthenticated);
     left.addAll(connections.all());
     return ports.close(left);
   }
 
   private boolean turn(long nowNanos) {
-    Iterator<Opening> oldest = strangers.iterator();
+    Iterator<UpgradeHandler> oldest = unauthenticated.iterator();
     while (oldest.hasNext()) {
-      Opening stranger = oldest.next();
+      UpgradeHandler stranger = oldest.next();
       if (nowNanos - stranger.openedNanos() < sockets.handshakeNanosMax()) {
         break;
       }
@@ -171,19 +175,19 @@ public final class WebSocketIngress {
       counters.connectionsExpelled.increment();
       stranger.expel();
     }
-    return rounds.turn(nowNanos) || !strangers.isEmpty();
+    return rounds.turn(nowNanos) || !unauthenticated.isEmpty();
   }
 
   private void onConnection(Channel channel) {
-    if (strangers.size() >= options.connectionsMax() + STRANGERS_SPARE) {
+    if (unauthenticated.size() >= options.connectionsMax() + STRANGERS_SPARE) {
       counters.connectionsRefused.increment();
       var unused = channel.close();
       return;
     }
     long nowNanos = System.nanoTime();
-    Opening stranger = new Opening(channel, this, nowNanos);
+    UpgradeHandler stranger = new UpgradeHandler(channel, this, nowNanos);
     rounds.turn(nowNanos);
-    strangers.add(stranger);
+    unauthenticated.add(stranger);
     turns.begin();
     stranger.start();
   }
@@ -192,8 +196,8 @@ public final class WebSocketIngress {
     return options;
   }
 
-  ClientDesk desk() {
-    return desk;
+  BeatSink sink() {
+    return sink;
   }
 
   IngressCounters counters() {
@@ -220,48 +224,48 @@ public final class WebSocketIngress {
   WebSocketConnection.Claim claim(String path, @Nullable String query, String anonymousId)
       throws Unreadable {
     if (!PATH.equals(path)) {
-      throw new BeatText.Unreadable("path must be " + PATH);
+      throw new BeatUrlParameters.Unreadable("path must be " + PATH);
     }
-    Map<String, String> parameters = BeatText.parameters(query, PARAMETERS);
+    Map<String, String> parameters = BeatUrlParameters.parameters(query, PARAMETERS);
     String given = parameters.get("id");
     boolean anonymous = given == null;
     String id = anonymous ? anonymousId : given;
     if (!anonymous && !ClientIds.isValid(id)) {
-      throw new BeatText.Unreadable("id is out of bounds");
+      throw new BeatUrlParameters.Unreadable("id is out of bounds");
     }
     String count = parameters.getOrDefault("count", "any");
     if (!count.equals("any") && !count.equals("messages")) {
-      throw new BeatText.Unreadable("count must be any or messages");
+      throw new BeatUrlParameters.Unreadable("count must be any or messages");
     }
-    ClientSpec declared = BeatText.spec(id, Transport.TCP, parameters);
+    ClientSpec declared = BeatUrlParameters.spec(id, Transport.TCP, parameters);
     long interval =
         declared.intervalNanos() > 0 ? declared.intervalNanos() : options.intervalNanos();
     ClientSpec spec =
         new ClientSpec(id, 0, declared.incarnation(), Transport.TCP, interval, anonymous);
     // The node pings, so it may choose; but a page's own messages follow the page's clock.
     boolean messagesOnly = count.equals("messages");
-    Usage usage = BeatText.usage(parameters);
-    ClientSpec profiled = desk.profiled(spec, usage, !messagesOnly);
+    ClientTraits usage = BeatUrlParameters.usage(parameters);
+    ClientSpec profiled = sink.profiled(spec, usage, !messagesOnly);
     return messagesOnly
         ? new WebSocketConnection.Claim(profiled, true)
         : new WebSocketConnection.Claim(profiled.withTerms(profiled.terms().following()), false);
   }
 
   /** A connection has become a WebSocket. */
-  void opened(Opening stranger, WebSocketConnection connection) {
-    strangers.remove(stranger);
+  void opened(UpgradeHandler stranger, WebSocketConnection connection) {
+    unauthenticated.remove(stranger);
     counters.connectionsOpened.increment();
     connections.add(connection);
-    connection.open(desk, sockets);
+    connection.open(sink, sockets);
     rounds.add(connection);
     if (leaving) {
-      connection.leave(Elsewhere.NOWHERE, 0);
+      connection.leave(AlternativeEndpoints.NOWHERE, 0);
     }
   }
 
   /** A connection is closed that never became one. */
-  void ended(Opening stranger) {
-    strangers.remove(stranger);
+  void ended(UpgradeHandler stranger) {
+    unauthenticated.remove(stranger);
   }
 
   /** A WebSocket is closed. */

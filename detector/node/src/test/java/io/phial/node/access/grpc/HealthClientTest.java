@@ -32,7 +32,7 @@ class HealthClientTest {
           .setChunked(true)
           .putHeader("content-type", "application/grpc+proto")
           .putTrailer("grpc-status", "0")
-          .end(HealthMessages.framed(HealthMessages.response(Serving.SERVING)));
+          .end(HealthMessages.framed(HealthMessages.response(ServingStatus.SERVING)));
     }
   }
 

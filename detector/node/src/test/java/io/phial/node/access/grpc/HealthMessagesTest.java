@@ -21,7 +21,7 @@ class HealthMessagesTest {
   }
 
   @Property
-  void shouldReadEachStatus(@ForAll Serving serving) throws Exception {
+  void shouldReadEachStatus(@ForAll ServingStatus serving) throws Exception {
     assertThat(HealthMessages.statusOf(HealthMessages.response(serving))).isEqualTo(serving);
   }
 
@@ -31,7 +31,7 @@ class HealthMessagesTest {
     List<byte[]> valid =
         List.of(
             HealthMessages.request("client/sensor-1").getBytes(),
-            HealthMessages.response(Serving.SERVING).getBytes());
+            HealthMessages.response(ServingStatus.SERVING).getBytes());
     byte[] harmful = new Fuzz(seed).bytes(valid);
     Fuzz.check(
         harmful,

@@ -9,12 +9,12 @@ import static io.phial.node.access.mqtt.RawMqtt.subscribe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.Await;
-import io.phial.node.access.ClientDesk;
+import io.phial.node.access.BeatSink;
 import io.phial.node.access.DeafPeer;
-import io.phial.node.access.Elsewhere;
 import io.phial.node.access.FakeFeed;
-import io.phial.node.access.RecordingDesk;
+import io.phial.node.access.RecordingSink;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(60)
 class MqttIngressTest {
   private final Vertx vertx = Vertx.vertx();
-  private final RecordingDesk desk = new RecordingDesk();
+  private final RecordingSink sink = new RecordingSink();
   private final FakeFeed feed = new FakeFeed();
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final List<Client> clients = new ArrayList<>();
@@ -45,7 +45,7 @@ class MqttIngressTest {
   @BeforeEach
   void start() throws Exception {
     MqttIngressOptions options = new MqttIngressOptions("127.0.0.1", 0, 8, 300, 1024, 16, 2, 3, 0);
-    ingress = new MqttIngress(vertx, options, desk, feed, meters);
+    ingress = new MqttIngress(vertx, options, sink, feed, meters);
     Await.completed(ingress.start());
   }
 
@@ -54,7 +54,7 @@ class MqttIngressTest {
     for (Client client : clients) {
       client.socket.close();
     }
-    Await.completed(ingress.stop(Elsewhere.NOWHERE));
+    Await.completed(ingress.stop(AlternativeEndpoints.NOWHERE));
     Await.completed(vertx.close());
   }
 
@@ -62,13 +62,13 @@ class MqttIngressTest {
   void shouldServeVersion311() throws Exception {
     Client client = connect311("dev", 5, "");
     assertThat(client.read(4)).isEqualTo("20020000");
-    assertThat(desk.specs.get(0).intervalNanos()).isEqualTo(5_000_000_000L);
-    assertThat(desk.listeners.get(0).isKeepAlive()).isTrue();
+    assertThat(sink.specs.get(0).intervalNanos()).isEqualTo(5_000_000_000L);
+    assertThat(sink.listeners.get(0).isKeepAlive()).isTrue();
     client.send("c000");
     assertThat(client.read(2)).isEqualTo("d000");
     client.send("e000");
     assertThat(client.atEnd()).isTrue();
-    Await.until(() -> desk.calls, List.of("connect dev", "goodbye dev"));
+    Await.until(() -> sink.calls, List.of("connect dev", "goodbye dev"));
   }
 
   @Test
@@ -77,7 +77,7 @@ class MqttIngressTest {
     // CONNECT, level 5, clean start, keep alive 600, no properties, no id
     client.send("100d00044d51545405020258" + "00" + "0000");
     assertThat(client.packet()).startsWith("20").contains("13012c", hex("observer-"));
-    assertThat(desk.calls).isEmpty();
+    assertThat(sink.calls).isEmpty();
   }
 
   @Test
@@ -89,7 +89,7 @@ class MqttIngressTest {
     String assigned = told.substring(begin, begin + "observer-".length() + 16);
     connect5(assigned, 60, "").socket.close();
     connect5("observer-7", 60, "");
-    assertThat(desk.calls).containsExactly("connect observer-7");
+    assertThat(sink.calls).containsExactly("connect observer-7");
   }
 
   @Test
@@ -99,14 +99,14 @@ class MqttIngressTest {
     assertThat(client.packet()).startsWith("e0").contains("8d");
     assertThat(System.nanoTime() - begun).isGreaterThan(1_300_000_000L);
     assertThat(client.atEnd()).isTrue();
-    Await.until(() -> desk.calls, List.of("connect dev", "closed dev"));
+    Await.until(() -> sink.calls, List.of("connect dev", "closed dev"));
   }
 
   @Test
   void shouldBearWithAClientThatKeepsItsOwnKeepAlive() throws Exception {
-    desk.chosenNanos = 1_000_000_000L;
+    sink.chosenNanos = 1_000_000_000L;
     Client client = connect5("dev", 3, "");
-    assertThat(desk.specs.get(0).intervalNanos()).isEqualTo(3_000_000_000L);
+    assertThat(sink.specs.get(0).intervalNanos()).isEqualTo(3_000_000_000L);
     long begun = System.nanoTime();
     assertThat(client.packet()).startsWith("e0").contains("8d");
     assertThat(System.nanoTime() - begun).isGreaterThan(4_000_000_000L);
@@ -114,30 +114,30 @@ class MqttIngressTest {
 
   @Test
   void shouldHoldAClientToTheKeepAliveThatItShowsToKeep() throws Exception {
-    desk.chosenNanos = 1_000_000_000L;
+    sink.chosenNanos = 1_000_000_000L;
     Client client = connect5("dev", 200, "");
-    for (int i = 0; i < 20 && !desk.calls.contains("keeps dev 1000"); i++) {
+    for (int i = 0; i < 20 && !sink.calls.contains("keeps dev 1000"); i++) {
       // On a slow machine a pause may be too long to tell; the next one is as good.
       LockSupport.parkNanos(600_000_000L);
       client.send("c000");
       assertThat(client.read(2)).isEqualTo("d000");
     }
-    assertThat(desk.calls).containsExactly("connect dev", "keeps dev 1000");
+    assertThat(sink.calls).containsExactly("connect dev", "keeps dev 1000");
     assertThat(client.packet()).as("within 20 s, not 300").startsWith("e0").contains("8d");
   }
 
   @Test
   void shouldTellASessionThatWasTakenOver() throws Exception {
     Client client = connect5("dev", 60, "");
-    desk.listeners.get(0).takenOver();
+    sink.listeners.get(0).takenOver();
     assertThat(client.packet()).startsWith("e0").contains("8e");
     assertThat(client.atEnd()).isTrue();
-    Await.until(() -> desk.calls, List.of("connect dev"));
+    Await.until(() -> sink.calls, List.of("connect dev"));
   }
 
   @Test
   void shouldTellInTheConnAckWhenToComeBack() throws Exception {
-    desk.full = true;
+    sink.full = true;
     Client client = new Client();
     client.send(connect("dev", 5, 60, ""));
     String told = client.packet();
@@ -148,16 +148,16 @@ class MqttIngressTest {
     Client old = connect311("dev", 60, "");
     assertThat(old.read(4)).as("server unavailable").isEqualTo("20020003");
     assertThat(old.atEnd()).isTrue();
-    assertThat(desk.calls).containsExactly("connect dev", "connect dev");
+    assertThat(sink.calls).containsExactly("connect dev", "connect dev");
     assertThat(count("refused")).isEqualTo(2);
   }
 
   @Test
   void shouldTellAWelcomedClientWhenToComeBack() throws Exception {
     Client client = connect5("dev", 60, "");
-    desk.listeners
+    sink.listeners
         .get(0)
-        .refused(desk.specs.get(0), new ClientDesk.Registration.Refused("node full", 5_000));
+        .refused(sink.specs.get(0), new BeatSink.Registration.Refused("node full", 5_000));
     assertThat(client.packet())
         .startsWith("e0")
         .contains("89", hex("node full, retry after 5000 ms"));
@@ -167,11 +167,11 @@ class MqttIngressTest {
   @Test
   void shouldSendClientsElsewhereOnLeaving() throws Exception {
     Client client = connect5("dev", 60, "");
-    Await.completed(ingress.stop(new Elsewhere(List.of("10.0.0.2:1883"), List.of())));
+    Await.completed(ingress.stop(new AlternativeEndpoints(List.of("10.0.0.2:1883"), List.of())));
     String told = client.packet();
     assertThat(told.substring(4, 6)).isEqualTo("9c");
     assertThat(told).contains(hex("10.0.0.2:1883"));
-    assertThat(desk.calls).containsExactly("connect dev", "dropped dev");
+    assertThat(sink.calls).containsExactly("connect dev", "dropped dev");
   }
 
   @Test
@@ -180,7 +180,8 @@ class MqttIngressTest {
     for (int i = 0; i < 8; i++) {
       leaving.add(connect5("dev-" + i, 60, ""));
     }
-    Await.completed(ingress.stop(new Elsewhere(List.of("10.0.0.2:1", "10.0.0.3:1"), List.of())));
+    Await.completed(
+        ingress.stop(new AlternativeEndpoints(List.of("10.0.0.2:1", "10.0.0.3:1"), List.of())));
     int first = 0;
     for (Client client : leaving) {
       first += client.packet().contains(hex("10.0.0.2:1 10.0.0.3:1")) ? 1 : 0;
@@ -200,7 +201,7 @@ class MqttIngressTest {
     client.read(4);
     client.send(publish("phial/beats/dev", 1, "x".repeat(17)));
     client.read(4);
-    Await.until(() -> desk.payloads, List.of("hot"));
+    Await.until(() -> sink.payloads, List.of("hot"));
     assertThat(count("refused")).isEqualTo(2);
     assertThat(count("oversized")).isEqualTo(1);
   }
@@ -218,7 +219,7 @@ class MqttIngressTest {
       assertThat(other.read(2)).isEqualTo("d000");
     }
     assertThat(slow.read(4)).isEqualTo("40020007");
-    assertThat(desk.payloads).containsExactly("half");
+    assertThat(sink.payloads).containsExactly("half");
   }
 
   @ParameterizedTest
@@ -238,7 +239,7 @@ class MqttIngressTest {
     String properties = level == 5 ? "00" : "";
     String beat = hex16("phial/beats/present") + properties + hex("hot");
     present.send("30" + length(beat) + beat);
-    Await.until(() -> desk.payloads, List.of("hot"));
+    Await.until(() -> sink.payloads, List.of("hot"));
   }
 
   @Test
@@ -256,7 +257,7 @@ class MqttIngressTest {
     Client deaf = connect311("deaf", 2, "");
     String pings = "c000".repeat(10_000);
     DeafPeer peer = DeafPeer.asking(() -> deaf.send(pings));
-    Await.until(() -> desk.calls, List.of("connect deaf", "closed deaf"));
+    Await.until(() -> sink.calls, List.of("connect deaf", "closed deaf"));
     assertThat(count("connections_expelled")).isEqualTo(1);
     peer.awaitEnd();
   }
@@ -350,7 +351,7 @@ class MqttIngressTest {
     feed.set("old", "DEAD");
     // DISCONNECT with reason 0x04 asks for the will at once.
     connect5("new", 60, "00" + will).send("e00104");
-    Await.until(() -> desk.calls, List.of("connect old", "connect new", "goodbye new"));
+    Await.until(() -> sink.calls, List.of("connect old", "connect new", "goodbye new"));
     watcher.send("c000");
     assertThat(watcher.packet()).as("no PUBLISH before the PINGRESP").isEqualTo("d000");
   }
@@ -391,7 +392,7 @@ class MqttIngressTest {
     Client version = new Client();
     version.send(connect("dev", 9, 60, ""));
     assertThat(version.read(4)).isEqualTo("20020001");
-    assertThat(desk.calls).isEmpty();
+    assertThat(sink.calls).isEmpty();
   }
 
   @Test

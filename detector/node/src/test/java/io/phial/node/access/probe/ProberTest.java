@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.registry.ClientSpec;
 import io.phial.node.access.Await;
-import io.phial.node.access.ClientDesk;
-import io.phial.node.access.SlotDesk;
+import io.phial.node.access.BeatSink;
+import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.config.ProbeTarget;
-import io.phial.node.config.Protocols;
+import io.phial.node.config.ProtocolSettings;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -50,7 +50,8 @@ class ProberTest {
       ProbeTarget target =
           ProbeTarget.parse(
               "db tcp://127.0.0.1:" + deaf.getLocalPort() + " interval=100ms timeout=100ms");
-      Prober prober = new Prober(vertx, new Protocols.Probes(List.of(target), 64), desk(), meters);
+      Prober prober =
+          new Prober(vertx, new ProtocolSettings.Probes(List.of(target), 64), sink(), meters);
       Await.completed(prober.start());
       Await.isTrue(
           () -> meters.get("phial_probes").tag("outcome", "failed").counter().count() >= FAILED);
@@ -84,16 +85,15 @@ class ProberTest {
     return count;
   }
 
-  private static SlotDesk desk() {
-    return new SlotDesk() {
+  private static SessionlessBeatSink sink() {
+    return new SessionlessBeatSink() {
       @Override
       public Owner ownerOf(String id) {
         return new Owner.Here();
       }
 
       @Override
-      public Future<ClientDesk.Registration> beat(
-          ClientSpec spec, String protocol, byte[] payload) {
+      public Future<BeatSink.Registration> beat(ClientSpec spec, String protocol, byte[] payload) {
         return Future.failedFuture("nobody answers");
       }
 

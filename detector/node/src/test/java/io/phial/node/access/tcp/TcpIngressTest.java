@@ -3,10 +3,10 @@ package io.phial.node.access.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.Await;
 import io.phial.node.access.DeafPeer;
-import io.phial.node.access.Elsewhere;
-import io.phial.node.access.RecordingDesk;
+import io.phial.node.access.RecordingSink;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class TcpIngressTest {
   private final Vertx vertx = Vertx.vertx();
-  private final RecordingDesk desk = new RecordingDesk();
+  private final RecordingSink sink = new RecordingSink();
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final List<Client> clients = new ArrayList<>();
   private TcpIngress ingress;
@@ -39,7 +39,7 @@ class TcpIngressTest {
     if (ingress != null) {
       Await.completed(ingress.stop());
     }
-    ingress = new TcpIngress(vertx, options, desk, meters);
+    ingress = new TcpIngress(vertx, options, sink, meters);
     Await.completed(ingress.start());
   }
 
@@ -59,18 +59,18 @@ class TcpIngressTest {
       client.send("HEARTBEAT");
       assertThat(client.read(3)).isEqualTo("ACK");
     }
-    assertThat(desk.specs).hasSize(1);
-    assertThat(desk.specs.get(0).anonymous()).isTrue();
-    assertThat(desk.specs.get(0).id()).isEqualTo("tcp:127.0.0.1:" + client.socket.getLocalPort());
+    assertThat(sink.specs).hasSize(1);
+    assertThat(sink.specs.get(0).anonymous()).isTrue();
+    assertThat(sink.specs.get(0).id()).isEqualTo("tcp:127.0.0.1:" + client.socket.getLocalPort());
     client.close();
-    Await.until(() -> desk.calls, List.of("connect anonymous", "closed anonymous"));
+    Await.until(() -> sink.calls, List.of("connect anonymous", "closed anonymous"));
     assertThat(count("beats")).isEqualTo(3);
   }
 
   @Test
   void shouldNotShareItsLoopWithWhoeverIsStartedBesideIt() throws Exception {
-    TcpIngress first = new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), desk, meters);
-    TcpIngress second = new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), desk, meters);
+    TcpIngress first = new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, meters);
+    TcpIngress second = new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, meters);
     Promise<Void> started = Promise.promise();
     vertx.runOnContext(
         unused -> Future.all(first.start(), second.start()).<Void>mapEmpty().onComplete(started));
@@ -82,7 +82,7 @@ class TcpIngressTest {
       }
       Await.completed(each.stop());
     }
-    assertThat(desk.threads).hasSize(2);
+    assertThat(sink.threads).hasSize(2);
   }
 
   @Test
@@ -106,14 +106,14 @@ class TcpIngressTest {
     client.send("HEARTBEAT\n");
     assertThat(client.read(4)).isEqualTo("ACK\n");
 
-    Await.until(desk.beats::get, 1);
-    assertThat(desk.calls).containsExactly("connect worker");
-    assertThat(desk.specs.get(0).intervalNanos()).isEqualTo(30_000_000_000L);
-    assertThat(desk.specs.get(0).incarnation()).isEqualTo(3);
-    assertThat(desk.specs.get(0).anonymous()).isFalse();
+    Await.until(sink.beats::get, 1);
+    assertThat(sink.calls).containsExactly("connect worker");
+    assertThat(sink.specs.get(0).intervalNanos()).isEqualTo(30_000_000_000L);
+    assertThat(sink.specs.get(0).incarnation()).isEqualTo(3);
+    assertThat(sink.specs.get(0).anonymous()).isFalse();
     client.send("BYE\n");
     assertThat(client.atEnd()).isTrue();
-    assertThat(desk.calls).containsExactly("connect worker", "goodbye worker");
+    assertThat(sink.calls).containsExactly("connect worker", "goodbye worker");
   }
 
   @Test
@@ -124,12 +124,12 @@ class TcpIngressTest {
       client.send("HEARTBEAT worker interval=30s profile=iot nat=4m\n");
       assertThat(client.read(4)).isEqualTo("ACK\n");
     }
-    assertThat(desk.specs).hasSize(1);
-    assertThat(desk.beats.get()).as("the first one counts as registration").isEqualTo(2);
+    assertThat(sink.specs).hasSize(1);
+    assertThat(sink.beats.get()).as("the first one counts as registration").isEqualTo(2);
     client.send("HEARTBEAT worker mode=background\n");
     assertThat(client.read(4)).isEqualTo("ACK\n");
-    assertThat(desk.specs).hasSize(2);
-    assertThat(desk.known).containsExactly(false, true);
+    assertThat(sink.specs).hasSize(2);
+    assertThat(sink.known).containsExactly(false, true);
   }
 
   @Test
@@ -140,7 +140,7 @@ class TcpIngressTest {
     assertThat(client.line()).isEqualTo("ACK");
     client.send(".");
     assertThat(client.read(1)).isEqualTo(".");
-    Await.until(desk.beats::get, 1);
+    Await.until(sink.beats::get, 1);
   }
 
   @Test
@@ -151,7 +151,7 @@ class TcpIngressTest {
     for (int i = 1; i <= 2; i++) {
       assertThat(client.line()).isEqualTo("PING");
       client.send("PONG\n");
-      Await.until(desk.beats::get, i);
+      Await.until(sink.beats::get, i);
     }
   }
 
@@ -187,39 +187,39 @@ class TcpIngressTest {
 
   @Test
   void shouldTellAnIntervalBehindTheAck() throws Exception {
-    desk.chosenNanos = 20_000_000_000L;
+    sink.chosenNanos = 20_000_000_000L;
     Client client = client();
     for (int i = 0; i < 2; i++) {
       client.send("HEARTBEAT a interval=1s can=interval\n");
       assertThat(client.line()).isEqualTo("ACK");
       if (i == 0) {
         assertThat(client.line()).isEqualTo("INTERVAL 20000ms");
-        desk.listeners.get(0).interval(desk.specs.get(0), 40_000);
+        sink.listeners.get(0).interval(sink.specs.get(0), 40_000);
         assertThat(client.line()).isEqualTo("INTERVAL 40000ms");
       }
     }
-    assertThat(desk.specs).as("it repeats what it declared, not what it was told").hasSize(1);
-    assertThat(desk.specs.get(0).terms().follows()).isTrue();
+    assertThat(sink.specs).as("it repeats what it declared, not what it was told").hasSize(1);
+    assertThat(sink.specs.get(0).terms().follows()).isTrue();
 
     client.send("HEARTBEAT interval=2s\n");
     assertThat(client.line()).isEqualTo("ACK");
     assertThat(client.line()).isEqualTo("INTERVAL 20000ms");
-    desk.listeners.get(1).interval(desk.specs.get(0), 60_000);
-    desk.listeners.get(1).interval(desk.specs.get(1), 30_000);
+    sink.listeners.get(1).interval(sink.specs.get(0), 60_000);
+    sink.listeners.get(1).interval(sink.specs.get(1), 30_000);
     assertThat(client.line()).as("not what was meant for before").isEqualTo("INTERVAL 30000ms");
   }
 
   @Test
   void shouldTellNobodyElseAnInterval() throws Exception {
-    desk.chosenNanos = 20_000_000_000L;
+    sink.chosenNanos = 20_000_000_000L;
     Client plain = client();
     plain.send("HEARTBEAT plain interval=1s can=ping,moved\nPING\n");
     assertThat(plain.read(9)).isEqualTo("ACK\nPONG\n");
-    assertThat(desk.specs.get(0).intervalNanos()).isEqualTo(1_000_000_000L);
+    assertThat(sink.specs.get(0).intervalNanos()).isEqualTo(1_000_000_000L);
     Client hidden = client();
     hidden.send("HEARTBEAT hidden interval=1m mode=background can=interval\nPING\n");
     assertThat(hidden.read(9)).as("it knows its way best").isEqualTo("ACK\nPONG\n");
-    assertThat(desk.specs.get(1).intervalNanos()).isEqualTo(60_000_000_000L);
+    assertThat(sink.specs.get(1).intervalNanos()).isEqualTo(60_000_000_000L);
   }
 
   @Test
@@ -227,15 +227,15 @@ class TcpIngressTest {
     Client client = client();
     client.send("HEARTBEAT a can=interval\nHEARTBEAT");
     assertThat(client.read(7)).isEqualTo("ACK\nACK");
-    desk.listeners.get(0).interval(desk.specs.get(0), 40_000);
+    sink.listeners.get(0).interval(sink.specs.get(0), 40_000);
     client.send("\nPING\n");
     assertThat(client.read(6)).isEqualTo("\nPONG\n");
   }
 
   @Test
   void shouldAskAtTheIntervalThatItTells() throws Exception {
-    desk.chosenNanos = 200_000_000L;
-    desk.phaseMillis = 0;
+    sink.chosenNanos = 200_000_000L;
+    sink.phaseMillis = 0;
     Client client = client();
     client.send("HEARTBEAT lazy interval=10m can=ping,interval\n");
     assertThat(client.line()).isEqualTo("ACK");
@@ -254,7 +254,7 @@ class TcpIngressTest {
     client.send("HEARTBEAT\n");
     assertThat(client.line()).isEqualTo("ACK");
     client.close();
-    Await.until(() -> desk.calls, List.of("connect stray", "moving stray"));
+    Await.until(() -> sink.calls, List.of("connect stray", "moving stray"));
   }
 
   @Test
@@ -265,12 +265,12 @@ class TcpIngressTest {
     Client plain = client();
     plain.send("HEARTBEAT stray\n");
     assertThat(plain.line()).isEqualTo("ACK");
-    ingress.drain(new Elsewhere(List.of("10.0.0.2:1"), List.of()));
+    ingress.drain(new AlternativeEndpoints(List.of("10.0.0.2:1"), List.of()));
     assertThat(able.line()).isEqualTo("MOVED 10.0.0.2:1");
     plain.send("PING\n");
     assertThat(plain.line()).isEqualTo("PONG");
     plain.close();
-    Await.until(() -> desk.calls.get(desk.calls.size() - 1), "closed stray");
+    Await.until(() -> sink.calls.get(sink.calls.size() - 1), "closed stray");
   }
 
   @Test
@@ -284,7 +284,7 @@ class TcpIngressTest {
     assertThat(client.line()).isEqualTo("ERR this connection speaks for worker");
     client.close();
     Await.until(
-        () -> desk.calls,
+        () -> sink.calls,
         List.of("connect anonymous", "dropped anonymous", "connect worker", "closed worker"));
   }
 
@@ -298,7 +298,7 @@ class TcpIngressTest {
     assertThat(client.atEnd()).isTrue();
     assertThat(count("malformed")).isEqualTo(8);
     assertThat(count("connections_expelled")).isEqualTo(1);
-    assertThat(desk.calls).isEmpty();
+    assertThat(sink.calls).isEmpty();
   }
 
   @Test
@@ -328,7 +328,7 @@ class TcpIngressTest {
       noisy.close();
     }
     Await.until(() -> count("connections_closed"), 40.0);
-    assertThat(desk.calls).isEmpty();
+    assertThat(sink.calls).isEmpty();
     assertThat(count("errors")).isZero();
     Client client = client();
     client.send("HEARTBEAT");
@@ -341,29 +341,29 @@ class TcpIngressTest {
     client.send("HEARTBEAT a\n" + "HEARTBEAT\n".repeat(50));
     client.read(4 * 51);
     assertThat(count("beats")).isEqualTo(51);
-    assertThat(desk.beats.get()).isLessThan(51);
+    assertThat(sink.beats.get()).isLessThan(51);
   }
 
   @Test
   void shouldTellRefusals() throws Exception {
-    desk.full = true;
+    sink.full = true;
     Client client = client();
     client.send("HEARTBEAT a\n");
     assertThat(client.line()).isEqualTo("ACK");
     assertThat(client.line()).isEqualTo("ERR no room, retry after 1500 ms");
     assertThat(client.atEnd()).isTrue();
-    assertThat(desk.calls).containsExactly("connect a");
+    assertThat(sink.calls).containsExactly("connect a");
     assertThat(count("refused")).isEqualTo(1);
   }
 
   @Test
   void shouldCatchWhatTheDeskThrows() throws Exception {
-    desk.failing = true;
+    sink.failing = true;
     Client client = client();
     client.send("HEARTBEAT a\n");
     assertThat(client.atEnd()).isTrue();
     assertThat(count("errors")).isEqualTo(1);
-    desk.failing = false;
+    sink.failing = false;
     Client other = client();
     other.send("HEARTBEAT");
     assertThat(other.read(3)).isEqualTo("ACK");
@@ -419,7 +419,7 @@ class TcpIngressTest {
     client.socket.setSendBufferSize(1 << 16);
     String many = "PING\n".repeat(10_000);
     DeafPeer peer = DeafPeer.asking(() -> client.send(many));
-    Await.until(() -> desk.calls, List.of("connect deaf", "closed deaf"));
+    Await.until(() -> sink.calls, List.of("connect deaf", "closed deaf"));
     assertThat(count("connections_expelled")).isEqualTo(1);
     peer.awaitEnd();
     Await.until(() -> count("connections_closed"), 1.0);
@@ -432,7 +432,7 @@ class TcpIngressTest {
     client.read(4);
     Await.completed(ingress.stop());
     assertThat(client.atEnd()).isTrue();
-    assertThat(desk.calls).containsExactly("connect a", "dropped a");
+    assertThat(sink.calls).containsExactly("connect a", "dropped a");
   }
 
   private double count(String name) {

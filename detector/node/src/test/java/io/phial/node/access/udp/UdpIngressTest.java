@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.ClientSecret;
-import io.phial.core.wire.Registration;
+import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
+import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.access.Await;
-import io.phial.node.access.RecordingDesk;
+import io.phial.node.access.RecordingSink;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -30,12 +30,12 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class UdpIngressTest {
-  private static final ClientSecret SECRET = ClientSecret.of(new byte[16]);
+  private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);
   private static final int SESSION = 0x5005;
   private static final SessionKey KEY = SECRET.keyOf(SESSION);
 
   private final Vertx vertx = Vertx.vertx();
-  private final RecordingDesk desk = new RecordingDesk();
+  private final RecordingSink sink = new RecordingSink();
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final Context loop = vertx.getOrCreateContext();
   private UdpIngress ingress;
@@ -52,7 +52,7 @@ class UdpIngressTest {
     if (ingress != null) {
       Await.completed(ingress.stop());
     }
-    ingress = new UdpIngress(options, SECRET, desk, meters);
+    ingress = new UdpIngress(options, SECRET, sink, meters);
     Await.completed(ingress.start(List.of(loop)));
   }
 
@@ -65,24 +65,24 @@ class UdpIngressTest {
 
   @Test
   void shouldRegisterThroughAChallenge() throws Exception {
-    var hello = new Registration.Hello(42, 0, 7, 1_000, "sensor-1");
+    var hello = new RegistrationMessage.Hello(42, 0, 7, 1_000, "sensor-1");
     send(hello.encode());
-    var challenge = (Registration.Challenge) receiveRegistration();
+    var challenge = (RegistrationMessage.Challenge) receiveRegistration();
     assertThat(challenge.nonce()).isEqualTo(42);
-    assertThat(desk.calls).isEmpty();
+    assertThat(sink.calls).isEmpty();
 
     send(hello.withCookie(challenge.cookie()).encode());
-    var welcome = (Registration.Welcome) receiveRegistration();
+    var welcome = (RegistrationMessage.Welcome) receiveRegistration();
     assertThat(welcome.nonce()).isEqualTo(42);
     assertThat(welcome.intervalMillis()).isEqualTo(1_000);
     assertThat(welcome.key()).isEqualTo(SECRET.keyOf(welcome.session()));
-    assertThat(desk.calls).containsExactly("register sensor-1");
-    assertThat(desk.specs.get(0).incarnation()).isEqualTo(7);
+    assertThat(sink.calls).containsExactly("register sensor-1");
+    assertThat(sink.specs.get(0).incarnation()).isEqualTo(7);
 
     send(BeatCodec.beat(welcome.key(), welcome.session(), 1));
     byte[] ack = receive();
     assertThat(BeatCodec.readAck(welcome.key(), 1, ack, ack.length)).isNotNull();
-    assertThat(desk.beats.get()).isEqualTo(1);
+    assertThat(sink.beats.get()).isEqualTo(1);
   }
 
   @Test
@@ -91,14 +91,14 @@ class UdpIngressTest {
     assertThat(receive()).hasSize(10);
     send(BeatCodec.goodbye(KEY, SESSION, 2));
     assertThat(receive()).hasSize(10);
-    assertThat(desk.calls).containsExactly("goodbye 5");
+    assertThat(sink.calls).containsExactly("goodbye 5");
     assertThat(count("beats")).isEqualTo(1);
     assertThat(count("goodbyes")).isEqualTo(1);
   }
 
   @Test
   void shouldAskUnknownSessionsToRegisterAgain() throws Exception {
-    desk.forgetful = true;
+    sink.forgetful = true;
     ingress.draining(true);
     send(BeatCodec.beat(KEY, SESSION, 1));
     byte[] data = receive();
@@ -114,8 +114,8 @@ class UdpIngressTest {
   void shouldTakeBeatsWithAnEarlierKeyAndAskForRegistrationNowAndThen() throws Exception {
     Await.completed(ingress.stop());
     byte[] other = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
-    ClientSecret changed = ClientSecret.of(other).beside(List.of(SECRET));
-    ingress = new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), changed, desk, meters);
+    SessionMasterSecret changed = SessionMasterSecret.of(other).beside(List.of(SECRET));
+    ingress = new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), changed, sink, meters);
     Await.completed(ingress.start(List.of(loop)));
     int asked = 0;
     for (int i = 1; i <= 32; i++) {
@@ -127,7 +127,7 @@ class UdpIngressTest {
     assertThat(asked).isEqualTo(2);
     send(BeatCodec.goodbye(KEY, SESSION, 33));
     assertThat(BeatCodec.readAck(KEY, 33, receive(), 10)).isNotNull();
-    var welcome = (Registration.Welcome) register("a");
+    var welcome = (RegistrationMessage.Welcome) register("a");
     assertThat(welcome.key()).isEqualTo(changed.keyOf(welcome.session()));
     assertThat(count("bad_mac")).isZero();
   }
@@ -138,7 +138,7 @@ class UdpIngressTest {
     send(BeatCodec.beat(KEY, SESSION, 2));
     assertThat(BeatCodec.readAck(KEY, 2, receive(), 10)).isNotNull();
 
-    desk.forgetful = true;
+    sink.forgetful = true;
     send(BeatCodec.quietBeat(KEY, SESSION, 3));
     var ack = BeatCodec.readAck(KEY, 3, receive(), 10);
     assertThat(ack).isNotNull();
@@ -157,9 +157,9 @@ class UdpIngressTest {
     for (int length = 0; length < 10; length++) {
       send(Arrays.copyOf(BeatCodec.beat(KEY, SESSION, 1), length));
     }
-    byte[] hello = new Registration.Hello(42, 0, 7, 1_000, "sensor-1").encode();
+    byte[] hello = new RegistrationMessage.Hello(42, 0, 7, 1_000, "sensor-1").encode();
     send(Arrays.copyOf(hello, 63));
-    send(new Registration.Challenge(42, 7).encode());
+    send(new RegistrationMessage.Challenge(42, 7).encode());
     send(new byte[1_400]);
     // The next answer is the one to this beat: nothing above was answered.
     send(BeatCodec.beat(KEY, SESSION, 9));
@@ -168,8 +168,8 @@ class UdpIngressTest {
     assertThat(count("bad_mac")).isEqualTo(2);
     assertThat(count("malformed")).isEqualTo(12);
     assertThat(count("oversized")).isEqualTo(1);
-    assertThat(desk.calls).isEmpty();
-    assertThat(desk.beats.get()).isEqualTo(1);
+    assertThat(sink.calls).isEmpty();
+    assertThat(sink.beats.get()).isEqualTo(1);
   }
 
   @Test
@@ -185,8 +185,8 @@ class UdpIngressTest {
         assertThat(BeatCodec.readAck(KEY, i, ack, ack.length)).isNotNull();
       }
     }
-    assertThat(desk.calls).isEmpty();
-    assertThat(desk.beats.get()).isEqualTo(20);
+    assertThat(sink.calls).isEmpty();
+    assertThat(sink.beats.get()).isEqualTo(20);
     assertThat(count("errors")).isZero();
   }
 
@@ -197,13 +197,13 @@ class UdpIngressTest {
     receive();
     send(beat);
     assertThat(receive()).hasSize(beat.length);
-    assertThat(desk.beats.get()).isEqualTo(2);
+    assertThat(sink.beats.get()).isEqualTo(2);
   }
 
   @Test
   void shouldShareThePortAmongLoops() throws Exception {
     Vertx nativeVertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
-    UdpIngress shared = new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), SECRET, desk, meters);
+    UdpIngress shared = new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), SECRET, sink, meters);
     try {
       List<Context> loops = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
@@ -223,9 +223,9 @@ class UdpIngressTest {
           assertThat(BeatCodec.readAck(KEY, i, answer.getData(), answer.getLength())).isNotNull();
         }
       }
-      assertThat(desk.beats.get()).isEqualTo(20);
+      assertThat(sink.beats.get()).isEqualTo(20);
       UdpIngress second =
-          new UdpIngress(UdpIngressOptions.of("127.0.0.1", shared.port()), SECRET, desk, meters);
+          new UdpIngress(UdpIngressOptions.of("127.0.0.1", shared.port()), SECRET, sink, meters);
       assertThat(Await.failure(second.start(loops))).hasMessageContaining("in use");
     } finally {
       Await.completed(shared.stop());
@@ -235,19 +235,19 @@ class UdpIngressTest {
 
   @Test
   void shouldWelcomeWithTheIntervalThatTheOwnerChose() throws Exception {
-    desk.acceptedMillis = 4_000;
-    assertThat(((Registration.Welcome) register("a")).intervalMillis()).isEqualTo(4_000);
+    sink.acceptedMillis = 4_000;
+    assertThat(((RegistrationMessage.Welcome) register("a")).intervalMillis()).isEqualTo(4_000);
   }
 
   @Test
   void shouldTellRefusalsAndFailures() throws Exception {
-    desk.full = true;
-    var refused = (Registration.Refused) register("a");
+    sink.full = true;
+    var refused = (RegistrationMessage.Refused) register("a");
     assertThat(refused.reason()).isEqualTo("no room");
     assertThat(refused.retryAfterMillis()).isEqualTo(1_500);
-    desk.full = false;
-    desk.failing = true;
-    assertThat(((Registration.Refused) register("a")).reason())
+    sink.full = false;
+    sink.failing = true;
+    assertThat(((RegistrationMessage.Refused) register("a")).reason())
         .isEqualTo("no answer from the owner");
     assertThat(count("refused")).isEqualTo(2);
   }
@@ -255,8 +255,8 @@ class UdpIngressTest {
   @Test
   void shouldBoundTheRateOfRegistrations() throws Exception {
     start(new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 1 << 16, 1 << 16));
-    assertThat(register("a")).isInstanceOf(Registration.Welcome.class);
-    var refused = (Registration.Refused) register("b");
+    assertThat(register("a")).isInstanceOf(RegistrationMessage.Welcome.class);
+    var refused = (RegistrationMessage.Refused) register("b");
     assertThat(refused.reason()).isEqualTo("busy");
     assertThat(refused.retryAfterMillis()).isEqualTo(700);
   }
@@ -281,7 +281,7 @@ class UdpIngressTest {
         new UdpIngress(
             new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 4_096, 1 << 16),
             SECRET,
-            desk,
+            sink,
             own);
     try {
       assumeTrue(nativeVertx.isNativeTransportEnabled(), "native transport");
@@ -312,13 +312,13 @@ class UdpIngressTest {
   @Test
   void shouldNotCountWhomTheDeskSendsAwayAtOnce() throws Exception {
     start(new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 1 << 16, 1 << 16));
-    desk.full = true;
+    sink.full = true;
     for (int i = 0; i < 5; i++) {
-      var refused = (Registration.Refused) register("greedy/" + i);
+      var refused = (RegistrationMessage.Refused) register("greedy/" + i);
       assertThat(refused.reason()).isEqualTo("no room");
     }
-    desk.full = false;
-    assertThat(register("modest/1")).isInstanceOf(Registration.Welcome.class);
+    sink.full = false;
+    assertThat(register("modest/1")).isInstanceOf(RegistrationMessage.Welcome.class);
   }
 
   @Test
@@ -338,7 +338,7 @@ class UdpIngressTest {
   @Test
   void shouldAnswerABeatBeforeTheHellosThatCameEarlier() throws Exception {
     int hellos = 400;
-    desk.registerNanos = 1_000_000;
+    sink.registerNanos = 1_000_000;
     String address = "127.0.0.1 " + socket.getLocalPort();
     CountDownLatch sent = new CountDownLatch(1);
     loop.runOnContext(
@@ -352,20 +352,20 @@ class UdpIngressTest {
     for (int i = 0; i < hellos; i++) {
       String id = "crowd-" + i;
       long cookie = SECRET.cookie(address, id, System.currentTimeMillis());
-      send(new Registration.Hello(i + 1, cookie, 1, 0, id).encode());
+      send(new RegistrationMessage.Hello(i + 1, cookie, 1, 0, id).encode());
     }
     send(BeatCodec.beat(KEY, SESSION, 1));
     sent.countDown();
     while (BeatCodec.session(receive()) != SESSION) {
       // Somebody's welcome.
     }
-    assertThat(desk.specs.size()).isLessThan(hellos / 2);
+    assertThat(sink.specs.size()).isLessThan(hellos / 2);
   }
 
-  private Registration register(String id) throws IOException {
-    var hello = new Registration.Hello(1, 0, 1, 0, id);
+  private RegistrationMessage register(String id) throws IOException {
+    var hello = new RegistrationMessage.Hello(1, 0, 1, 0, id);
     send(hello.encode());
-    var challenge = (Registration.Challenge) receiveRegistration();
+    var challenge = (RegistrationMessage.Challenge) receiveRegistration();
     send(hello.withCookie(challenge.cookie()).encode());
     return receiveRegistration();
   }
@@ -385,8 +385,8 @@ class UdpIngressTest {
     return Arrays.copyOf(packet.getData(), packet.getLength());
   }
 
-  private Registration receiveRegistration() throws IOException {
+  private RegistrationMessage receiveRegistration() throws IOException {
     byte[] data = receive();
-    return Registration.decode(data, data.length);
+    return RegistrationMessage.decode(data, data.length);
   }
 }

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.Await;
-import io.phial.node.access.ClientDesk.Registration.Refused;
+import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.access.DeafPeer;
-import io.phial.node.access.Elsewhere;
-import io.phial.node.access.RecordingDesk;
+import io.phial.node.access.RecordingSink;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -36,7 +36,7 @@ class WebSocketIngressTest {
   private static final HttpClient HTTP = HttpClient.newHttpClient();
 
   private final Vertx vertx = Vertx.vertx();
-  private final RecordingDesk desk = new RecordingDesk();
+  private final RecordingSink sink = new RecordingSink();
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private WebSocketIngress ingress;
 
@@ -50,42 +50,42 @@ class WebSocketIngressTest {
         new WebSocketIngress(
             vertx,
             new WebSocketIngressOptions("127.0.0.1", 0, connectionsMax, 15_000_000_000L, 16, 0),
-            desk,
+            sink,
             meters);
     Await.completed(ingress.start());
   }
 
   @AfterEach
   void stop() throws Exception {
-    Await.completed(ingress.stop(Elsewhere.NOWHERE));
+    Await.completed(ingress.stop(AlternativeEndpoints.NOWHERE));
     Await.completed(vertx.close());
   }
 
   @Test
   void shouldCountAnswersToItsPings() throws Exception {
     connect("id=page&interval=200ms");
-    Await.isTrue(() -> desk.beats.get() >= 3);
-    assertThat(desk.specs.get(0).intervalNanos()).isEqualTo(200_000_000L);
-    assertThat(desk.specs.get(0).id()).isEqualTo("page");
+    Await.isTrue(() -> sink.beats.get() >= 3);
+    assertThat(sink.specs.get(0).intervalNanos()).isEqualTo(200_000_000L);
+    assertThat(sink.specs.get(0).id()).isEqualTo("page");
   }
 
   @Test
   void shouldPingACrowdFromThePhasesOnThatTheDeskSpreads() throws Exception {
-    desk.phaseMillis = 0;
+    sink.phaseMillis = 0;
     connect("id=page&interval=1h");
-    Await.until(desk.beats::get, 1);
+    Await.until(sink.beats::get, 1);
   }
 
   @Test
   void shouldPingAtTheIntervalThatItIsTold() throws Exception {
     connect("id=page&interval=100ms");
-    Await.isTrue(() -> desk.beats.get() >= 1);
-    desk.listeners.get(0).interval(desk.specs.get(0), 3_600_000);
+    Await.isTrue(() -> sink.beats.get() >= 1);
+    sink.listeners.get(0).interval(sink.specs.get(0), 3_600_000);
     Await.isTrue(
         () -> {
-          int before = desk.beats.get();
+          int before = sink.beats.get();
           java.util.concurrent.locks.LockSupport.parkNanos(500_000_000L);
-          return desk.beats.get() == before;
+          return sink.beats.get() == before;
         });
   }
 
@@ -96,21 +96,21 @@ class WebSocketIngressTest {
     Await.until(() -> page.heard, List.of("ACK"));
     // Pings to another page show that the silent one was due meanwhile.
     Talk other = connect("id=other&interval=100ms");
-    int before = desk.beats.get();
-    Await.isTrue(() -> desk.beats.get() >= before + 4);
+    int before = sink.beats.get();
+    Await.isTrue(() -> sink.beats.get() >= before + 4);
     other.socket.abort();
-    Await.isTrue(() -> desk.calls.contains("closed other"));
-    int alone = desk.beats.get();
+    Await.isTrue(() -> sink.calls.contains("closed other"));
+    int alone = sink.beats.get();
     page.socket.sendText("HEARTBEAT", true).join();
-    Await.isTrue(() -> desk.beats.get() >= alone + 4);
+    Await.isTrue(() -> sink.beats.get() >= alone + 4);
   }
 
   @Test
   void shouldCountPingsOfTheClient() throws Exception {
     Talk talk = connect("id=page");
-    assertThat(desk.specs.get(0).intervalNanos()).isEqualTo(15_000_000_000L);
+    assertThat(sink.specs.get(0).intervalNanos()).isEqualTo(15_000_000_000L);
     talk.socket.sendPing(ByteBuffer.wrap(new byte[] {7})).join();
-    Await.until(desk.beats::get, 1);
+    Await.until(sink.beats::get, 1);
     Await.until(() -> talk.heard, List.of("pong"));
   }
 
@@ -120,7 +120,7 @@ class WebSocketIngressTest {
     talk.socket.sendPing(ByteBuffer.wrap(new byte[] {7})).join();
     talk.socket.sendText("HEARTBEAT", true).join();
     Await.until(() -> talk.heard, List.of("pong", "ACK"));
-    assertThat(desk.beats.get()).isEqualTo(1);
+    assertThat(sink.beats.get()).isEqualTo(1);
   }
 
   @Test
@@ -131,62 +131,64 @@ class WebSocketIngressTest {
     talk.socket.sendBinary(ByteBuffer.wrap("bin".getBytes(StandardCharsets.US_ASCII)), true).join();
     String error = "ERR payload must be at most 16 bytes";
     Await.until(() -> talk.heard, List.of("ACK", error, "ACK"));
-    assertThat(desk.payloads).containsExactly("{\"x\":1}", "bin");
-    assertThat(desk.beats.get()).isEqualTo(3);
+    assertThat(sink.payloads).containsExactly("{\"x\":1}", "bin");
+    assertThat(sink.beats.get()).isEqualTo(3);
   }
 
   @Test
   void shouldCloseAfterTooLongAMessage() throws Exception {
     Talk talk = connect("id=page");
     talk.socket.sendText("x".repeat(5000), true).join();
-    Await.isTrue(() -> desk.calls.contains("closed page"));
+    Await.isTrue(() -> sink.calls.contains("closed page"));
   }
 
   @Test
   void shouldTakeAnOrderlyCloseForAGoodbye() throws Exception {
     connect("id=a").socket.sendClose(WebSocket.NORMAL_CLOSURE, "").join();
-    Await.until(() -> desk.calls, List.of("connect a", "goodbye a"));
+    Await.until(() -> sink.calls, List.of("connect a", "goodbye a"));
     connect("id=b").socket.abort();
-    Await.until(() -> desk.calls, List.of("connect a", "goodbye a", "connect b", "closed b"));
+    Await.until(() -> sink.calls, List.of("connect a", "goodbye a", "connect b", "closed b"));
   }
 
   @Test
   void shouldSayWhyItCloses() throws Exception {
     Talk over = connect("id=a");
-    desk.listeners.get(0).takenOver();
+    sink.listeners.get(0).takenOver();
     Await.until(() -> over.heard, List.of("4001 another connection speaks for a"));
     Talk full = connect("id=b");
-    desk.listeners.get(1).refused(desk.specs.get(1), new Refused("no room", 1500));
+    sink.listeners.get(1).refused(sink.specs.get(1), new Refused("no room", 1500));
     Await.until(() -> full.heard, List.of("1013 no room, retry after 1500 ms"));
-    Await.until(() -> desk.calls, List.of("connect a", "connect b"));
+    Await.until(() -> sink.calls, List.of("connect a", "connect b"));
   }
 
   @Test
   void shouldSendClientsElsewhereOnLeaving() throws Exception {
     Talk talk = connect("id=a");
     Await.completed(
-        ingress.stop(new Elsewhere(List.of("10.0.0.2:7071", "10.0.0.3:7071"), List.of())));
+        ingress.stop(
+            new AlternativeEndpoints(List.of("10.0.0.2:7071", "10.0.0.3:7071"), List.of())));
     Await.until(() -> talk.heard, List.of("1001 use 10.0.0.2:7071 10.0.0.3:7071"));
-    assertThat(desk.calls).containsExactly("connect a", "dropped a");
+    assertThat(sink.calls).containsExactly("connect a", "dropped a");
   }
 
   @Test
   void shouldNameWholeAddressesOnly() throws Exception {
     Talk talk = connect("id=a");
     List<String> others = IntStream.range(10, 18).mapToObj(n -> "10.244.3." + n + ":7071").toList();
-    Await.completed(ingress.stop(new Elsewhere(others, List.of())));
+    Await.completed(ingress.stop(new AlternativeEndpoints(others, List.of())));
     Await.until(() -> talk.heard, List.of("1001 use " + String.join(" ", others.subList(0, 7))));
   }
 
   @Test
   void shouldSendClientsToAllOtherNodesInTurn() throws Exception {
-    Await.completed(ingress.stop(Elsewhere.NOWHERE));
+    Await.completed(ingress.stop(AlternativeEndpoints.NOWHERE));
     start(10);
     List<Talk> talks = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
       talks.add(connect("id=page-" + i));
     }
-    Await.completed(ingress.stop(new Elsewhere(List.of("10.0.0.2:1", "10.0.0.3:1"), List.of())));
+    Await.completed(
+        ingress.stop(new AlternativeEndpoints(List.of("10.0.0.2:1", "10.0.0.3:1"), List.of())));
     for (Talk talk : talks) {
       Await.isTrue(() -> !talk.heard.isEmpty());
     }
@@ -206,7 +208,7 @@ class WebSocketIngressTest {
     connect("id=a");
     connect("id=b");
     assertThatThrownBy(() -> connect("id=c")).hasCauseInstanceOf(WebSocketHandshakeException.class);
-    assertThat(desk.calls).containsExactly("connect a", "connect b");
+    assertThat(sink.calls).containsExactly("connect a", "connect b");
   }
 
   @Test
@@ -230,7 +232,7 @@ class WebSocketIngressTest {
       }
     }
     connect("id=a");
-    assertThat(desk.calls).containsExactly("connect a");
+    assertThat(sink.calls).containsExactly("connect a");
   }
 
   @Test
@@ -241,9 +243,9 @@ class WebSocketIngressTest {
       idle.getOutputStream().write("GET /v1/beat HTTP/1.1\r\n".getBytes(StandardCharsets.US_ASCII));
       assertThat(idle.getInputStream().read()).as("its end").isNegative();
     }
-    int before = desk.beats.get();
-    Await.isTrue(() -> desk.beats.get() > before + 3);
-    assertThat(desk.calls).containsExactly("connect page");
+    int before = sink.beats.get();
+    Await.isTrue(() -> sink.beats.get() > before + 3);
+    assertThat(sink.calls).containsExactly("connect page");
   }
 
   @Test
@@ -260,7 +262,7 @@ class WebSocketIngressTest {
             "",
             "");
     deaf.getOutputStream().write(String.join("\r\n", hello).getBytes(StandardCharsets.US_ASCII));
-    Await.until(() -> desk.calls, List.of("connect deaf"));
+    Await.until(() -> sink.calls, List.of("connect deaf"));
     byte[] pings = new byte[60_000];
     for (int i = 0; i < pings.length; i += 6) {
       // A ping without payload, masked with zeros.
@@ -268,7 +270,7 @@ class WebSocketIngressTest {
       pings[i + 1] = (byte) 0x80;
     }
     DeafPeer peer = DeafPeer.asking(() -> deaf.getOutputStream().write(pings));
-    Await.until(() -> desk.calls, List.of("connect deaf", "closed deaf"));
+    Await.until(() -> sink.calls, List.of("connect deaf", "closed deaf"));
     peer.awaitEnd();
     deaf.close();
   }
@@ -282,11 +284,11 @@ class WebSocketIngressTest {
 
   private Talk connect(String query) {
     Talk talk = new Talk();
-    int before = desk.specs.size();
+    int before = sink.specs.size();
     URI uri = URI.create("ws://127.0.0.1:" + ingress.port() + "/v1/beat?" + query);
     talk.socket =
         HTTP.newWebSocketBuilder().buildAsync(uri, talk).orTimeout(20, TimeUnit.SECONDS).join();
-    Await.isTrue(() -> desk.specs.size() > before);
+    Await.isTrue(() -> sink.specs.size() > before);
     return talk;
   }
 

@@ -1,0 +1,32 @@
+package io.phial.agent;
+
+import io.phial.client.ConnectionStatus;
+
+/** Writes into the log why the agent is not registered: each new reason, once in 30 s at most. */
+final class RegistrationFailureLog {
+  private static final long PAUSE_NANOS = 30_000_000_000L;
+
+  private final Log log;
+  private String told = "";
+  private long toldNanos;
+
+  RegistrationFailureLog(Log log, long nowNanos) {
+    this.log = log;
+    this.toldNanos = nowNanos - PAUSE_NANOS;
+  }
+
+  /** How the agent stands with the cluster now. */
+  void see(ConnectionStatus status, long nowNanos) {
+    if (status.registered()) {
+      told = "";
+      return;
+    }
+    String problem = status.problem();
+    boolean isNews = !problem.isEmpty() && !problem.equals(told);
+    if (isNews && nowNanos - toldNanos >= PAUSE_NANOS) {
+      told = problem;
+      toldNanos = nowNanos;
+      log.line("not registered", "problem", problem);
+    }
+  }
+}

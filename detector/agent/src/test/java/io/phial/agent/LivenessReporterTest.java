@@ -1,0 +1,252 @@
+package io.phial.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import io.phial.client.ConnectionStatus;
+import io.phial.core.wire.Endpoint;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class LivenessReporterTest {
+  private final List<String> said = new ArrayList<>();
+  private final Puppet process = new Puppet();
+  private final Puppet port = new Puppet();
+  private final Log log =
+      new Log(new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8));
+  private final LivenessReporter reporter =
+      new LivenessReporter(List.of(process, port), null, this::sender, log, "ip=10.0.0.1");
+
+  private static final class Puppet implements ProgramWatch {
+    WatchResult next = WatchResult.absent("not yet");
+
+    @Override
+    public WatchResult look() {
+      return next;
+    }
+
+    @Override
+    public WatchResult glance() {
+      return next;
+    }
+  }
+
+  private HeartbeatSender sender(long life) {
+    return new HeartbeatSender() {
+      @Override
+      public void beat(String payload) {
+        said.add(life + " beat " + payload);
+      }
+
+      @Override
+      public void left() {
+        said.add(life + " left");
+      }
+
+      @Override
+      public void gone(String how) {
+        said.add(life + " gone " + how);
+      }
+
+      @Override
+      public void handedOver() {
+        said.add(life + " handed over");
+      }
+
+      @Override
+      public void abandoned() {
+        said.add(life + " abandoned");
+      }
+
+      @Override
+      public ConnectionStatus status() {
+        return new ConnectionStatus(true, new Endpoint("a", 1), Duration.ofSeconds(1), 1, 1, 1, "");
+      }
+    };
+  }
+
+  private List<String> drain() {
+    List<String> all = List.copyOf(said);
+    said.clear();
+    return all;
+  }
+
+  private void bothAlive(long birth) {
+    process.next = WatchResult.alive("process 7", birth);
+    port.next = WatchResult.alive("port 80", 0);
+    reporter.look();
+  }
+
+  @Test
+  void shouldSayNothingBeforeTheProgramIsThere() {
+    reporter.look();
+    reporter.glance();
+    assertThat(drain()).isEmpty();
+    assertThat(reporter.now().phase()).isEqualTo(LivenessReporter.Phase.WAITING);
+  }
+
+  @Test
+  void shouldBeatWhileAllWatchesSeeItAliveAndBeSilentWhenOneDoesNot() {
+    bothAlive(5);
+    reporter.look();
+    assertThat(drain()).containsExactly("1 beat ip=10.0.0.1", "1 beat ");
+    port.next = WatchResult.silent("no answer");
+    reporter.look();
+    reporter.glance();
+    assertThat(drain()).isEmpty();
+    assertThat(reporter.now().phase()).isEqualTo(LivenessReporter.Phase.SILENT);
+    bothAlive(5);
+    assertThat(drain()).containsExactly("1 beat ");
+  }
+
+  @Test
+  void shouldTellAtAGlanceThatItIsGoneAndStartANewLifeAfterwards() {
+    bothAlive(5);
+    drain();
+    process.next = WatchResult.gone("process 7 is gone");
+    reporter.glance();
+    assertThat(drain()).containsExactly("1 gone process 7 is gone");
+    reporter.look();
+    reporter.glance();
+    assertThat(drain()).isEmpty();
+    bothAlive(9);
+    assertThat(drain()).containsExactly("2 beat ip=10.0.0.1");
+    assertThat(reporter.now().lives()).isEqualTo(2);
+  }
+
+  @Test
+  void shouldTellThatItLeftWhenItsEndWasAnnounced() {
+    bothAlive(5);
+    reporter.leave();
+    reporter.look();
+    assertThat(drain()).containsExactly("1 beat ip=10.0.0.1", "1 beat ");
+    process.next = WatchResult.gone("process 7 is gone");
+    reporter.glance();
+    assertThat(drain()).containsExactly("1 left");
+    assertThat(reporter.now().phase()).isEqualTo(LivenessReporter.Phase.LEFT);
+    bothAlive(9);
+    process.next = WatchResult.gone("process 8 is gone");
+    reporter.glance();
+    assertThat(drain()).containsExactly("2 beat ip=10.0.0.1", "2 gone process 8 is gone");
+  }
+
+  @Test
+  void shouldEndOneLifeWhenAnotherProcessOfTheNameRuns() {
+    bothAlive(5);
+    bothAlive(6);
+    assertThat(drain())
+        .containsExactly(
+            "1 beat ip=10.0.0.1", "1 gone another process of this name runs", "2 beat ip=10.0.0.1");
+  }
+
+  @Test
+  void shouldNotCallAProgramGoneThatOutlivesTheAgent() {
+    bothAlive(5);
+    reporter.ending();
+    reporter.stop();
+    bothAlive(5);
+    reporter.glance();
+    assertThat(drain()).containsExactly("1 beat ip=10.0.0.1", "1 handed over");
+  }
+
+  @Test
+  void shouldNotVouchForAProgramThatHangsWhenTheAgentStops() {
+    bothAlive(5);
+    port.next = WatchResult.silent("no answer");
+    reporter.look();
+    reporter.stop();
+    assertThat(drain()).containsExactly("1 beat ip=10.0.0.1", "1 abandoned");
+  }
+
+  @Test
+  void shouldTellThatItLeftWhenItEndsTogetherWithTheAgent() {
+    bothAlive(5);
+    reporter.ending();
+    assertThat(reporter.isWatching()).isTrue();
+    process.next = WatchResult.gone("process 7 is gone");
+    reporter.glance();
+    assertThat(reporter.isWatching()).isFalse();
+    reporter.stop();
+    assertThat(drain()).containsExactly("1 beat ip=10.0.0.1", "1 left");
+  }
+
+  @Test
+  void shouldAnswerWhileALookWaitsForAProgramThatHangs() throws Exception {
+    CountDownLatch looking = new CountDownLatch(1);
+    CountDownLatch answered = new CountDownLatch(1);
+    ProgramWatch hanging =
+        new ProgramWatch() {
+
+          @Override
+          public WatchResult look() {
+            looking.countDown();
+            try {
+              return answered.await(30, TimeUnit.SECONDS)
+                  ? WatchResult.alive("at last", 0)
+                  : WatchResult.silent("the look held up the others");
+            } catch (InterruptedException e) {
+              throw new IllegalStateException(e);
+            }
+          }
+        };
+    LivenessReporter patient = new LivenessReporter(List.of(hanging), null, this::sender, log, "");
+    Thread watcher = new Thread(patient::look);
+    watcher.start();
+    looking.await();
+    patient.now();
+    patient.ending();
+    answered.countDown();
+    watcher.join();
+    assertThat(patient.now().detail()).isEqualTo("at last");
+  }
+
+  @Test
+  void shouldPassPushedBeatsOnAfterTheEndWasAnnouncedAndLeaveWhenTheyCease() {
+    long[] now = {0};
+    PushWatch push = new PushWatch(() -> now[0], 3);
+    LivenessReporter pushed = new LivenessReporter(List.of(push), push, this::sender, log, "");
+    pushed.push("");
+    pushed.ending();
+    pushed.push("");
+    pushed.look();
+    assertThat(drain()).as("no new life").containsExactly("1 beat ", "1 beat ");
+    now[0] = 3;
+    pushed.look();
+    assertThat(drain()).containsExactly("1 left");
+    pushed.push("");
+    pushed.stop();
+    assertThat(drain()).containsExactly("2 beat ", "2 left");
+  }
+
+  @Test
+  void shouldPassPushedBeatsOnAtOnceAndLeaveWhenToldSo() {
+    long[] now = {0};
+    PushWatch push = new PushWatch(() -> now[0], 3);
+    LivenessReporter pushed = new LivenessReporter(List.of(push), push, this::sender, log, "");
+    pushed.look();
+    pushed.push("a=1");
+    pushed.push("");
+    pushed.look();
+    assertThat(drain()).containsExactly("1 beat a=1", "1 beat ");
+    now[0] = 3;
+    pushed.look();
+    assertThat(pushed.now().phase()).isEqualTo(LivenessReporter.Phase.SILENT);
+    pushed.leave();
+    pushed.look();
+    assertThat(pushed.now().phase()).isEqualTo(LivenessReporter.Phase.LEFT);
+    pushed.push("");
+    assertThat(drain()).containsExactly("1 left", "2 beat ");
+  }
+
+  @Test
+  void shouldRefuseAPushWhenItWatchesByItself() {
+    assertThatIllegalStateException().isThrownBy(() -> reporter.push(""));
+  }
+}

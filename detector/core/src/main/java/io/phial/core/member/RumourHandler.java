@@ -1,0 +1,390 @@
+package io.phial.core.member;
+
+import io.phial.core.wire.AccusationKind;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.Frame;
+import io.phial.core.wire.GossipedNodeState;
+import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.RosterSyncEntry;
+import io.phial.core.wire.Rumour;
+import org.jspecify.annotations.Nullable;
+
+/** What is said about nodes: who comes and returns, verdicts, accusations and vouches. */
+final class RumourHandler {
+  private final MemberOptions options;
+  private final Roster roster;
+  private final GossipSender gossipSender;
+  private final NodeJudge judge;
+  private final LossyPeerDetector lossyPeers;
+  private final MembershipActions outbox;
+  private long buriedIncarnation = -1;
+
+  RumourHandler(
+      MemberOptions options,
+      Roster roster,
+      GossipSender gossipSender,
+      NodeJudge judge,
+      LossyPeerDetector lossyPeers,
+      MembershipActions outbox) {
+    this.options = options;
+    this.roster = roster;
+    this.gossipSender = gossipSender;
+    this.judge = judge;
+    this.lossyPeers = lossyPeers;
+    this.outbox = outbox;
+  }
+
+  /** Takes a rumour as told by a node. */
+  void onRumour(Frame.Speaker by, Endpoint from, Rumour rumour, long nowNanos) {
+    if (rumour instanceof Rumour.Alive alive) {
+      onAlive(alive.node(), alive.birth(), alive.incarnation(), nowNanos);
+    } else if (rumour.subject().equals(gossipSender.self().id())) {
+      onOwn(rumour, from);
+    } else {
+      RosterEntry subject = roster.get(rumour.subject());
+      if (subject != null) {
+        onOther(by, from, rumour, subject, nowNanos);
+      }
+    }
+  }
+
+  /** Takes a row of somebody's roster. */
+  void onState(Frame.Speaker by, RosterSyncEntry state, long nowNanos) {
+    boolean gone =
+        state.standing() == GossipedNodeState.DEAD || state.standing() == GossipedNodeState.LEFT;
+    String id = state.node().id();
+    if (id.equals(gossipSender.self().id())) {
+      onOwnState(state, gone);
+    } else if (!gone && roster.get(id) == null) {
+      // The rows of a whole roster are no news to others: rumours of each would fill all beats.
+      meet(state.node(), state.birth(), state.incarnation(), false, nowNanos);
+    } else if (!gone) {
+      onAlive(state.node(), state.birth(), state.incarnation(), nowNanos);
+    } else if (roster.get(id) == null) {
+      rememberGone(by, state, nowNanos);
+    } else {
+      Rumour.Verdict verdict =
+          new Rumour.Verdict(id, state.incarnation(), state.standing(), 0, 0, state.evidence(), 0);
+      onRumour(by, state.node().gossip(), verdict, nowNanos);
+    }
+  }
+
+  /** An unknown node that is gone: no news, but it is tried again now and then. */
+  private void rememberGone(Frame.Speaker by, RosterSyncEntry state, long nowNanos) {
+    if (roster.gone() >= MemberOptions.GONE_MAX) {
+      // Hearsay does not push out what was seen here.
+      return;
+    }
+    RosterEntry peer = roster.add(state.node(), state.birth(), state.incarnation(), nowNanos);
+    if (peer != null) {
+      MemberState as =
+          state.standing() == GossipedNodeState.DEAD ? MemberState.DEAD : MemberState.LEFT;
+      roster.bury(peer, as, NodeReasonText.held(by.id(), state.evidence()));
+      peer.evidence = state.evidence();
+      peer.hearsay = true;
+    }
+  }
+
+  private void onOwnState(RosterSyncEntry state, boolean gone) {
+    boolean otherLife = state.birth() != gossipSender.birth();
+    boolean newer = state.incarnation() > gossipSender.incarnation();
+    if (newer || (state.incarnation() == gossipSender.incarnation() && (gone || otherLife))) {
+      returned(state.incarnation(), otherLife, gone);
+    }
+  }
+
+  /** Something was said about this node itself. */
+  private void onOwn(Rumour rumour, Endpoint from) {
+    boolean concernsOthers =
+        rumour instanceof Rumour.Vouch
+            || rumour instanceof Rumour.ProbeRequest
+            || rumour instanceof Rumour.Lossy;
+    if (concernsOthers) {
+      return;
+    }
+    boolean gone =
+        rumour instanceof Rumour.Verdict verdict
+            && verdict.standing() != GossipedNodeState.UNREACHABLE;
+    if (rumour.incarnation() < gossipSender.incarnation()) {
+      if (gone && rumour.incarnation() >= gossipSender.birth()) {
+        // It was outlived by refuting a milder word first; its clients were taken over all the
+        // same.
+        learnOwnDeath(rumour.incarnation());
+      }
+      gossipSender.tell(from, gossipSender.alive());
+      return;
+    }
+    if (rumour instanceof Rumour.Accusation) {
+      gossipSender.outlive(rumour.incarnation(), false);
+      gossipSender.tellObservers(gossipSender.alive());
+    } else {
+      returned(rumour.incarnation(), false, gone);
+    }
+    gossipSender.tell(from, gossipSender.alive());
+  }
+
+  private void returned(long told, boolean otherLife, boolean gone) {
+    boolean earlier = otherLife && told >= gossipSender.incarnation();
+    gossipSender.outlive(told, otherLife);
+    gossipSender.tellAll(gossipSender.alive());
+    if (gone && !earlier) {
+      learnOwnDeath(told);
+    }
+  }
+
+  /** Tells the host once of each incarnation that others held dead. */
+  private void learnOwnDeath(long incarnation) {
+    if (incarnation > buriedIncarnation) {
+      buriedIncarnation = incarnation;
+      outbox.event(
+          new MemberEvent(
+              gossipSender.self(),
+              gossipSender.incarnation(),
+              MemberState.DEAD,
+              MemberState.ALIVE,
+              0,
+              "was held dead by others, " + NodeReasonText.returned(gossipSender.incarnation())));
+    }
+  }
+
+  /** A node introduces itself here: the others shall know at once. */
+  @Nullable RosterEntry onJoin(NodeInfo node, long birth, long incarnation, long nowNanos) {
+    boolean known = roster.get(node.id()) != null;
+    RosterEntry peer = onAlive(node, birth, incarnation, nowNanos);
+    if (!known && peer != null) {
+      gossipSender.tellAll(new Rumour.Alive(node, birth, incarnation));
+    }
+    return peer;
+  }
+
+  /** A node is announced, refutes, or has returned; null when it was not taken in. */
+  @Nullable RosterEntry onAlive(NodeInfo node, long birth, long incarnation, long nowNanos) {
+    if (node.id().equals(gossipSender.self().id())) {
+      onOwnState(
+          new RosterSyncEntry(
+              node, birth, incarnation, GossipedNodeState.ALIVE, AccusationKind.SILENCE),
+          false);
+      return null;
+    }
+    RosterEntry peer = roster.get(node.id());
+    if (peer == null) {
+      return meet(node, birth, incarnation, true, nowNanos);
+    }
+    if (incarnation > peer.incarnation) {
+      renew(peer, node, birth, incarnation, nowNanos);
+    }
+    return peer;
+  }
+
+  private @Nullable RosterEntry meet(
+      NodeInfo node, long birth, long incarnation, boolean news, long nowNanos) {
+    RosterEntry peer = roster.add(node, birth, incarnation, nowNanos);
+    if (peer != null) {
+      roster.introduce(peer);
+      evict(peer, nowNanos);
+      if (news) {
+        gossipSender.passOn(new Rumour.Alive(node, birth, incarnation));
+      }
+    }
+    return peer;
+  }
+
+  /** A higher incarnation: all that was said is void. */
+  private void renew(RosterEntry peer, NodeInfo node, long birth, long incarnation, long nowNanos) {
+    boolean reborn = birth != peer.birth;
+    if (peer.isGone() && !reborn) {
+      // Nobody tells a node held dead that it is until it speaks, and it may not know.
+      PeerObservation watch = roster.watch(peer);
+      watch.epitaph = gone(peer);
+      watch.epitaphsLeft = PeerObservation.EPITAPHS;
+    }
+    if (reborn && !peer.isGone()) {
+      roster.move(
+          peer, MemberState.DEAD, peer.fusedPhi, NodeReasonText.replaced(incarnation), nowNanos);
+    }
+    if (!node.equals(peer.node)) {
+      roster.moveTo(peer, node);
+    }
+    peer.birth = birth;
+    peer.incarnation = incarnation;
+    peer.evidence = AccusationKind.SILENCE;
+    peer.hearsay = false;
+    if (reborn) {
+      peer.health = 0;
+      peer.missedCall = false;
+    }
+    PeerObservation watch = peer.watch;
+    if (watch != null) {
+      watch.acquit();
+      watch.defended = !reborn;
+      watch.defendedNanos = nowNanos;
+      if (reborn) {
+        watch.reborn();
+        watch.observe(options, nowNanos);
+      }
+    }
+    boolean wasHeldSilent =
+        peer.isGone() || (peer.state == MemberState.UNREACHABLE && !peer.isLossyOnly());
+    if (peer.state != MemberState.ALIVE) {
+      roster.relent(peer, 0, NodeReasonText.returned(incarnation), nowNanos);
+    }
+    evict(peer, nowNanos);
+    Rumour alive = new Rumour.Alive(node, birth, incarnation);
+    if (wasHeldSilent || reborn) {
+      gossipSender.hurryOn(alive);
+    } else {
+      gossipSender.mention(alive);
+    }
+    tellEpitaph(peer);
+  }
+
+  /**
+   * Tells a node that returned of its death, some times over: its sockets are full when it wakes.
+   */
+  void tellEpitaph(RosterEntry peer) {
+    PeerObservation watch = peer.watch;
+    Rumour epitaph = watch == null ? null : watch.epitaph;
+    if (watch != null && epitaph != null && watch.epitaphsLeft > 0) {
+      watch.epitaphsLeft--;
+      gossipSender.tell(peer.node.gossip(), epitaph);
+    }
+  }
+
+  /** Addresses get reused: who had this one before is gone. */
+  private void evict(RosterEntry owner, long nowNanos) {
+    RosterEntry before = roster.settle(owner);
+    if (before == null || before.isGone()) {
+      return;
+    }
+    if (before.birth <= owner.birth) {
+      String reason = NodeReasonText.evicted(owner.id());
+      roster.move(before, MemberState.DEAD, before.fusedPhi, reason, nowNanos);
+    } else {
+      roster.settle(before);
+    }
+  }
+
+  private void onOther(
+      Frame.Speaker by, Endpoint from, Rumour rumour, RosterEntry subject, long nowNanos) {
+    if (rumour instanceof Rumour.Lossy lossy) {
+      lossyPeers.onRumour(by, lossy, subject, nowNanos);
+    } else if (rumour.incarnation() < subject.incarnation) {
+      correct(from, rumour, subject);
+    } else if (rumour instanceof Rumour.Verdict verdict) {
+      onVerdict(by, from, verdict, subject, nowNanos);
+    } else if (rumour instanceof Rumour.Accusation accusation) {
+      onAccusation(by, from, accusation, subject, nowNanos);
+    } else if (rumour instanceof Rumour.Vouch vouch && vouch.observer().equals(by.id())) {
+      ObserverVote vote =
+          new ObserverVote(null, vouch.incarnation(), 0, vouch.sequence(), nowNanos);
+      roster.watch(subject).vote(by.id(), vote, options.votesMax());
+      judge.judge(subject, nowNanos);
+    } else if (rumour instanceof Rumour.ProbeRequest && !subject.isGone()) {
+      judge.probe(subject, nowNanos);
+    }
+  }
+
+  /** Somebody speaks of an incarnation that is no more. */
+  private void correct(Endpoint from, Rumour rumour, RosterEntry subject) {
+    if (rumour instanceof Rumour.Accusation && !subject.isGone()) {
+      gossipSender.tell(from, new Rumour.Alive(subject.node, subject.birth, subject.incarnation));
+    }
+  }
+
+  private void onVerdict(
+      Frame.Speaker by, Endpoint from, Rumour.Verdict verdict, RosterEntry subject, long nowNanos) {
+    MemberState to =
+        switch (verdict.standing()) {
+          case LEFT -> MemberState.LEFT;
+          case DEAD -> MemberState.DEAD;
+          default -> MemberState.UNREACHABLE;
+        };
+    if (subject.isGone() || subject.state == to) {
+      return;
+    }
+    if (to != MemberState.LEFT && isHeard(subject, nowNanos)) {
+      contradict(from, verdict, subject);
+      return;
+    }
+    subject.incarnation = verdict.incarnation();
+    subject.evidence = verdict.kind();
+    String reason =
+        to == MemberState.LEFT ? NodeReasonText.goodbye() : NodeReasonText.told(verdict, by.id());
+    roster.move(subject, to, verdict.phi(), reason, nowNanos);
+    gossipSender.hurryOn(verdict);
+  }
+
+  /** Own ears say otherwise: vouch, and let the subject defend itself. */
+  private void contradict(Endpoint from, Rumour.Verdict verdict, RosterEntry subject) {
+    gossipSender.tell(subject.node.gossip(), verdict);
+    gossipSender.tell(
+        from,
+        new Rumour.Vouch(
+            subject.id(), verdict.incarnation(), gossipSender.self().id(), heardUpTo(subject)));
+  }
+
+  private static long heardUpTo(RosterEntry subject) {
+    PeerObservation watch = subject.watch;
+    return watch == null ? 0 : Math.max(0, watch.sequence);
+  }
+
+  /** True when its own ears speak for the subject; not when its own probe was refused since. */
+  private boolean isHeard(RosterEntry subject, long nowNanos) {
+    PeerObservation watch = subject.watch;
+    if (watch == null) {
+      return false;
+    }
+    ObserverVote own = watch.votes.get(gossipSender.self().id());
+    boolean refused = own != null && own.isRefused();
+    return !refused
+        && subject.observed
+        && watch.beats > 0
+        && subject.phi(nowNanos) < options.suspectPhi()
+        && subject.silenceNanos(nowNanos) < options.suspectSilenceNanosMin();
+  }
+
+  private void onAccusation(
+      Frame.Speaker by,
+      Endpoint from,
+      Rumour.Accusation accusation,
+      RosterEntry subject,
+      long nowNanos) {
+    if (!accusation.observer().equals(by.id())) {
+      return;
+    }
+    if (subject.isGone()) {
+      gossipSender.tell(from, gone(subject));
+      return;
+    }
+    if (isHeard(subject, nowNanos) && heardUpTo(subject) > accusation.lastSequence()) {
+      gossipSender.tell(
+          from,
+          new Rumour.Vouch(
+              subject.id(), subject.incarnation, gossipSender.self().id(), heardUpTo(subject)));
+    }
+    ObserverVote vote =
+        new ObserverVote(
+            accusation.kind(),
+            accusation.incarnation(),
+            accusation.phi(),
+            accusation.lastSequence(),
+            nowNanos);
+    roster.watch(subject).vote(by.id(), vote, options.votesMax());
+    if (accusation.kind() == AccusationKind.REFUSED) {
+      judge.probe(subject, nowNanos);
+    }
+    judge.judge(subject, nowNanos);
+  }
+
+  /** Tells a node (or others) what is held of it. */
+  static Rumour gone(RosterEntry peer) {
+    GossipedNodeState standing =
+        switch (peer.state) {
+          case LEFT -> GossipedNodeState.LEFT;
+          case UNREACHABLE -> GossipedNodeState.UNREACHABLE;
+          default -> GossipedNodeState.DEAD;
+        };
+    return new Rumour.Verdict(
+        peer.id(), peer.incarnation, standing, peer.fusedPhi, 0, peer.evidence, 0);
+  }
+}

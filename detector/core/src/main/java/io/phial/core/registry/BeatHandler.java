@@ -1,0 +1,303 @@
+package io.phial.core.registry;
+
+import io.phial.core.phi.ArrivalModel;
+import io.phial.core.phi.CalibratedModel;
+
+/**
+ * What a beat does to its record. The usual one (of a client that is ALIVE, with a declared
+ * interval) reads and writes one cache line, that of the record, and the tables of its cohort.
+ */
+final class BeatHandler {
+  /** A client cannot announce a longer quiet than this, in nanoseconds. */
+  static final long QUIET_NANOS_MAX = ArrivalModel.INTERVAL_NANOS_MAX;
+
+  /** The last counter of a client whose last counter is not known. */
+  static final int UNKNOWN = 0;
+
+  private static final int SEQUENCE_MASK = 0xFFFF;
+  // Clients get another session long before their counter ends. One that hears no answers may live
+  // all the same and count on from 0: so near the end, and only there, a lower number is newer.
+  private static final int NEAR = 1 << 12;
+  private static final long SEQUENCE_STEP = 1L << RowStorage.SEQUENCE_SHIFT;
+  private static final long SEQUENCED = (long) RowFlags.SEQUENCED << RowStorage.FLAGS_SHIFT;
+
+  private final PauseAwareClock clock;
+  private final ClientTable clients;
+  private final RowStorage records;
+  private final ClientJudge judge;
+  private final CohortModels cohorts;
+  private final IntervalAdjuster pacing;
+  private long repeated;
+
+  BeatHandler(
+      PauseAwareClock clock, ClientTable clients, ClientJudge judge, IntervalAdjuster pacing) {
+    this.pacing = pacing;
+    this.clock = clock;
+    this.clients = clients;
+    this.records = clients.records();
+    this.judge = judge;
+    this.cohorts = judge.cohorts();
+  }
+
+  /**
+   * Takes a beat; false when it was a repeat, or its client has left.
+   *
+   * @throws IllegalArgumentException when the row is not in use; nothing changed
+   */
+  boolean onBeat(int row, int sequence, long nowNanos) {
+    clock.input(nowNanos);
+    try {
+      if (onBeatAtRest(row, sequence)) {
+        return true;
+      }
+    } catch (ArrayIndexOutOfBoundsException e) {
+      // The machine looks at the bounds of arrays anyway; looking twice would cost each beat.
+      records.check(row);
+      throw e;
+    }
+    records.check(row);
+    return onAnyBeat(row, sequence);
+  }
+
+  /**
+   * Takes the next beat of a client that is well and at rest, which most are: a beat must cost
+   * little more than the look at its record. False when nothing was done, and {@link #onAnyBeat}
+   * has to do it; so for a row that is not in use.
+   */
+  private boolean onBeatAtRest(int row, int sequence) {
+    long[] page = records.page(row);
+    int at = records.at(row);
+    long counters = page[at + RowStorage.COUNTERS];
+    int flags = (int) (counters >>> RowStorage.FLAGS_SHIFT);
+    if (!RowFlags.isQuickBeat(flags)
+        || (sequence >= 0 && !isNext(counters, sequence))
+        || clock.isSettling()
+        || !cohorts.model(flags).onArrivalAtRest(page, at, clock.localNanos())) {
+      return false;
+    }
+    long beat = (counters & RowStorage.BEATS_MAX) < RowStorage.BEATS_MAX ? 1 : 0;
+    page[at + RowStorage.COUNTERS] = counters + beat + (sequence < 0 ? 0 : SEQUENCE_STEP);
+    return true;
+  }
+
+  /** True for the number after the last one, but where the numbers begin anew. */
+  private static boolean isNext(long counters, int sequence) {
+    long next = (counters >>> RowStorage.SEQUENCE_SHIFT & SEQUENCE_MASK) + 1;
+    return sequence == next && (counters & SEQUENCED) != 0;
+  }
+
+  /**
+   * As {@link Shard#onKeepAlive}. A burst of packets would else be taken for a faster pace, and the
+   * rest after it, which the keep alive allows, for the death of the client.
+   */
+  void onKeepAlive(int row, long nowNanos) {
+    clock.input(nowNanos);
+    records.check(row);
+    long[] page = records.page(row);
+    int at = records.at(row);
+    long counters = page[at + RowStorage.COUNTERS];
+    int flags = (int) (counters >>> RowStorage.FLAGS_SHIFT);
+    CalibratedModel model = cohorts.model(flags);
+    long gap = clock.localNanos() - model.lastArrivalNanos(page, at);
+    if (RowFlags.isQuickBeat(flags) && gap >= 0 && gap < model.intervalNanos(page, at)) {
+      page[at + RowStorage.COUNTERS] = counted(counters, -1);
+      model.onQueued(page, at, clock.localNanos(), 0);
+    } else {
+      onBeat(row, -1, nowNanos);
+    }
+  }
+
+  private boolean onAnyBeat(int row, int sequence) {
+    long[] page = records.page(row);
+    int at = records.at(row);
+    long counters = page[at + RowStorage.COUNTERS];
+    int flags = (int) (counters >>> RowStorage.FLAGS_SHIFT);
+    int beats = ahead(counters, sequence);
+    if (beats < 0) {
+      repeated++;
+      return false;
+    }
+    CalibratedModel model = cohorts.model(flags);
+    long localNanos = clock.localNanos();
+    boolean quiet = model.lastArrivalNanos(page, at) - localNanos > 0;
+    if (RowFlags.isQuickBeat(flags) && !clock.isSettling() && !quiet) {
+      page[at + RowStorage.COUNTERS] = counted(counters, sequence);
+      learn(row, model, beats, true);
+      return true;
+    }
+    if (RowFlags.verdict(flags) == Verdict.LEFT && !isBack(flags, sequence)) {
+      return false;
+    }
+    page[at + RowStorage.COUNTERS] = counted(counters, sequence);
+    unusual(row, beats, quiet);
+    return true;
+  }
+
+  /**
+   * True for what a client that left sends first in a session that it was given since. Of the
+   * session before there may still be stragglers.
+   */
+  private static boolean isBack(int flags, int sequence) {
+    return sequence >= 0 && (flags & RowFlags.SEQUENCED) == 0;
+  }
+
+  /** The estimate takes a beat; an interval that it finds shorter makes the verdict due sooner. */
+  private void learn(int row, ArrivalModel model, int beats, boolean learn) {
+    long[] page = records.page(row);
+    int at = records.at(row);
+    long interval = model.intervalNanos(page, at);
+    model.onArrival(page, at, clock.localNanos(), beats, learn);
+    if (model.intervalNanos(page, at) < interval && judge.verdict(row) == Verdict.ALIVE) {
+      judge.arm(row);
+    }
+  }
+
+  /** True for a counter that is no newer than the client's last one; counts it. */
+  boolean isRepeat(int row, int sequence) {
+    boolean repeat = ahead(records.page(row)[records.at(row) + RowStorage.COUNTERS], sequence) < 0;
+    repeated += repeat ? 1 : 0;
+    return repeat;
+  }
+
+  /** Beats, goodbyes and announcements whose counter was no newer than the last one. */
+  long repeated() {
+    return repeated;
+  }
+
+  /** As {@link Shard#isLost}. */
+  boolean isLost(int row, int sequence) {
+    if (sequence + NEAR > records.sequence(row)) {
+      return false;
+    }
+    Verdict verdict = judge.verdict(row);
+    return verdict != Verdict.ALIVE && verdict != Verdict.LEFT;
+  }
+
+  /** How far the counter went: 0 when unknown, -1 for a repeat or an older beat. */
+  private static int ahead(long counters, int sequence) {
+    int last = (int) (counters >>> RowStorage.SEQUENCE_SHIFT) & SEQUENCE_MASK;
+    if (sequence < 0 || (counters & SEQUENCED) == 0 || last == UNKNOWN) {
+      return 0;
+    }
+    int ahead = sequence - last & SEQUENCE_MASK;
+    boolean isNewer = ahead < NEAR || (sequence > last && ahead <= SEQUENCE_MASK - NEAR);
+    if (ahead == 0 || !isNewer) {
+      return -1;
+    }
+    return ahead < 1 << 15 ? ahead : 0;
+  }
+
+  /** One beat more, with this sequence number. */
+  private static long counted(long counters, int sequence) {
+    long beats = (counters & RowStorage.BEATS_MAX) < RowStorage.BEATS_MAX ? 1 : 0;
+    if (sequence < 0) {
+      return counters + beats;
+    }
+    long cleared = counters & ~((long) SEQUENCE_MASK << RowStorage.SEQUENCE_SHIFT);
+    long numbered = (sequence & (long) SEQUENCE_MASK) << RowStorage.SEQUENCE_SHIFT;
+    return (cleared | numbered | SEQUENCED) + beats;
+  }
+
+  private void unusual(int row, int beats, boolean quiet) {
+    boolean learn = judge.verdict(row) == Verdict.ALIVE && !clients.is(row, RowFlags.CLOSED);
+    ClientReasonText.Numbers before = learn ? null : judge.numbers(row, clock.localNanos());
+    if (quiet) {
+      awake(row);
+    } else {
+      arrive(row, beats, learn);
+    }
+    if (before != null) {
+      heard(row, Evidence.BEAT, before);
+    }
+  }
+
+  /** It was not due yet, by its own word or by the spread of a takeover: it beats from now on. */
+  private void awake(int row) {
+    judge.expect(row, judge.intervalNanos(row));
+  }
+
+  private void arrive(int row, int beats, boolean learn) {
+    long[] page = records.page(row);
+    int at = records.at(row);
+    ArrivalModel model = judge.model(row);
+    long localNanos = clock.localNanos();
+    long gap = localNanos - model.lastArrivalNanos(page, at);
+    if (clock.isSettling() || clients.is(row, RowFlags.CLOSED)) {
+      model.onQueued(page, at, localNanos, beats);
+    } else if (pacing.isTelling(row)) {
+      pacing.onBeat(row, beats, gap);
+    } else if (clients.is(row, RowFlags.DECLARED)) {
+      learn(row, model, beats, learn);
+    } else {
+      arriveUndeclared(row, beats, learn, gap);
+    }
+  }
+
+  private void arriveUndeclared(int row, int beats, boolean learn, long gap) {
+    long[] page = records.page(row);
+    int at = records.at(row);
+    ArrivalModel model = judge.model(row);
+    long localNanos = clock.localNanos();
+    int count = RowFlags.cadence(records.flags(row));
+    long interval = model.intervalNanos(page, at);
+    if (count < IntervalLearner.KNOWN) {
+      model.onQueued(page, at, localNanos, 0);
+    } else {
+      learn(row, model, beats, learn);
+    }
+    if (IntervalLearner.isSteady(count, gap, interval)) {
+      return;
+    }
+    IntervalLearner.Lesson lesson =
+        IntervalLearner.onGap(count, clients.telling(row), gap, interval);
+    records.flags(row, RowFlags.withCadence(records.flags(row), lesson.count()));
+    clients.telling(row, lesson.gap());
+    if (lesson.intervalNanos() > 0) {
+      judge.expect(row, lesson.intervalNanos());
+    }
+  }
+
+  /** What every sign of life does: the verdict is ALIVE from here on. */
+  void heard(int row, Evidence evidence, ClientReasonText.Numbers before) {
+    Verdict verdict = judge.verdict(row);
+    clients.set(row, RowFlags.CLOSED, false);
+    clients.set(row, RowFlags.UNHEARD, false);
+    if (verdict == Verdict.ALIVE) {
+      judge.arm(row);
+      return;
+    }
+    String reason =
+        verdict == Verdict.UNKNOWN
+            ? ClientReasonText.heardAfterTakeover(before)
+            : ClientReasonText.back(before, verdict);
+    judge.change(row, Verdict.ALIVE, evidence, reason, clock.localNanos(), clock.nowNanos());
+  }
+
+  /**
+   * Takes an announcement, which counts as a beat.
+   *
+   * @param intervalNanos the interval from now on, or 0 to keep it
+   * @param quietNanos silence from now on that is nobody's fault, 0 or more
+   * @return false when it was a repeat, or its client has left
+   */
+  boolean onAnnounced(int row, int sequence, long intervalNanos, long quietNanos) {
+    long[] page = records.page(row);
+    int at = records.at(row);
+    long counters = page[at + RowStorage.COUNTERS];
+    boolean left = judge.verdict(row) == Verdict.LEFT;
+    if (isRepeat(row, sequence) || (left && !isBack(records.flags(row), sequence))) {
+      return false;
+    }
+    ClientReasonText.Numbers before = judge.numbers(row, clock.localNanos());
+    page[at + RowStorage.COUNTERS] = counted(counters, sequence);
+    if (intervalNanos > 0) {
+      clients.set(row, RowFlags.DECLARED, true);
+      records.flags(row, RowFlags.withCadence(records.flags(row), 0));
+    }
+    long interval = intervalNanos > 0 ? intervalNanos : before.intervalNanos();
+    long quiet = Math.max(0, Math.min(QUIET_NANOS_MAX, quietNanos));
+    judge.model(row).changeInterval(page, at, interval, clock.localNanos() + quiet);
+    heard(row, Evidence.BEAT, before);
+    return true;
+  }
+}

@@ -1,0 +1,177 @@
+package io.phial.core.registry;
+
+import io.phial.core.phi.ArrivalModel;
+
+/** How clients come into a shard: by themselves, or from the record that a dead node left. */
+final class RegistrationHandler {
+  private static final int NONE = ClientTable.NONE;
+
+  private final ShardOptions options;
+  private final PauseAwareClock clock;
+  private final ClientTable clients;
+  private final RowStorage records;
+  private final ClientJudge judge;
+  private final IntervalAdjuster pacing;
+  private final BeatHandler beats;
+  private long refused;
+
+  RegistrationHandler(
+      ShardOptions options,
+      PauseAwareClock clock,
+      ClientTable clients,
+      ClientJudge judge,
+      IntervalAdjuster pacing,
+      BeatHandler beats) {
+    this.options = options;
+    this.clock = clock;
+    this.clients = clients;
+    this.records = clients.records();
+    this.judge = judge;
+    this.pacing = pacing;
+    this.beats = beats;
+  }
+
+  /** How many were refused because the shard was full. */
+  long refused() {
+    return refused;
+  }
+
+  /** As {@link Shard#register}, with a checked spec. */
+  int register(ClientSpec spec) {
+    int row = clients.rowOf(spec.id());
+    if (row == NONE) {
+      row = add(spec);
+      if (row != NONE) {
+        start(row, spec);
+        String reason = ClientReasonText.registered(judge.numbers(row, clock.localNanos()));
+        change(row, Verdict.ALIVE, Evidence.REGISTERED, reason);
+      }
+    } else if (isPerhapsLate(row, spec)) {
+      declareAgain(row, spec.withIncarnation(clients.incarnation(row)));
+    } else if (!isOutdated(row, spec)) {
+      ClientReasonText.Numbers before = judge.numbers(row, clock.localNanos());
+      declareAgain(row, spec);
+      beats.heard(row, Evidence.REGISTERED, before);
+    }
+    return row;
+  }
+
+  /**
+   * True for the registration of a life that may be over: registrations wait behind beats and
+   * goodbyes, and go to several nodes. Taken for a sign of life it would make a client that left
+   * DEAD. It still counts what is declared, for a client that does live and beats next.
+   */
+  private boolean isPerhapsLate(int row, ClientSpec spec) {
+    return judge.verdict(row) == Verdict.LEFT
+        && spec.session() != 0
+        && spec.session() == records.session(row)
+        && spec.incarnation() != 0
+        && spec.incarnation() <= clients.incarnation(row);
+  }
+
+  // Who was given a session of its own has proven to live: its clock went back.
+  private boolean isOutdated(int row, ClientSpec spec) {
+    boolean ownSession = spec.session() != 0 && spec.session() != records.session(row);
+    return spec.incarnation() != 0 && spec.incarnation() < clients.incarnation(row) && !ownSession;
+  }
+
+  private int add(ClientSpec spec) {
+    int row = clients.add(spec);
+    int oldest = row == NONE ? judge.oldestRetired() : NONE;
+    // More than once only when another shard was faster at the place that was just given back.
+    while (oldest != NONE) {
+      judge.freed(oldest);
+      clients.remove(oldest);
+      row = clients.add(spec);
+      oldest = row == NONE ? judge.oldestRetired() : NONE;
+    }
+    if (row == NONE) {
+      refused++;
+      return NONE;
+    }
+    judge.added(row);
+    return row;
+  }
+
+  private void start(int row, ClientSpec spec) {
+    boolean declared = spec.intervalNanos() > 0;
+    long interval = declared ? spec.intervalNanos() : options.learnIntervalNanosMax();
+    judge.model(row).start(records.page(row), records.at(row), interval, clock.localNanos());
+    pacing.begins(row, interval);
+    records.flags(row, RowFlags.withCadence(records.flags(row), 0));
+    clients.telling(row, 0);
+  }
+
+  private void declareAgain(int row, ClientSpec spec) {
+    long intervalNanos = judge.intervalNanos(row);
+    boolean fresh =
+        (spec.incarnation() != 0 && spec.incarnation() != clients.incarnation(row))
+            || clients.is(row, RowFlags.TCP) != (spec.transport() == Transport.TCP);
+    boolean wasDeclared = clients.is(row, RowFlags.DECLARED);
+    judge.removed(row);
+    clients.declare(row, spec);
+    judge.added(row);
+    if (fresh || wasDeclared != clients.is(row, RowFlags.DECLARED)) {
+      start(row, spec);
+    } else {
+      long interval = spec.intervalNanos() > 0 ? spec.intervalNanos() : intervalNanos;
+      judge
+          .model(row)
+          .changeInterval(records.page(row), records.at(row), interval, clock.localNanos());
+      pacing.agreed(row);
+    }
+  }
+
+  /** As {@link Shard#restore}, with a checked spec. */
+  int restore(ClientRecord record, long spreadNanos, long nowEpochMillis) {
+    ClientSpec spec = record.spec();
+    int known = clients.rowOf(spec.id());
+    if (known != NONE || spec.anonymous()) {
+      return known;
+    }
+    int row = add(spec);
+    if (row != NONE) {
+      start(row, spec);
+      long quietNanos = quietNanos(record.quietUntilEpochMillis(), nowEpochMillis);
+      restoreEstimate(row, record, PhaseSpreader.ofId(spec.id(), spreadNanos) + quietNanos);
+      // It has beaten in its session, with counters that nobody here knows.
+      records.sequence(row, BeatHandler.UNKNOWN);
+      clients.set(row, RowFlags.SEQUENCED, true);
+      restoreVerdict(row, record);
+    }
+    return row;
+  }
+
+  private void restoreEstimate(int row, ClientRecord record, long laterNanos) {
+    long[] page = records.page(row);
+    int at = records.at(row);
+    ArrivalModel model = judge.model(row);
+    if (model.restore(page, at, record.estimator(), clock.localNanos())) {
+      if (clients.is(row, RowFlags.DECLARED)) {
+        model.changeInterval(page, at, record.spec().intervalNanos(), clock.localNanos());
+      } else {
+        records.flags(row, RowFlags.withCadence(records.flags(row), IntervalLearner.KNOWN));
+      }
+    }
+    model.shift(page, at, laterNanos);
+  }
+
+  private static long quietNanos(long untilEpochMillis, long nowEpochMillis) {
+    long millis = Math.max(0, untilEpochMillis - nowEpochMillis);
+    return Math.min(BeatHandler.QUIET_NANOS_MAX / 1_000_000, millis) * 1_000_000;
+  }
+
+  private void restoreVerdict(int row, ClientRecord record) {
+    Verdict verdict = record.verdict();
+    // A doubt that was told goes on under the new judge, and its end has to be told as well.
+    Evidence evidence = verdict == Verdict.ALIVE ? Evidence.TAKEOVER : Evidence.SILENCE;
+    judge.restored(row, verdict, evidence, clock.localNanos());
+    if (verdict == Verdict.ALIVE || verdict == Verdict.SUSPECT) {
+      change(row, Verdict.UNKNOWN, evidence, ClientReasonText.takeover(record.home(), verdict));
+    }
+  }
+
+  private void change(int row, Verdict to, Evidence evidence, String reason) {
+    judge.change(row, to, evidence, reason, clock.localNanos(), clock.nowNanos());
+  }
+}

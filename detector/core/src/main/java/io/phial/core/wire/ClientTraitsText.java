@@ -1,0 +1,60 @@
+package io.phial.core.wire;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's {@link ClientTraits} as keys and values of text: {@code profile}, {@code mode}, {@code
+ * nat}, {@code zone}.
+ */
+public final class ClientTraitsText {
+  private static final String PROFILE = "profile";
+  private static final String MODE = "mode";
+  private static final String NAT = "nat";
+  private static final String ZONE = "zone";
+
+  private ClientTraitsText() {}
+
+  /** True for a key that says something about the usage. */
+  public static boolean isKey(String key) {
+    return key.equals(PROFILE) || key.equals(MODE) || key.equals(NAT) || key.equals(ZONE);
+  }
+
+  /** What a value must be, a sentence for the client. */
+  public static String bound(String key) {
+    return switch (key) {
+      case PROFILE -> "profile must be 1 to 16 of a-z 0-9 -";
+      case ZONE -> "zone must be 1 to 64 of A-Z a-z 0-9 . _ -";
+      case MODE -> "mode must be foreground or background";
+      default -> "nat must be 0s to 18h (digits and s, m or h)";
+    };
+  }
+
+  /** What one key says, or null when the value is out of its bound. */
+  public static @Nullable ClientTraits parse(String key, String value) {
+    return switch (key) {
+      case PROFILE ->
+          ClientTraits.isProfile(value)
+              ? new ClientTraits(value, ClientTraits.Mode.UNSAID, ClientTraits.UNSAID)
+              : null;
+      case MODE -> mode(value);
+      case NAT -> nat(value);
+      case ZONE -> ClientTraits.isZone(value) ? ClientTraits.NONE.withZone(value) : null;
+      default -> null;
+    };
+  }
+
+  private static @Nullable ClientTraits mode(String value) {
+    return switch (value) {
+      case "foreground" -> new ClientTraits("", ClientTraits.Mode.FOREGROUND, ClientTraits.UNSAID);
+      case "background" -> new ClientTraits("", ClientTraits.Mode.BACKGROUND, ClientTraits.UNSAID);
+      default -> null;
+    };
+  }
+
+  private static @Nullable ClientTraits nat(String value) {
+    long millis = BeatLine.millis(value);
+    boolean fits =
+        millis >= 0 && millis % 1000 == 0 && millis / 1000 <= ClientTraits.NAT_SECONDS_MAX;
+    return fits ? new ClientTraits("", ClientTraits.Mode.UNSAID, (int) (millis / 1000)) : null;
+  }
+}

@@ -1,0 +1,63 @@
+package io.phial.core.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import org.junit.jupiter.api.Test;
+
+final class PerformanceForecastTest {
+  private final MemberOptions options = MemberOptions.defaults();
+
+  @Test
+  void shouldKeepBytesConstantBeyondTenNodes() {
+    double ten = PerformanceForecast.of(10, options, 0).bytesPerSecondPerNode();
+    double thousand = PerformanceForecast.of(1000, options, 0).bytesPerSecondPerNode();
+    assertThat(thousand).isBetween(0.8 * ten, 1.2 * ten);
+  }
+
+  @Test
+  void shouldDetectLaterAndErrMoreOftenWithLoss() {
+    PerformanceForecast calm = PerformanceForecast.of(50, options, 0);
+    PerformanceForecast lossy = PerformanceForecast.of(50, options, 0.3);
+    assertThat(lossy.expectedUnreachableMillis()).isGreaterThan(calm.expectedUnreachableMillis());
+    assertThat(calm.mistakesPerYear()).isZero();
+    assertThat(lossy.mistakesPerYear()).isPositive();
+    assertThat(lossy.unreachablePerYearMax()).isPositive().isLessThan(lossy.mistakesPerYear());
+  }
+
+  @Test
+  void shouldCountMistakesByHand() {
+    // 10 nodes, 4 observers each, 2 beats a second; at 1 % loss two lost in a row are enough.
+    double beats = 10 * 2 * 365.25 * 86_400;
+    PerformanceForecast plan = PerformanceForecast.of(10, options, 0.01);
+    assertThat(plan.mistakesPerYear()).isCloseTo(beats * 4 * 1e-4 * 0.99, within(1.0));
+    // Three of four must have lost the same two, and a few words that withdraw it get lost, too.
+    double standing = 1e-4 * 1.01;
+    assertThat(plan.unreachablePerYearMax())
+        .isCloseTo(beats * 4 * Math.pow(standing, 3), within(1e-6));
+  }
+
+  @Test
+  void shouldPlanAsManyMistakesAsPhiPromisesWhereADrawDecides() {
+    double beats = 10 * 2 * 365.25 * 86_400;
+    for (double loss : new double[] {0.07, 0.1, 0.2, 0.3}) {
+      double gaps = beats * 4 * (1 - loss);
+      assertThat(PerformanceForecast.of(10, options, loss).mistakesPerYear() / gaps)
+          .isCloseTo(Math.pow(10, -options.suspectPhi()), within(1e-9));
+    }
+  }
+
+  @Test
+  void shouldNeverKillBySilenceInAClusterOfTwo() {
+    assertThat(PerformanceForecast.of(2, options, 0).expectedDeadMillis()).isInfinite();
+  }
+
+  @Test
+  void shouldRefuseWhatCannotBePlanned() {
+    assertThatThrownBy(() -> PerformanceForecast.of(1, options, 0))
+        .hasMessageStartingWith("nodes must");
+    assertThatThrownBy(() -> PerformanceForecast.of(5, options, 0.6))
+        .hasMessage("loss must be 0 to 0.5, was 0.6");
+  }
+}

@@ -1,0 +1,41 @@
+package io.phial.node;
+
+import io.vertx.core.buffer.Buffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Where clients connect to a node: its host and the port of each protocol, 0 for a closed one.
+ * Nodes send this to each other; later versions may append ports.
+ */
+public record ClientEndpoints(
+    String host,
+    int webSocket,
+    int mqtt,
+    int grpc,
+    int tcp,
+    int tcpTls,
+    int webSocketTls,
+    int mqttTls) {
+  private static final int WORDS_MIN = 4;
+  private static final int PORTS = 7;
+
+  public Buffer encode() {
+    Stream<Object> words =
+        Stream.of(host, webSocket, mqtt, grpc, tcp, tcpTls, webSocketTls, mqttTls);
+    return Buffer.buffer(words.map(String::valueOf).collect(Collectors.joining(" ")));
+  }
+
+  public static ClientEndpoints decode(Buffer text) {
+    String[] words = text.toString(StandardCharsets.UTF_8).split(" ", -1);
+    if (words.length < WORDS_MIN) {
+      throw new IllegalArgumentException("ports must be 4 words or more, was " + words.length);
+    }
+    int[] port = new int[PORTS];
+    Arrays.setAll(port, i -> i + 1 < words.length ? Integer.parseInt(words[i + 1]) : 0);
+    return new ClientEndpoints(
+        words[0], port[0], port[1], port[2], port[3], port[4], port[5], port[6]);
+  }
+}

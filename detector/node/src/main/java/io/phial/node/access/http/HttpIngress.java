@@ -1,0 +1,278 @@
+package io.phial.node.access.http;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.wire.ClientTraits;
+import io.phial.node.access.BeatSink.Registration;
+import io.phial.node.access.BeatUrlParameters;
+import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.access.IngressCounters;
+import io.phial.node.access.SessionlessBeatSink;
+import io.phial.node.access.SessionlessBeatSink.Owner;
+import io.phial.node.sockets.ConnectionCloser;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.json.JsonObject;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Beats by {@code PUT} or {@code POST /v1/clients/{id}/beat}, goodbyes by {@code DELETE}. A request
+ * that arrives at another node than the owner of the client's slot is passed to that node's API
+ * once; only there is it judged. Runs on the API's event loop.
+ *
+ * <p>The body is the payload: one that is longer than its bound is refused before it is read.
+ */
+public final class HttpIngress {
+  private static final String PREFIX = "/v1/clients/";
+  private static final String SUFFIX = "/beat";
+  private static final Set<String> PARAMETERS =
+      new java.util.TreeSet<>(
+          Set.of("interval", "incarnation", "profile", "mode", "nat", "quiet", "zone"));
+  private static final int RETRY_MILLIS = 1000;
+
+  /** A body is whole after this time, or its request is refused, in milliseconds. */
+  static final long BODY_MILLIS_MAX = 10_000;
+
+  private final Vertx vertx;
+  private final SessionlessBeatSink sink;
+  private final HttpBeatForwarder hop;
+  private final IngressCounters counters;
+  private final int payloadBytesMax;
+
+  /**
+   * Creates it; opens nothing.
+   *
+   * @param payloadBytesMax longer bodies are refused
+   * @param forwardsMax beats that wait for the owners of their clients; more are refused
+   */
+  public HttpIngress(
+      Vertx vertx,
+      SessionlessBeatSink sink,
+      int payloadBytesMax,
+      int forwardsMax,
+      MeterRegistry meters) {
+    this.vertx = vertx;
+    this.sink = sink;
+    this.payloadBytesMax = payloadBytesMax;
+    this.counters = new IngressCounters(meters, "http");
+    this.hop = new HttpBeatForwarder(vertx, forwardsMax);
+  }
+
+  /** Takes the request if it is a beat or a goodbye. */
+  public boolean take(HttpServerRequest request) {
+    String path = request.path();
+    if (path == null
+        || !path.startsWith(PREFIX)
+        || !path.endsWith(SUFFIX)
+        || path.length() <= PREFIX.length() + SUFFIX.length()) {
+      return false;
+    }
+    String id = path.substring(PREFIX.length(), path.length() - SUFFIX.length());
+    if (id.indexOf('/') >= 0) {
+      return false;
+    }
+    try {
+      take(request, BeatUrlParameters.id(id));
+    } catch (Unreadable e) {
+      counters.malformed.increment();
+      answer(request, 400, error(e.getMessage()));
+    }
+    return true;
+  }
+
+  private void take(HttpServerRequest request, String id) throws Unreadable {
+    boolean goodbye = request.method().equals(HttpMethod.DELETE);
+    if (!goodbye
+        && !request.method().equals(HttpMethod.PUT)
+        && !request.method().equals(HttpMethod.POST)) {
+      request.response().putHeader("allow", "PUT, POST, DELETE");
+      answer(request, 405, error("method must be PUT, POST or DELETE"));
+      return;
+    }
+    Map<String, String> parameters = BeatUrlParameters.parameters(request.query(), PARAMETERS);
+    ClientSpec spec = BeatUrlParameters.spec(id, Transport.UDP, parameters);
+    ClientTraits usage = BeatUrlParameters.usage(parameters);
+    int silenceMillis = BeatUrlParameters.silenceMillis(parameters.get("quiet"));
+    body(
+        request,
+        payload -> {
+          Owner owner = sink.ownerOf(id);
+          if (owner instanceof Owner.Here && goodbye) {
+            goodbyeHere(request, id);
+          } else if (owner instanceof Owner.Here) {
+            beatHere(request, profiled(spec, usage), payload, silenceMillis);
+          } else if (owner instanceof Owner.There there) {
+            pass(request, there, payload);
+          } else {
+            refuse(request, "starting", RETRY_MILLIS);
+          }
+        });
+  }
+
+  /** Who names a profile reads the interval in each answer, and follows it. */
+  private ClientSpec profiled(ClientSpec spec, ClientTraits usage) {
+    boolean follows = !usage.profile().isEmpty();
+    ClientSpec profiled = sink.profiled(spec, usage, follows);
+    return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
+  }
+
+  private void body(HttpServerRequest request, Consumer<Buffer> whole) {
+    Buffer body = Buffer.buffer();
+    boolean[] tooLong = {declaredLength(request) > payloadBytesMax};
+    if (tooLong[0]) {
+      tooLong(request);
+    }
+    request.handler(
+        chunk -> {
+          if (!tooLong[0] && body.length() + chunk.length() > payloadBytesMax) {
+            tooLong[0] = true;
+            tooLong(request);
+          } else if (!tooLong[0]) {
+            body.appendBuffer(chunk);
+          }
+        });
+    long timer =
+        vertx.setTimer(
+            BODY_MILLIS_MAX,
+            late -> {
+              tooLong[0] = true;
+              counters.connectionsExpelled.increment();
+              if (!request.response().headWritten()) {
+                answer(request, 408, error("request must be whole within 10 s"));
+              }
+              // Also one that was refused already: its end waits for the rest of the body.
+              request.connection().close().onFailure(failure -> counters.unsent.increment());
+            });
+    request.endHandler(
+        end -> {
+          vertx.cancelTimer(timer);
+          if (!tooLong[0]) {
+            whole.accept(body);
+          }
+        });
+    // The connection is gone; there is nobody to answer.
+    request.exceptionHandler(
+        failure -> {
+          vertx.cancelTimer(timer);
+          tooLong[0] = true;
+        });
+  }
+
+  private static long declaredLength(HttpServerRequest request) {
+    String length = request.getHeader("content-length");
+    return length != null && length.matches("[0-9]{1,18}") ? Long.parseLong(length) : 0;
+  }
+
+  private void tooLong(HttpServerRequest request) {
+    counters.oversized.increment();
+    // What is still to come is not read.
+    ConnectionCloser.afterAnswer(request);
+    answer(request, 413, error("payload must be at most " + payloadBytesMax + " bytes"));
+  }
+
+  private void goodbyeHere(HttpServerRequest request, String id) {
+    Context own = vertx.getOrCreateContext();
+    sink.goodbye(id)
+        .onSuccess(known -> own.runOnContext(nothing -> saidGoodbye(request, id, known)))
+        .onFailure(e -> own.runOnContext(nothing -> refuse(request, "busy", RETRY_MILLIS)));
+  }
+
+  private void beatHere(
+      HttpServerRequest request, ClientSpec spec, Buffer payload, int silenceMillis) {
+    Context own = vertx.getOrCreateContext();
+    if (payload.length() > sink.payloadBytesMax(spec)) {
+      counters.oversized.increment();
+      String bound = "payload must be at most " + sink.payloadBytesMax(spec) + " bytes";
+      answer(request, 413, error(bound + " by its profile"));
+      return;
+    }
+    sink.beat(spec, "http", payload.getBytes())
+        .compose(taken -> silent(spec.id(), taken, silenceMillis))
+        .onSuccess(taken -> own.runOnContext(nothing -> taken(request, spec, taken)))
+        .onFailure(e -> own.runOnContext(nothing -> refuse(request, "busy", RETRY_MILLIS)));
+  }
+
+  private Future<Registration> silent(String id, Registration taken, int silenceMillis) {
+    boolean announced = silenceMillis > 0 && taken instanceof Registration.Accepted;
+    return announced ? sink.silent(id, silenceMillis).map(taken) : Future.succeededFuture(taken);
+  }
+
+  private void saidGoodbye(HttpServerRequest request, String id, boolean known) {
+    if (known) {
+      counters.goodbyes.increment();
+      answer(request, 200, new JsonObject().put("id", id));
+    } else {
+      answer(request, 404, error("no client " + id));
+    }
+  }
+
+  private void taken(HttpServerRequest request, ClientSpec spec, Registration taken) {
+    if (taken instanceof Registration.Refused refused) {
+      refuse(request, refused.reason(), refused.retryAfterMillis());
+      return;
+    }
+    counters.beats.increment();
+    int chosen = ((Registration.Accepted) taken).intervalMillis();
+    long millis = chosen > 0 ? chosen : spec.intervalNanos() / 1_000_000;
+    answer(
+        request,
+        200,
+        new JsonObject().put("id", spec.id()).put("intervalMs", millis == 0 ? null : millis));
+  }
+
+  private void pass(HttpServerRequest request, Owner.There there, Buffer payload) {
+    if (request.getHeader(HttpBeatForwarder.HEADER) != null) {
+      // Two nodes with different views: a request is not worth sending in circles.
+      refuse(request, "owner changing", RETRY_MILLIS);
+      return;
+    }
+    Future<HttpBeatForwarder.Answer> answer =
+        hop.pass(there.http(), request.method(), request.uri(), payload);
+    answer
+        .onSuccess(passed -> passed(request, passed))
+        .onFailure(e -> refuse(request, "owner not reached", RETRY_MILLIS));
+  }
+
+  private void passed(HttpServerRequest request, HttpBeatForwarder.Answer answer) {
+    if (answer.retryAfter() != null) {
+      request.response().putHeader(HttpHeaders.RETRY_AFTER, answer.retryAfter());
+    }
+    answer(request, answer.status(), answer.body());
+  }
+
+  private void refuse(HttpServerRequest request, String reason, int retryAfterMillis) {
+    counters.refused.increment();
+    long seconds = Math.max(1, (retryAfterMillis + 999) / 1000);
+    request.response().putHeader(HttpHeaders.RETRY_AFTER, Long.toString(seconds));
+    answer(request, 503, error(reason + ", try again"));
+  }
+
+  private static JsonObject error(String message) {
+    return new JsonObject().put("error", message);
+  }
+
+  private void answer(HttpServerRequest request, int status, JsonObject body) {
+    answer(request, status, body.toBuffer());
+  }
+
+  private void answer(HttpServerRequest request, int status, Buffer body) {
+    if (request.response().ended() || request.response().closed()) {
+      return;
+    }
+    request
+        .response()
+        .setStatusCode(status)
+        .putHeader("content-type", "application/json")
+        .putHeader("cache-control", "no-store")
+        .end(body)
+        .onFailure(failure -> counters.unsent.increment());
+  }
+}

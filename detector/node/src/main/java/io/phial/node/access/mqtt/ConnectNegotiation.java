@@ -1,0 +1,216 @@
+package io.phial.node.access.mqtt;
+
+import io.netty.handler.codec.mqtt.MqttConnectMessage;
+import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
+import io.netty.handler.codec.mqtt.MqttConnectVariableHeader;
+import io.netty.handler.codec.mqtt.MqttMessage;
+import io.netty.handler.codec.mqtt.MqttProperties;
+import io.netty.handler.codec.mqtt.MqttProperties.IntegerProperty;
+import io.netty.handler.codec.mqtt.MqttProperties.StringProperty;
+import io.netty.handler.codec.mqtt.MqttProperties.UserProperty;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.ClientTraitsText;
+import io.phial.node.access.BeatSink;
+import io.phial.node.access.BeatSink.Registration.Refused;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a CONNECT packet agreed on. A client without an id is an observer: it may subscribe, and
+ * nobody judges it. It stays one when it comes back with the id that it was assigned, as many a
+ * library does.
+ *
+ * @param id the client, or a name made up for an observer
+ * @param isObserver true when it gave no id of its own
+ * @param terms for as long as it is connected
+ * @param profile its number
+ * @param zone failure domain that it names; may be empty
+ */
+record ConnectNegotiation(
+    String id, boolean isObserver, SessionParameters terms, int profile, String zone) {
+  private static final int VERSION_5 = 5;
+  private static final long SECOND = 1_000_000_000L;
+  private static final String PROPERTY_PREFIX = "phial-";
+  private static final int RECEIVE_MAX = 64;
+  private static final String OBSERVER = "observer-";
+  private static final Pattern ASSIGNED = Pattern.compile(OBSERVER + "[0-9a-f]{16}");
+
+  /**
+   * The answer to a CONNECT.
+   *
+   * @param negotiation null when it is refused
+   */
+  record Outcome(
+      MqttConnectReturnCode code,
+      MqttProperties properties,
+      @Nullable ConnectNegotiation negotiation) {}
+
+  /** Judges a CONNECT. */
+  static Outcome of(
+      MqttConnectMessage connect,
+      MqttIngressOptions options,
+      BeatSink sink,
+      @Nullable List<String> leavingFor) {
+    MqttConnectVariableHeader header = connect.variableHeader();
+    boolean v5 = header.version() >= VERSION_5;
+    if (leavingFor != null) {
+      return v5
+          ? new Outcome(
+              MqttConnectReturnCode.CONNECTION_REFUSED_USE_ANOTHER_SERVER,
+              reference(leavingFor),
+              null)
+          : refused(MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_UNAVAILABLE);
+    }
+    MqttConnectReturnCode fault = fault(connect, v5);
+    return fault == null ? accepted(connect, options, sink, v5) : refused(fault);
+  }
+
+  private static Outcome refused(MqttConnectReturnCode code) {
+    return new Outcome(code, MqttProperties.NO_PROPERTIES, null);
+  }
+
+  private static @Nullable MqttConnectReturnCode fault(MqttConnectMessage connect, boolean v5) {
+    MqttConnectVariableHeader header = connect.variableHeader();
+    String id = connect.payload().clientIdentifier();
+    boolean keepsSession = !v5 && !header.isCleanSession();
+    if (id.isEmpty() ? keepsSession : !ClientIds.isValid(id)) {
+      return v5
+          ? MqttConnectReturnCode.CONNECTION_REFUSED_CLIENT_IDENTIFIER_NOT_VALID
+          : MqttConnectReturnCode.CONNECTION_REFUSED_IDENTIFIER_REJECTED;
+    }
+    if (v5 && header.properties().getProperty(MqttProperties.AUTHENTICATION_METHOD) != null) {
+      return MqttConnectReturnCode.CONNECTION_REFUSED_BAD_AUTHENTICATION_METHOD;
+    }
+    if (v5 && header.isWillFlag() && header.willQos() > 1) {
+      return MqttConnectReturnCode.CONNECTION_REFUSED_QOS_NOT_SUPPORTED;
+    }
+    String topic = connect.payload().willTopic();
+    if (header.isWillFlag() && (topic == null || !Topics.isTopic(topic) || Topics.isOwn(topic))) {
+      // Wills are never published, but their topic must be valid and not a reserved one.
+      return v5
+          ? MqttConnectReturnCode.CONNECTION_REFUSED_TOPIC_NAME_INVALID
+          : MqttConnectReturnCode.CONNECTION_REFUSED_NOT_AUTHORIZED;
+    }
+    return null;
+  }
+
+  private static Outcome accepted(
+      MqttConnectMessage connect, MqttIngressOptions options, BeatSink sink, boolean v5) {
+    MqttConnectVariableHeader header = connect.variableHeader();
+    MqttProperties asked = header.properties();
+    String given = connect.payload().clientIdentifier();
+    boolean observer = given.isEmpty() || ASSIGNED.matcher(given).matches();
+    String id = given.isEmpty() ? assigned() : given;
+    int wanted = header.keepAliveTimeSeconds();
+    int longest = options.keepAliveSecondsMax();
+    ClientSpec profiled = profiled(observer ? "" : given, asked, wanted, sink, v5);
+    int chosen = (int) ((profiled.intervalNanos() + SECOND - 1) / SECOND);
+    int keepAlive = v5 && (chosen == 0 || chosen > longest) ? longest : chosen;
+    MqttProperties told = new MqttProperties();
+    if (v5) {
+      if (keepAlive != wanted) {
+        told.add(new IntegerProperty(MqttProperties.SERVER_KEEP_ALIVE, keepAlive));
+      }
+      if (given.isEmpty()) {
+        told.add(new StringProperty(MqttProperties.ASSIGNED_CLIENT_IDENTIFIER, id));
+      }
+      if (number(asked, MqttProperties.SESSION_EXPIRY_INTERVAL, 0) != 0) {
+        told.add(new IntegerProperty(MqttProperties.SESSION_EXPIRY_INTERVAL, 0));
+      }
+      told.add(new IntegerProperty(MqttProperties.MAXIMUM_QOS, 1));
+      told.add(new IntegerProperty(MqttProperties.MAXIMUM_PACKET_SIZE, options.messageBytesMax()));
+      told.add(new IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER_AVAILABLE, 0));
+      told.add(new IntegerProperty(MqttProperties.SHARED_SUBSCRIPTION_AVAILABLE, 0));
+    }
+    ConnectNegotiation negotiation =
+        new ConnectNegotiation(
+            id,
+            observer,
+            new SessionParameters(
+                v5,
+                keepAlive,
+                wanted,
+                (int)
+                    Math.min(
+                        RECEIVE_MAX, number(asked, MqttProperties.RECEIVE_MAXIMUM, RECEIVE_MAX)),
+                number(asked, MqttProperties.MAXIMUM_PACKET_SIZE, Integer.MAX_VALUE)),
+            profiled.profile(),
+            profiled.zone());
+    return new Outcome(MqttConnectReturnCode.CONNECTION_ACCEPTED, told, negotiation);
+  }
+
+  private static String assigned() {
+    return OBSERVER + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
+  }
+
+  /** Only MQTT 5 can tell a client another keep alive than it asked for. */
+  private static ClientSpec profiled(
+      String id, MqttProperties asked, int keepAliveSeconds, BeatSink sink, boolean v5) {
+    ClientSpec spec =
+        new ClientSpec(id, 0, 0, Transport.TCP, keepAliveSeconds * SECOND, id.isEmpty());
+    ClientTraits usage = ClientTraits.NONE;
+    for (MqttProperties.MqttProperty<?> property :
+        asked.getProperties(MqttProperties.USER_PROPERTY)) {
+      if (property.value() instanceof MqttProperties.StringPair pair
+          && pair.key.startsWith(PROPERTY_PREFIX)) {
+        String key = pair.key.substring(PROPERTY_PREFIX.length());
+        ClientTraits said = ClientTraitsText.parse(key, pair.value);
+        usage = said == null ? usage : said.after(usage);
+      }
+    }
+    return id.isEmpty() ? spec : sink.profiled(spec, usage, v5);
+  }
+
+  private static long number(MqttProperties properties, int id, long whenAbsent) {
+    return properties.getProperty(id) instanceof IntegerProperty found
+        ? Integer.toUnsignedLong(found.value())
+        : whenAbsent;
+  }
+
+  /** The property that tells where else to go; empty when nobody knows. */
+  static MqttProperties reference(@Nullable List<String> others) {
+    if (others == null || others.isEmpty()) {
+      return MqttProperties.NO_PROPERTIES;
+    }
+    MqttProperties properties = new MqttProperties();
+    properties.add(new StringProperty(MqttProperties.SERVER_REFERENCE, String.join(" ", others)));
+    return properties;
+  }
+
+  /** The answer to a CONNECT that the node has no room for now. */
+  static MqttMessage refusal(Refused refused, boolean isV5) {
+    return isV5
+        ? OutgoingPackets.connAck(
+            MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_BUSY, retry(refused))
+        : OutgoingPackets.connAck(
+            MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_UNAVAILABLE,
+            MqttProperties.NO_PROPERTIES);
+  }
+
+  /** Why a client was refused and when to come back, for people and for programs. */
+  static MqttProperties retry(Refused refused) {
+    MqttProperties properties = new MqttProperties();
+    String millis = Integer.toString(refused.retryAfterMillis());
+    String sentence = refused.reason() + ", retry after " + millis + " ms";
+    properties.add(new StringProperty(MqttProperties.REASON_STRING, sentence));
+    properties.add(new UserProperty(PROPERTY_PREFIX + "retry-after-ms", millis));
+    return properties;
+  }
+
+  /** What the desk is told. */
+  ClientSpec spec() {
+    long intervalMillis =
+        terms.keepAliveSeconds() == 0
+            ? ClientIds.INTERVAL_MILLIS_MAX
+            : terms.patienceSeconds() * 1000L;
+    return new ClientSpec(id, 0, 0, Transport.TCP, 0, false)
+        .withProfile(profile, intervalMillis * 1_000_000L)
+        .withZone(zone);
+  }
+}

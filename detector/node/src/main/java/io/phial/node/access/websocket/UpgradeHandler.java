@@ -1,0 +1,194 @@
+package io.phial.node.access.websocket;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObjectAggregator;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
+import io.netty.handler.codec.http.websocketx.WebSocketFrameAggregator;
+import io.netty.handler.codec.http.websocketx.WebSocketHandshakeException;
+import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
+import io.netty.util.ReferenceCountUtil;
+import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.access.NettyConnection;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * A connection that is no WebSocket yet: it may ask once, for the example page or to become one
+ * (RFC 6455, section 4.2). Netty's codecs on its channel; belongs to its event loop.
+ */
+final class UpgradeHandler extends NettyConnection {
+  private static final int LINE_BYTES_MAX = 2_048;
+  private static final int HEADERS_BYTES_MAX = 8_192;
+  private static final int CONTENT_BYTES_MAX = 1_024;
+  private static final String VERSION = "13";
+
+  private final WebSocketIngress ingress;
+  private final long openedNanos;
+  private boolean asked;
+
+  UpgradeHandler(Channel channel, WebSocketIngress ingress, long nowNanos) {
+    super(channel);
+    this.ingress = ingress;
+    this.openedNanos = nowNanos;
+  }
+
+  /** Begins to read. */
+  void start() {
+    HttpDecoderConfig limits =
+        new HttpDecoderConfig()
+            .setMaxInitialLineLength(LINE_BYTES_MAX)
+            .setMaxHeaderSize(HEADERS_BYTES_MAX);
+    takeOver(new HttpServerCodec(limits), new HttpObjectAggregator(CONTENT_BYTES_MAX));
+  }
+
+  long openedNanos() {
+    return openedNanos;
+  }
+
+  /** Nothing was asked in time. */
+  void expel() {
+    asked = true;
+    closeInOrder();
+  }
+
+  @Override
+  protected void onMessage(Object message) {
+    try {
+      if (!asked && message instanceof FullHttpRequest request) {
+        asked = true;
+        onRequest(request);
+      }
+    } catch (RuntimeException e) {
+      ingress.counters().defect(e);
+      reset();
+    } finally {
+      ReferenceCountUtil.release(message);
+    }
+  }
+
+  private void onRequest(FullHttpRequest request) {
+    if (request.decoderResult().isFailure()) {
+      ingress.counters().malformed.increment();
+      refuse(HttpResponseStatus.BAD_REQUEST, "this is no HTTP");
+    } else if (request
+        .headers()
+        .containsValue(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true)) {
+      upgrade(request);
+    } else {
+      page(request);
+    }
+  }
+
+  private void page(FullHttpRequest request) {
+    if (!pathOf(request.uri()).equals("/")) {
+      refuse(HttpResponseStatus.NOT_FOUND, "");
+    } else if (!request.method().equals(HttpMethod.GET)) {
+      refuse(HttpResponseStatus.METHOD_NOT_ALLOWED, "");
+    } else {
+      respond(HttpResponseStatus.OK, "text/html; charset=utf-8", ingress.page());
+    }
+  }
+
+  private void upgrade(FullHttpRequest request) {
+    if (!ingress.hasRoom()) {
+      ingress.counters().connectionsRefused.increment();
+      refuse(HttpResponseStatus.SERVICE_UNAVAILABLE, "too many connections");
+      return;
+    }
+    if (!VERSION.equals(request.headers().get(HttpHeaderNames.SEC_WEBSOCKET_VERSION))) {
+      ingress.counters().malformed.increment();
+      refuse(HttpResponseStatus.UPGRADE_REQUIRED, "version must be " + VERSION);
+      return;
+    }
+    try {
+      String uri = request.uri();
+      String path = pathOf(uri);
+      String query = uri.length() > path.length() ? uri.substring(path.length() + 1) : null;
+      upgrade(request, ingress.claim(path, query, anonymousId()));
+    } catch (Unreadable | WebSocketHandshakeException e) {
+      ingress.counters().malformed.increment();
+      refuse(HttpResponseStatus.BAD_REQUEST, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void upgrade(FullHttpRequest request, WebSocketConnection.Claim claim) {
+    int messageBytesMax = ingress.messageBytesMax();
+    WebSocketDecoderConfig limits =
+        WebSocketDecoderConfig.newBuilder()
+            .allowExtensions(false)
+            .maxFramePayloadLength(messageBytesMax)
+            .build();
+    // Throws when the request lacks something: only then it counts.
+    var done = new WebSocketServerHandshaker13(null, null, limits).handshake(channel(), request);
+    ingress.opening(1);
+    done.addListener(
+        sent ->
+            dispatch(
+                () -> {
+                  ingress.opening(-1);
+                  if (sent.isSuccess()) {
+                    onUpgraded(claim, messageBytesMax);
+                  } else {
+                    reset();
+                  }
+                }));
+  }
+
+  private void onUpgraded(WebSocketConnection.Claim claim, int messageBytesMax) {
+    ChannelHandler wholeMessages = new WebSocketFrameAggregator(messageBytesMax);
+    ChannelPipeline pipeline = channel().pipeline();
+    pipeline.addBefore(pipeline.context(this).name(), "messages", wholeMessages);
+    WebSocketConnection connection =
+        new WebSocketConnection(this, claim, ingress, System.nanoTime());
+    handOver(connection);
+    ingress.opened(this, connection);
+  }
+
+  private static String pathOf(String uri) {
+    int query = uri.indexOf('?');
+    return query < 0 ? uri : uri.substring(0, query);
+  }
+
+  private void refuse(HttpResponseStatus status, String why) {
+    String text = why.isEmpty() ? "" : why + "\n";
+    ByteBuf body = Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
+    respond(status, "text/plain; charset=utf-8", body);
+  }
+
+  private void respond(HttpResponseStatus status, String type, ByteBuf content) {
+    var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, content);
+    HttpHeaders headers = response.headers();
+    headers.set(HttpHeaderNames.CONTENT_TYPE, type);
+    headers.set(HttpHeaderNames.CONTENT_LENGTH, content.readableBytes());
+    headers.set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+    headers.set("x-content-type-options", "nosniff");
+    if (status.equals(HttpResponseStatus.UPGRADE_REQUIRED)) {
+      headers.set(HttpHeaderNames.SEC_WEBSOCKET_VERSION, VERSION);
+    }
+    write(response);
+    closeInOrder();
+  }
+
+  @Override
+  protected void onClosed() {
+    ingress.ended(this);
+  }
+
+  @Override
+  protected void onUnsent() {
+    ingress.counters().unsent.increment();
+  }
+}

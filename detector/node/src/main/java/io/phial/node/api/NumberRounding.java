@@ -1,0 +1,26 @@
+package io.phial.node.api;
+
+import io.phial.node.events.VerdictEvent;
+
+/** Numbers as the API shows them. */
+final class NumberRounding {
+
+  private static final double NANOS_PER_MILLI = 1e6;
+
+  private NumberRounding() {}
+
+  /** Rounded to three decimals; never NaN, infinite or negative, so that JSON can hold it. */
+  static double rounded(double value) {
+    return value >= 0 ? Math.rint(Math.min(value, VerdictEvent.PHI_MAX) * 1000) / 1000 : 0;
+  }
+
+  /** Whole milliseconds; negative stays negative, so that "never" does not become "now". */
+  static long millis(long nanos) {
+    return Math.floorDiv(nanos, 1_000_000L);
+  }
+
+  /** Milliseconds with three decimals, or -1 when there is no value. */
+  static double exactMillis(long nanos) {
+    return nanos < 0 ? -1 : Math.rint(nanos / NANOS_PER_MILLI * 1000) / 1000;
+  }
+}

@@ -1,0 +1,352 @@
+package io.phial.node.clients;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.IntervalAdjuster;
+import io.phial.core.registry.PhaseSpreader;
+import io.phial.core.registry.SessionAllocator;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.Verdict;
+import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.NodeInfo;
+import io.phial.node.access.BeatSink;
+import io.phial.node.access.BeatSink.Connected;
+import io.phial.node.access.BeatSink.Listener;
+import io.phial.node.access.BeatSink.Registration;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.view.SlotOwners;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings what the ingresses hear to the shard that judges it: a connection's client here, a
+ * datagram's client at the owner of its slot. Thread-safe.
+ */
+final class ClientRouter implements BeatSink {
+  private static final int RETRY_MILLIS = 500;
+
+  /** Of a datagram: its client has to register again, since nobody here knows its session. */
+  static final int UNKNOWN = -1;
+
+  private final ClientShards clients;
+  private final SlotOwners slotOwners;
+  private final NodeBus bus;
+  private final BeatForwarder forwarder;
+  private final PendingReregistrations unknown;
+  private final SessionAllocator sessions;
+  private final PhaseSpreader phases = new PhaseSpreader();
+  private final ConnectionOwnership claims;
+  private final RemoteRegistrations remote;
+  private final ProfileSelector profiles;
+  private final PendingIntervals told = new PendingIntervals();
+  private final AdmissionControl gate;
+  private final boolean redirects;
+
+  ClientRouter(
+      NodeConfig.Clients limits,
+      ClientShards clients,
+      SlotOwners slotOwners,
+      ClusterBackend cluster,
+      BeatForwarder forwarder,
+      PendingReregistrations unknown,
+      RandomGenerator random) {
+    this.clients = clients;
+    this.slotOwners = slotOwners;
+    this.claims =
+        new ConnectionOwnership(
+            clients, slotOwners, cluster, new RetryLaterClients(limits.sentAwayMax()));
+    this.profiles = new ProfileSelector(limits, clients.profiles());
+    this.gate = new AdmissionControl(limits);
+    this.redirects = limits.redirect();
+    this.bus = cluster.bus();
+    this.remote = new RemoteRegistrations(bus);
+    this.forwarder = forwarder;
+    this.unknown = unknown;
+    this.sessions = new SessionAllocator(random);
+  }
+
+  /** Tells the meters what was refused or not known. */
+  void meter(MeterRegistry meters) {
+    profiles.meter(meters);
+    gate.meter(meters);
+    claims.sentAway().meter(meters);
+    unknown.meter(meters);
+    told.meter(meters);
+  }
+
+  /** Answers the other nodes; call once before the store starts. */
+  void serve() {
+    claims.serve();
+    bus.serve(
+        RemoteRegistrations.REGISTER,
+        request -> RemoteRegistrations.answer(request, this::registerForOther));
+  }
+
+  /** Says which node judges a client with a connection. */
+  ConnectionOwnership claims() {
+    return claims;
+  }
+
+  @Override
+  public Connected connect(ClientSpec spec, Listener listener) {
+    ClientShard shard = clients.ofId(spec.id());
+    ConnectedClient connection = new ConnectedClient(spec, listener, shard, claims, profiles);
+    boolean admitted = spec.anonymous() || listener.isKnown();
+    Registration.Refused later = admitted ? null : gate.refuseConnection(spec.id());
+    if (later != null) {
+      connection.sentAway(later.retryAfterMillis());
+      listener.refused(spec, later);
+      return connection;
+    }
+    if (!connection.open()) {
+      listener.refused(spec, new Registration.Refused("overloaded", RETRY_MILLIS));
+    }
+    return connection;
+  }
+
+  /** Null when a client without a connection may register here now; else what to tell it. */
+  Registration.@Nullable Refused refuseNewcomer(String id) {
+    return gate.refuseDatagrams(id);
+  }
+
+  @Override
+  public Future<Registration> register(ClientSpec spec) {
+    Registration.Refused later = refuseNewcomer(spec.id());
+    if (later != null) {
+      return Future.succeededFuture(later);
+    }
+    NodeInfo owner = slotOwners.ownerOf(Slots.slotOf(spec.id()));
+    if (owner == null || slotOwners.isOutdated()) {
+      return Future.succeededFuture(new Registration.Refused("starting", RETRY_MILLIS));
+    }
+    Future<Registration> answer =
+        owner.id().equals(slotOwners.selfId())
+            ? registerHere(spec)
+            : remote.register(owner.id(), spec);
+    return answer
+        .onSuccess(
+            registration -> {
+              if (registration instanceof Registration.Accepted accepted) {
+                unknown.remove(accepted.session());
+                told.remove(accepted.session());
+              }
+            })
+        .otherwise(new Registration.Refused("overloaded", RETRY_MILLIS));
+  }
+
+  private Future<Registration> registerForOther(ClientSpec spec) {
+    if (!slotOwners.isMine(Slots.slotOf(spec.id())) || slotOwners.isOutdated()) {
+      return Future.succeededFuture(new Registration.Refused("owner changing", RETRY_MILLIS));
+    }
+    return registerHere(spec);
+  }
+
+  private Future<Registration> registerHere(ClientSpec spec) {
+    return clients.ofId(spec.id()).ask((shard, now) -> registerOn(shard, spec, now));
+  }
+
+  @Override
+  public ClientSpec profiled(ClientSpec spec, ClientTraits usage, boolean mayChoose) {
+    return profiles.profiled(spec, usage, mayChoose);
+  }
+
+  @Override
+  public long longestIntervalNanos(ClientSpec spec) {
+    return profiles.longestIntervalNanos(spec);
+  }
+
+  @Override
+  public int payloadBytesMax(ClientSpec spec) {
+    return profiles.payloadBytesMax(spec);
+  }
+
+  @Override
+  public int firstBeatMillis(int intervalMillis) {
+    // Once for each registration, a few instructions: loops rarely meet here.
+    synchronized (phases) {
+      long nanos = phases.firstBeatNanos(intervalMillis * 1_000_000L, System.nanoTime());
+      return (int) (nanos / 1_000_000);
+    }
+  }
+
+  private Registration registerOn(ClientShard shard, ClientSpec declared, long nowNanos) {
+    ClientSpec spec = shard.shard().pacing().underLoad(declared);
+    SessionAllocator.Given given = sessions.give(shard.shard(), spec);
+    int session = given.session();
+    if (session == 0) {
+      return new Registration.Refused("slot full", RETRY_MILLIS);
+    }
+    int intervalMillis = intervalMillis(spec.intervalNanos());
+    ClientSpec named = spec.withSession(given.current(), intervalMillis * 1_000_000L);
+    int row = shard.shard().register(named, nowNanos);
+    if (row == Shard.NONE) {
+      return new Registration.Refused("node full", 10 * RETRY_MILLIS);
+    }
+    unknown.remove(session);
+    shard.connections().remove(spec.id());
+    if (shard.shard().verdict(row) != Verdict.LEFT) {
+      claims.save(shard, spec.id(), nowNanos);
+    }
+    boolean asDeclared = spec.intervalNanos() == declared.intervalNanos();
+    return new Registration.Accepted(session, asDeclared ? 0 : intervalMillis);
+  }
+
+  @Override
+  public Datagrams datagrams(Context loop) {
+    return new DatagramDispatcher(
+        clients, slotOwners, forwarder, unknown, taker(), clients.on(loop));
+  }
+
+  /** Takes what datagrams say, on the thread of the shard given. */
+  DatagramDispatcher.Taker taker() {
+    return new DatagramDispatcher.Taker() {
+      @Override
+      public void take(ClientShard to, int session, int sequence, boolean bye, long now) {
+        answerNext(session, sequence, takeDatagram(to, session, sequence, bye, now), now);
+      }
+
+      @Override
+      public void taken(ClientShard to, int session, int sequence, int row, long now) {
+        answerNext(session, sequence, answer(to, row, session, sequence, now), now);
+      }
+
+      @Override
+      public void word(ClientShard to, int session, int sequence, byte[] payload, long now) {
+        answerNext(session, sequence, takePayload(to, session, sequence, payload, now), now);
+      }
+
+      @Override
+      public void silent(ClientShard to, int session, int sequence, int millis, long now) {
+        answerNext(session, sequence, takeSilence(to, session, sequence, millis, now), now);
+      }
+    };
+  }
+
+  // Only of clients that beat to this node: others hear from the node that acknowledges them.
+  private void answerNext(int session, int sequence, int taken, long nowNanos) {
+    if (taken == UNKNOWN) {
+      unknown.add(session, nowNanos);
+    } else {
+      tell(session, sequence, taken, nowNanos);
+    }
+  }
+
+  /**
+   * Takes one datagram's beat with a payload on the shard's thread. A repeat changes nothing, so an
+   * old word cannot be played back.
+   *
+   * @return as {@link #takeDatagram}
+   */
+  int takePayload(ClientShard shard, int session, int sequence, byte[] payload, long nowNanos) {
+    int row = SessionAllocator.rowOf(shard.shard(), session);
+    if (row == Shard.NONE) {
+      return takeDatagram(shard, session, sequence, false, nowNanos);
+    }
+    if (shard.shard().onBeat(row, sequence, nowNanos)) {
+      shard.words().put(shard.shard().spec(row).id(), payload, nowNanos);
+    }
+    return answer(shard, row, session, sequence, nowNanos);
+  }
+
+  /**
+   * Takes a client's announcement of silence on the shard's thread. A repeat changes nothing.
+   *
+   * @return 0, or {@link #UNKNOWN} when the session is not known here
+   */
+  int takeSilence(ClientShard shard, int session, int sequence, int millis, long nowNanos) {
+    int row = SessionAllocator.rowOf(shard.shard(), session);
+    if (row == Shard.NONE) {
+      return takeDatagram(shard, session, sequence, false, nowNanos);
+    }
+    long untilNanos = nowNanos + millis * 1_000_000L;
+    if (shard.shard().onQuiet(row, sequence, untilNanos, nowNanos)) {
+      // Whoever takes the client over must not expect it before.
+      claims.save(shard, shard.shard().id(row), nowNanos);
+    }
+    return 0;
+  }
+
+  /**
+   * Takes one datagram's beat or goodbye on the shard's thread.
+   *
+   * @return the interval that the client should be told with its next ack, in milliseconds; 0 to
+   *     say nothing, {@link #UNKNOWN} when it should register again
+   */
+  int takeDatagram(ClientShard shard, int session, int sequence, boolean goodbye, long nowNanos) {
+    int row = SessionAllocator.rowOf(shard.shard(), session);
+    if (row == Shard.NONE) {
+      boolean loading = shard.isLoading(slotOwners.view());
+      if (loading && !goodbye) {
+        shard.earlyBeats().put(session, sequence);
+      }
+      if (loading || slotOwners.isOutdated()) {
+        return 0;
+      }
+      return UNKNOWN;
+    }
+    if (goodbye) {
+      shard.shard().onGoodbye(row, sequence, nowNanos);
+      return 0;
+    }
+    shard.shard().onBeat(row, sequence, nowNanos);
+    return answer(shard, row, session, sequence, nowNanos);
+  }
+
+  /** What {@link #takeDatagram} returns of a client that is known. */
+  private int answer(ClientShard shard, int row, int session, int sequence, long nowNanos) {
+    if (SessionAllocator.isToRenew(session, sequence) || shard.shard().isLost(row, sequence)) {
+      return UNKNOWN;
+    }
+    return toTellMillis(shard, row, nowNanos);
+  }
+
+  /** The interval that a client should be told after a beat, in milliseconds; 0 for nothing. */
+  int toTellMillis(ClientShard shard, int row, long nowNanos) {
+    IntervalAdjuster pacing = shard.shard().pacing();
+    long before = pacing.changes();
+    int millis = pacing.toTellMillis(row);
+    if (pacing.changes() != before) {
+      // Whoever takes the client over has to expect it as late as this node does from now on.
+      claims.save(shard, shard.shard().spec(row).id(), nowNanos);
+    }
+    return millis;
+  }
+
+  /** Has the ack after that of this beat tell a client its new interval; any thread. */
+  void tell(int session, int sequence, int millis, long nowNanos) {
+    if (millis > 0) {
+      told.put(session, sequence, millis, nowNanos);
+    }
+  }
+
+  @Override
+  public int ackIntervalMillis(int session, int sequence) {
+    return told.take(session, sequence);
+  }
+
+  /** Forgets what clients did not come for; call now and then. */
+  void sweep(long nowNanos) {
+    unknown.sweep(nowNanos);
+    told.sweep(nowNanos);
+    claims.sentAway().sweep(nowNanos);
+  }
+
+  @Override
+  public @Nullable String elsewhere(String id) {
+    if (!redirects) {
+      return null;
+    }
+    NodeInfo owner = slotOwners.ownerOf(Slots.slotOf(id));
+    return owner == null || owner.id().equals(slotOwners.selfId()) ? null : owner.tcp().toString();
+  }
+
+  @Override
+  public int intervalMillis(long declaredNanos) {
+    return profiles.intervalMillis(declaredNanos);
+  }
+}

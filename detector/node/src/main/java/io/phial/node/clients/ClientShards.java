@@ -1,0 +1,150 @@
+package io.phial.node.clients;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.Profiles;
+import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.SharedCapacity;
+import io.vertx.core.Context;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The shards of this node. A client's shard follows from its slot, so that everyone finds it
+ * without asking.
+ */
+final class ClientShards {
+  private final List<ClientShard> shards = new ArrayList<>();
+  private final Profiles profiles;
+
+  /**
+   * Creates them; starts nothing.
+   *
+   * @param options of each shard; their limit of clients holds for all together
+   * @param payloadsMax clients whose latest payload is kept, in all shards together
+   * @param queueMax tasks that may wait for each shard
+   */
+  ClientShards(
+      int count,
+      ShardOptions options,
+      int payloadsMax,
+      int queueMax,
+      ClientShard.Sinks sinks,
+      MeterRegistry meters) {
+    this.profiles = options.allProfiles();
+    SharedCapacity places = new Places(options.clientsMax());
+    for (int i = 0; i < count; i++) {
+      int share = Math.max(1, payloadsMax / count);
+      shards.add(new ClientShard(options, places, share, queueMax, sinks, meters));
+    }
+  }
+
+  /** One bound for all: ids do not spread evenly, and no shard is full while others have room. */
+  private static final class Places implements SharedCapacity {
+    private final int max;
+    private final AtomicInteger taken = new AtomicInteger();
+
+    Places(int max) {
+      this.max = max;
+    }
+
+    @Override
+    public boolean take() {
+      if (taken.incrementAndGet() <= max) {
+        return true;
+      }
+      taken.decrementAndGet();
+      return false;
+    }
+
+    @Override
+    public void giveBack() {
+      taken.decrementAndGet();
+    }
+  }
+
+  /** What kinds of clients there are. */
+  Profiles profiles() {
+    return profiles;
+  }
+
+  ClientShard ofSlot(int slot) {
+    return shards.get(indexOfSlot(slot));
+  }
+
+  /** The place of a slot's shard in {@link #all}. */
+  int indexOfSlot(int slot) {
+    return slot % shards.size();
+  }
+
+  ClientShard ofId(String id) {
+    return ofSlot(Slots.slotOf(id));
+  }
+
+  ClientShard ofSession(int session) {
+    return ofSlot(Slots.slotOfSession(session));
+  }
+
+  /** Clients held at the last ticks; any thread. */
+  int size() {
+    return shards.stream().mapToInt(ClientShard::sizeSeen).sum();
+  }
+
+  /** Lengthens intervals when an event loop is busy for more than this share of the time. */
+  void watchLoad(double busyMax) {
+    shards.forEach(shard -> shard.watchLoad(busyMax));
+  }
+
+  /** Tells the meters what is held here and what is held back. */
+  void meter(MeterRegistry meters) {
+    Gauge.builder("phial.clients", this, ClientShards::size).register(meters);
+    Gauge.builder(
+            "phial.load.steps",
+            this,
+            c -> c.shards.stream().mapToInt(ClientShard::loadStepsSeen).max().orElse(0))
+        .register(meters);
+    Gauge.builder(
+            "phial.load.busy",
+            this,
+            c -> c.shards.stream().mapToDouble(ClientShard::busySeen).max().orElse(0))
+        .register(meters);
+    FunctionCounter.builder(
+            "phial.intervals.changed",
+            this,
+            c -> c.shards.stream().mapToLong(ClientShard::intervalsChangedSeen).sum())
+        .register(meters);
+    FunctionCounter.builder(
+            "phial.beats.repeated",
+            this,
+            c -> c.shards.stream().mapToLong(ClientShard::repeatedSeen).sum())
+        .register(meters);
+    FunctionCounter.builder(
+            "phial.verdicts.common.cause.episodes",
+            this,
+            c -> c.shards.stream().mapToLong(ClientShard::commonCausesSeen).sum())
+        .register(meters);
+    FunctionCounter.builder(
+            "phial.verdicts.common.cause.held",
+            this,
+            c -> c.shards.stream().mapToLong(ClientShard::heldBackSeen).sum())
+        .register(meters);
+  }
+
+  /** The shard that runs on an event loop, or null. */
+  @Nullable ClientShard on(Context loop) {
+    for (ClientShard shard : shards) {
+      if (shard.runsOn(loop)) {
+        return shard;
+      }
+    }
+    return null;
+  }
+
+  List<ClientShard> all() {
+    return shards;
+  }
+}

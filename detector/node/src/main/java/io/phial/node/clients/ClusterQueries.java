@@ -1,0 +1,374 @@
+package io.phial.node.clients;
+
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.core.placement.View;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.Verdict;
+import io.phial.core.wire.NodeInfo;
+import io.phial.node.api.ClientRow;
+import io.phial.node.api.ClientsAnswer;
+import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.HealthReport;
+import io.phial.node.api.Json;
+import io.phial.node.api.NodeQueries;
+import io.phial.node.api.NodeRow;
+import io.phial.node.api.NodesAnswer;
+import io.phial.node.api.ViewAnswer;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.ClusterStore;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.MembershipSource;
+import io.phial.node.view.SlotOwners;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers the API from this node's shards and, over the bus, from those of the others. A node that
+ * does not answer in time makes the answer partial, never late.
+ */
+public final class ClusterQueries implements NodeQueries {
+  private static final String CLIENTS = "clients";
+  private static final String CLIENT = "client";
+  private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
+  private static final Class<ClientsAnswer> ANSWER = ClientsAnswer.class;
+
+  /** Up to so many rows are written, read and merged on the loop that has them. */
+  private static final int ROWS_ON_LOOP_MAX = 128;
+
+  private final Vertx vertx;
+  private final SlotOwners slotOwners;
+  private final ClientShards clients;
+  private final ClientPages pages;
+  private final ClusterStore store;
+  private final NodeBus bus;
+  private final MembershipSource members;
+  private final Supplier<SavedNodeState> memory;
+
+  /**
+   * Creates it.
+   *
+   * @param vertx whose workers take what is large
+   */
+  ClusterQueries(
+      Vertx vertx,
+      SlotOwners slotOwners,
+      ClientShards clients,
+      ClusterBackend cluster,
+      MembershipSource members,
+      Supplier<SavedNodeState> memory) {
+    this.vertx = vertx;
+    this.slotOwners = slotOwners;
+    this.clients = clients;
+    this.pages = new ClientPages(clients, slotOwners.selfId());
+    this.store = cluster.store();
+    this.bus = cluster.bus();
+    this.members = members;
+    this.memory = memory;
+  }
+
+  /** Answers the other nodes; call once before the store starts. */
+  void serve() {
+    bus.serve(
+        CLIENTS,
+        body ->
+            localPage(Json.decode(body.getBytes(), ClientsQuery.class))
+                .compose(
+                    answer ->
+                        work(answer.clients().size(), () -> Buffer.buffer(Json.encode(answer)))));
+    bus.serve(
+        CLIENT,
+        body -> localClient(body.toString(StandardCharsets.UTF_8)).compose(ClusterQueries::told));
+  }
+
+  private static Future<Buffer> told(Found found) {
+    ClientRow row = found.row();
+    if (row == null && !found.isWhole()) {
+      return Future.failedFuture("still taking clients over");
+    }
+    return Future.succeededFuture(row == null ? Buffer.buffer() : Buffer.buffer(Json.encode(row)));
+  }
+
+  @Override
+  public Future<NodesAnswer> nodes() {
+    View view = slotOwners.view();
+    int[] slots = slotCounts(view);
+    List<NodeRow> rows = new ArrayList<>();
+    for (Member member : members.all().members()) {
+      rows.add(NodeRow.of(member, slotsOf(view, slots, member.node().id())));
+    }
+    addRemembered(rows);
+    return Future.succeededFuture(
+        new NodesAnswer(
+            slotOwners.selfId(), slotOwners.epoch(), store.isUsable(), members.problems(), rows));
+  }
+
+  /** Nodes that existed before a restart of all and were not heard of since. */
+  private void addRemembered(List<NodeRow> rows) {
+    Set<String> present = rows.stream().map(NodeRow::id).collect(Collectors.toSet());
+    for (SavedNodeState.Row row : memory.get().nodes()) {
+      if (!present.contains(row.node().id())) {
+        boolean over =
+            row.state().equals(MemberState.DEAD.name())
+                || row.state().equals(MemberState.LEFT.name());
+        String state = over ? row.state() : VerdictEvent.UNKNOWN;
+        rows.add(NodeRow.remembered(row.node(), state, row.incarnation()));
+      }
+    }
+    rows.sort(Comparator.comparing(NodeRow::id));
+  }
+
+  @Override
+  public ViewAnswer view() {
+    View view = slotOwners.view();
+    boolean partial =
+        !members.all().majority() || !allAsked() || (view != null && !slotOwners.isConfirmed());
+    if (view == null) {
+      return new ViewAnswer(0, partial, List.of(), List.of());
+    }
+    List<Integer> owners = new ArrayList<>(view.owners().length);
+    for (short owner : view.owners()) {
+      owners.add((int) owner);
+    }
+    List<String> nodes = view.nodes().stream().map(NodeInfo::id).toList();
+    return new ViewAnswer(view.epoch(), partial, nodes, owners);
+  }
+
+  private static int[] slotCounts(@Nullable View view) {
+    int[] counts = new int[view == null ? 0 : view.nodes().size()];
+    if (view != null) {
+      for (short owner : view.owners()) {
+        counts[owner]++;
+      }
+    }
+    return counts;
+  }
+
+  private static int slotsOf(@Nullable View view, int[] counts, String id) {
+    for (int i = 0; i < counts.length; i++) {
+      if (view != null && view.nodes().get(i).id().equals(id)) {
+        return counts[i];
+      }
+    }
+    return 0;
+  }
+
+  @Override
+  public Future<ClientsAnswer> clients(ClientsQuery query) {
+    if (query.local()) {
+      return localPage(query);
+    }
+    List<Future<@Nullable ClientsAnswer>> parts = new ArrayList<>();
+    parts.add(localPage(query).map(answer -> answer));
+    Buffer question = Buffer.buffer(Json.encode(query.asLocal()));
+    for (String peer : peers()) {
+      parts.add(
+          bus.request(peer, CLIENTS, question, PEER_TIMEOUT)
+              .compose(body -> work(query.limit(), () -> Json.decode(body.getBytes(), ANSWER)))
+              .otherwiseEmpty());
+    }
+    if (!allAsked()) {
+      parts.add(Future.succeededFuture(new ClientsAnswer(0, true, List.of())));
+    }
+    return Future.join(parts)
+        .compose(
+            done ->
+                work(
+                    query.limit(),
+                    () -> merge(query, parts.stream().map(Future::result).toList())));
+  }
+
+  /** Clients of this node; partial while it is still taking some over. */
+  private Future<ClientsAnswer> localPage(ClientsQuery query) {
+    View view = slotOwners.view();
+    return Future.all(
+            clients.all().stream()
+                .map(shard -> shard.ask((asked, now) -> asked.isLoading(view)))
+                .toList())
+        .compose(
+            asked -> {
+              boolean isLoading = asked.<Boolean>list().contains(true);
+              return pages
+                  .page(query)
+                  .map(page -> new ClientsAnswer(page.total(), isLoading, page.clients()));
+            });
+  }
+
+  /** What takes as long as the page is large: on a worker, unless the page is small. */
+  private <T> Future<T> work(int rows, Callable<T> task) {
+    if (rows > ROWS_ON_LOOP_MAX) {
+      return vertx.executeBlocking(task, false);
+    }
+    try {
+      return Future.succeededFuture(task.call());
+    } catch (Exception e) {
+      return Future.failedFuture(e);
+    }
+  }
+
+  // The same client may stand on two nodes for a moment while it moves: the one that heard it last
+  // is right.
+  private static ClientsAnswer merge(ClientsQuery query, List<@Nullable ClientsAnswer> answers) {
+    TreeMap<String, ClientRow> rows = new TreeMap<>();
+    long total = 0;
+    long doubles = 0;
+    boolean partial = false;
+    for (ClientsAnswer answer : answers) {
+      if (answer == null) {
+        partial = true;
+        continue;
+      }
+      total += answer.total();
+      partial |= answer.partial();
+      for (ClientRow row : answer.clients()) {
+        ClientRow other = rows.get(row.id());
+        if (other != null) {
+          doubles++;
+        }
+        if (other == null || row.silenceMs() < other.silenceMs()) {
+          rows.put(row.id(), row);
+        }
+      }
+    }
+    return new ClientsAnswer(
+        total - doubles, partial, rows.values().stream().limit(query.limit()).toList());
+  }
+
+  @Override
+  public Future<Optional<ClientRow>> client(String id, boolean local) {
+    return (local ? localClient(id) : find(id)).map(found -> Optional.ofNullable(found.row()));
+  }
+
+  /**
+   * What is known of a client.
+   *
+   * @param row null when nobody who answered knows it
+   * @param isWhole false when a node that may know it, or know it better, did not answer
+   */
+  record Found(@Nullable ClientRow row, boolean isWhole) {
+    private static final Found UNANSWERED = new Found(null, false);
+  }
+
+  /** Asks for a client wherever it is judged. */
+  Future<Found> find(String id) {
+    return localClient(id)
+        .compose(
+            here ->
+                here.row() != null && !isOver(here.row())
+                    ? Future.succeededFuture(here)
+                    : askPeers(id, here));
+  }
+
+  // Who is DEAD or LEFT here may have come back to another node since.
+  private static boolean isOver(ClientRow row) {
+    return row.verdict().equals(Verdict.DEAD.name()) || row.verdict().equals(Verdict.LEFT.name());
+  }
+
+  private Future<Found> askPeers(String id, Found here) {
+    List<Future<Found>> answers = new ArrayList<>();
+    answers.add(Future.succeededFuture(allAsked() ? here : new Found(here.row(), false)));
+    for (String peer : peers()) {
+      answers.add(
+          bus.request(peer, CLIENT, Buffer.buffer(id), PEER_TIMEOUT)
+              .map(ClusterQueries::found)
+              .otherwise(Found.UNANSWERED));
+    }
+    return Future.join(answers).map(done -> best(answers.stream().map(Future::result).toList()));
+  }
+
+  private static Found found(Buffer body) {
+    return new Found(
+        body.length() == 0 ? null : Json.decode(body.getBytes(), ClientRow.class), true);
+  }
+
+  /** Who heard it last is right; who hears it now is so whatever others say. */
+  private static Found best(List<Found> answers) {
+    ClientRow best = null;
+    boolean isWhole = true;
+    for (Found answer : answers) {
+      ClientRow row = answer.row();
+      isWhole &= answer.isWhole();
+      if (row != null && (best == null || row.silenceMs() < best.silenceMs())) {
+        best = row;
+      }
+    }
+    boolean isAlive = best != null && best.verdict().equals(Verdict.ALIVE.name());
+    return new Found(best, isWhole || isAlive);
+  }
+
+  private Future<Found> localClient(String id) {
+    return clients
+        .ofId(id)
+        .ask(
+            (asked, now) -> {
+              int row = asked.shard().rowOf(id);
+              return row == Shard.NONE
+                  ? new Found(null, !asked.isLoading(slotOwners.view()))
+                  : new Found(pages.rowOf(asked, row, now).partial(isPartial(asked, row)), true);
+            });
+  }
+
+  private boolean isPartial(ClientShard shard, int row) {
+    boolean guess = VerdictPublisher.isGuess(shard, row, shard.shard().verdict(row));
+    return slotOwners.footing(members.all()).isPartial(guess);
+  }
+
+  /** The other nodes that can be expected to answer: asking the silent would make all wait. */
+  public List<String> peers() {
+    return members.sharing().members().stream()
+        .filter(m -> m.state() == MemberState.ALIVE || m.state() == MemberState.SUSPECT)
+        .map(m -> m.node().id())
+        .filter(id -> !id.equals(slotOwners.selfId()))
+        .toList();
+  }
+
+  // Before the first view nobody knows whom to ask.
+  private boolean allAsked() {
+    View view = slotOwners.view();
+    List<String> asked = peers();
+    return view != null
+        && view.nodes().stream()
+            .map(NodeInfo::id)
+            .allMatch(id -> id.equals(slotOwners.selfId()) || asked.contains(id));
+  }
+
+  @Override
+  public Future<HealthReport> live() {
+    return Future.all(clients.all().stream().map(shard -> shard.ask((asked, now) -> true)).toList())
+        .map(turned -> new HealthReport(Map.of("shards", HealthReport.OK)));
+  }
+
+  @Override
+  public Future<HealthReport> ready() {
+    Map<String, String> checks = new LinkedHashMap<>();
+    GossipLoop.Snapshot now = members.all();
+    View view = slotOwners.view();
+    boolean member =
+        view != null && view.nodes().stream().anyMatch(n -> n.id().equals(slotOwners.selfId()));
+    // What befalls all nodes alike must not take them all out of service: they still answer beats.
+    // So the store counts only until the first view came from it, and an ill node turns clients
+    // away only while most others are there to take them.
+    boolean others = now.majority();
+    checks.put("view", member ? HealthReport.OK : "this node is not in the view");
+    checks.put("gossip", now.impaired() && others ? "this node cannot judge now" : HealthReport.OK);
+    checks.put("join", now.shutOut() ? "the nodes to join refuse this one" : HealthReport.OK);
+    return Future.succeededFuture(new HealthReport(checks, members.problems()));
+  }
+}

@@ -1,0 +1,103 @@
+package io.phial.node.clients;
+
+import io.phial.core.registry.Verdict;
+import io.phial.node.api.ClientRow;
+import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.HealthReport;
+import io.phial.node.events.EventJournal;
+import io.phial.node.events.StatusFeed;
+import io.phial.node.events.VerdictEvent;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the cluster says about clients: changes from this node's copy of the log, and the present
+ * from queries to all nodes, so that nothing has to be kept twice.
+ */
+final class ClusterStatusFeed implements StatusFeed {
+  private final EventJournal journal;
+  private final ClusterQueries queries;
+
+  ClusterStatusFeed(EventJournal journal, ClusterQueries queries) {
+    this.journal = journal;
+    this.queries = queries;
+  }
+
+  @Override
+  public long position() {
+    return journal.end();
+  }
+
+  @Override
+  public Changes read(long from, int max) {
+    EventJournal.Page page = journal.read(from, max);
+    long missed = page.missed();
+    List<Status> changes = new ArrayList<>(page.items().size());
+    for (EventJournal.Item item : page.items()) {
+      VerdictEvent event = item.event();
+      if (event == null) {
+        missed += item.missed();
+      } else if (event.kind() == VerdictEvent.Kind.CLIENT) {
+        if (item.late()) {
+          // Something newer may have been said of the client already.
+          missed++;
+        } else {
+          changes.add(
+              new Status(
+                  event.id(), event.to(), event.atEpochMillis(), event.phi(), event.reason()));
+        }
+      }
+    }
+    return new Changes(missed, changes, page.next());
+  }
+
+  @Override
+  public Subscription subscribe(Runnable wake) {
+    return journal.subscribe(wake)::close;
+  }
+
+  @Override
+  public Future<Present> page(String after, int limit) {
+    return present(new ClientsQuery(null, limit, after, false));
+  }
+
+  @Override
+  public Future<Present> alive(String prefix) {
+    return present(new ClientsQuery(Verdict.ALIVE, 1, "", false, prefix))
+        .compose(
+            heard ->
+                heard.statuses().isEmpty() && heard.isWhole()
+                    ? present(new ClientsQuery(Verdict.UNKNOWN, 1, "", false, prefix))
+                    : Future.succeededFuture(heard));
+  }
+
+  private Future<Present> present(ClientsQuery query) {
+    return queries
+        .clients(query)
+        .map(
+            answer ->
+                new Present(
+                    answer.clients().stream().map(ClusterStatusFeed::status).toList(),
+                    !answer.partial()));
+  }
+
+  @Override
+  public Future<Present> one(String id) {
+    return queries.find(id).map(found -> new Present(statuses(found.row()), found.isWhole()));
+  }
+
+  private static List<Status> statuses(@Nullable ClientRow row) {
+    return row == null ? List.of() : List.of(status(row));
+  }
+
+  @Override
+  public Future<Boolean> ready() {
+    return queries.ready().map(HealthReport::isOk);
+  }
+
+  private static Status status(ClientRow row) {
+    return new Status(row.id(), row.verdict(), 0, row.phi(), row.reason());
+  }
+}

@@ -1,0 +1,179 @@
+package io.phial.node.clients;
+
+import io.phial.core.placement.Slots;
+import io.phial.core.wire.NodeInfo;
+import io.phial.node.access.BeatSink;
+import io.phial.node.view.SlotOwners;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings the datagrams that one event loop reads to their shards, a batch at a time: to the shard
+ * of the same loop directly, to others by their queues, to other nodes by the forwarder. Nothing is
+ * allocated for a beat of the own shard. Belongs to its event loop.
+ */
+final class DatagramDispatcher implements BeatSink.Datagrams {
+  private static final int BATCH_MAX = 256;
+
+  /** Takes one datagram on its shard's thread. */
+  interface Taker {
+    /** Takes a beat or goodbye. */
+    void take(ClientShard shard, int session, int sequence, boolean goodbye, long nowNanos);
+
+    /** Told after a beat that the shard has taken already. */
+    void taken(ClientShard shard, int session, int sequence, int row, long nowNanos);
+
+    /** Takes a beat with a payload. */
+    void word(ClientShard shard, int session, int sequence, byte[] payload, long nowNanos);
+
+    /** Takes an announcement of silence. */
+    void silent(ClientShard shard, int session, int sequence, int millis, long nowNanos);
+  }
+
+  private final ClientShards clients;
+  private final SlotOwners slotOwners;
+  private final BeatForwarder forwarder;
+  private final PendingReregistrations reregistrations;
+  private final Taker taker;
+  private final @Nullable ClientShard own;
+  private final long[][] batches;
+  private final int[] counts;
+
+  DatagramDispatcher(
+      ClientShards clients,
+      SlotOwners slotOwners,
+      BeatForwarder forwarder,
+      PendingReregistrations reregistrations,
+      Taker taker,
+      @Nullable ClientShard own) {
+    this.clients = clients;
+    this.slotOwners = slotOwners;
+    this.forwarder = forwarder;
+    this.reregistrations = reregistrations;
+    this.taker = taker;
+    this.own = own;
+    this.batches = new long[clients.all().size()][BATCH_MAX];
+    this.counts = new int[batches.length];
+  }
+
+  @Override
+  public boolean beat(int session, int sequence) {
+    add(session, sequence, false);
+    return !reregistrations.tell(session);
+  }
+
+  @Override
+  public boolean beat(int session, int sequence, byte[] payload) {
+    return alone(
+        session,
+        owner -> forwarder.word(owner, session, sequence, payload),
+        (shard, now) -> taker.word(shard, session, sequence, payload, now));
+  }
+
+  @Override
+  public boolean silent(int session, int sequence, int millis) {
+    return alone(
+        session,
+        owner -> forwarder.silence(owner, session, sequence, millis),
+        (shard, now) -> taker.silent(shard, session, sequence, millis, now));
+  }
+
+  // Rare beside bare beats, so they go one by one; behind what has gathered, or they would overtake
+  // the beats before them.
+  private boolean alone(int session, Consumer<NodeInfo> there, ClientShard.Task here) {
+    int slot = Slots.slotOfSession(session);
+    NodeInfo owner = slotOwners.ownerOf(slot);
+    if (owner != null && !owner.id().equals(slotOwners.selfId())) {
+      there.accept(owner);
+    } else if (owner != null) {
+      int index = clients.indexOfSlot(slot);
+      if (counts[index] > 0) {
+        flush(index);
+      }
+      ClientShard shard = clients.all().get(index);
+      if (shard == own) {
+        shard.now(here);
+      } else {
+        shard.offer(here);
+      }
+    }
+    return !reregistrations.tell(session);
+  }
+
+  @Override
+  public void goodbye(int session, int sequence) {
+    add(session, sequence, true);
+  }
+
+  private void add(int session, int sequence, boolean goodbye) {
+    int slot = Slots.slotOfSession(session);
+    NodeInfo owner = slotOwners.ownerOf(slot);
+    if (owner == null) {
+      return;
+    }
+    if (!owner.id().equals(slotOwners.selfId())) {
+      forwarder.add(owner, session, sequence, goodbye);
+      return;
+    }
+    int shard = clients.indexOfSlot(slot);
+    batches[shard][counts[shard]++] =
+        (long) session << 32 | (sequence & 0xFFFFL) << 1 | (goodbye ? 1 : 0);
+    if (counts[shard] == BATCH_MAX) {
+      flush(shard);
+    }
+  }
+
+  @Override
+  public void flush() {
+    for (int shard = 0; shard < counts.length; shard++) {
+      if (counts[shard] > 0) {
+        flush(shard);
+      }
+    }
+  }
+
+  private void flush(int index) {
+    List<ClientShard> shards = clients.all();
+    ClientShard shard = shards.get(index);
+    int count = counts[index];
+    counts[index] = 0;
+    if (shard == own) {
+      shard.now((asked, now) -> take(asked, batches[index], count, now));
+    } else {
+      long[] batch = Arrays.copyOf(batches[index], count);
+      // A batch that finds the queue full is counted there; to its clients it is a lost beat.
+      shard.offer((asked, now) -> take(asked, batch, count, now));
+    }
+  }
+
+  private void take(ClientShard shard, long[] batch, int count, long nowNanos) {
+    BeatBatch beats = shard.beats();
+    for (int i = 0; i < count; i++) {
+      int session = (int) (batch[i] >>> 32);
+      int sequence = (int) (batch[i] >>> 1) & 0xFFFF;
+      boolean goodbye = (batch[i] & 1) != 0;
+      if (!goodbye) {
+        beats.add(session, sequence);
+      }
+      if (goodbye || beats.isFull()) {
+        take(shard, beats, nowNanos);
+      }
+      if (goodbye) {
+        taker.take(shard, session, sequence, true, nowNanos);
+      }
+    }
+    take(shard, beats, nowNanos);
+  }
+
+  private void take(ClientShard shard, BeatBatch beats, long nowNanos) {
+    int unknown = beats.take(shard.shard(), nowNanos);
+    for (int i = 0; i < beats.known(); i++) {
+      taker.taken(shard, beats.knownSession(i), beats.knownSequence(i), beats.row(i), nowNanos);
+    }
+    for (int i = 0; i < unknown; i++) {
+      taker.take(shard, beats.session(i), beats.sequence(i), false, nowNanos);
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package io.phial.node.clients;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.IntervalRequest;
+import io.phial.core.registry.IntervalRule;
+import io.phial.core.registry.Profile;
+import io.phial.core.registry.Profiles;
+import io.phial.core.wire.ClientTraits;
+import io.phial.node.access.BeatSink;
+import io.phial.node.config.NodeConfig;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Chooses at a registration what kind of client it is, and holds the client to what follows from
+ * that: its interval and the length of its payloads. Thread-safe.
+ */
+final class ProfileSelector {
+  private static final int INTERVAL_MILLIS_DEFAULT = 1000;
+  // Of each second of a path's limit, by IntervalRule.
+  private static final int NAT_MILLIS_USED = 900;
+
+  private final NodeConfig.Clients limits;
+  private final Profiles profiles;
+  private final LongAdder unknownProfiles = new LongAdder();
+  private final LongAdder payloadsRefused = new LongAdder();
+
+  ProfileSelector(NodeConfig.Clients limits, Profiles profiles) {
+    this.limits = limits;
+    this.profiles = profiles;
+  }
+
+  /** Tells the meters how often a client named a profile that nobody knows, or said too much. */
+  void meter(MeterRegistry meters) {
+    FunctionCounter.builder("phial.profiles.unknown", unknownProfiles, LongAdder::sum)
+        .register(meters);
+    FunctionCounter.builder("phial.profiles.payloads.refused", payloadsRefused, LongAdder::sum)
+        .register(meters);
+  }
+
+  /**
+   * Gives a client its profile, and the zone that it names.
+   *
+   * @see BeatSink#profiled
+   */
+  ClientSpec profiled(ClientSpec declared, ClientTraits usage, boolean mayChoose) {
+    ClientSpec spec = usage.zone().isEmpty() ? declared : declared.withZone(usage.zone());
+    if (spec.anonymous() && usage.profile().isEmpty()) {
+      return spec;
+    }
+    if (!usage.profile().isEmpty() && profiles.number(usage.profile()) < 0) {
+      unknownProfiles.increment();
+    }
+    int number = profiles.choose(usage.profile(), spec.id());
+    Profile profile = profiles.of(number);
+    int natLimitSeconds = Math.max(0, usage.natLimitSeconds());
+    if (!mayChoose || !profile.isAdaptive()) {
+      // Its limit tells people why it beats as it does.
+      return spec.withProfile(number, spec.intervalNanos())
+          .withTerms(
+              natLimitSeconds == 0
+                  ? IntervalRequest.NONE
+                  : new IntervalRequest(false, false, 0, false, natLimitSeconds));
+    }
+    IntervalRequest terms =
+        new IntervalRequest(
+            true,
+            false,
+            (int) (spec.intervalNanos() / 1_000_000),
+            usage.mode() == ClientTraits.Mode.BACKGROUND,
+            natLimitSeconds(usage));
+    long chosen = IntervalRule.chosenNanos(profile, terms, 0, 0);
+    return spec.withProfile(number, intervalMillis(chosen) * 1_000_000L).withTerms(terms);
+  }
+
+  /** The longest interval of a client's profile; 0 when it has none. */
+  long longestIntervalNanos(ClientSpec spec) {
+    Profile profile = profiles.of(spec.profile());
+    return spec.profile() == 0
+        ? 0
+        : Math.max(profile.intervalNanosMax(), profile.backgroundNanos());
+  }
+
+  // The rule stays below the limit of a path, but nobody may beat more often than all clients may.
+  private int natLimitSeconds(ClientTraits usage) {
+    long secondsMin = limits.intervalMin().toMillis() / NAT_MILLIS_USED + 1;
+    int said = usage.natLimitSeconds();
+    return said <= 0 ? 0 : (int) Math.max(said, secondsMin);
+  }
+
+  /** The longest payload of a client, in bytes. */
+  int payloadBytesMax(ClientSpec spec) {
+    return profiles.of(spec.profile()).payloadBytesMax();
+  }
+
+  /** True when a payload of this many bytes is not too long; counts one that is. */
+  boolean isPayloadWithin(int bytes, ClientSpec spec) {
+    if (bytes <= payloadBytesMax(spec)) {
+      return true;
+    }
+    payloadsRefused.increment();
+    return false;
+  }
+
+  /**
+   * The interval within the bounds that are configured, in milliseconds; 0 or less: the default.
+   */
+  int intervalMillis(long declaredNanos) {
+    long millis = declaredNanos <= 0 ? INTERVAL_MILLIS_DEFAULT : declaredNanos / 1_000_000;
+    long atMost = Math.min(limits.intervalMax().toMillis(), millis);
+    return (int) Math.max(limits.intervalMin().toMillis(), atMost);
+  }
+}

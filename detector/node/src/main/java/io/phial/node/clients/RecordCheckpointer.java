@@ -1,0 +1,117 @@
+package io.phial.node.clients;
+
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import io.phial.node.cluster.ClusterStore;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Writes the records of the living again at a slow pace, in slices, so that a takeover finds
+ * estimates that are not too old and the store heals from losses of its own. A slice is a small
+ * share of the clients, so that neither shard nor store sees a wave. Many clients take longer than
+ * the period: they would cost the store as much as their beats cost this node.
+ */
+final class RecordCheckpointer {
+  private static final int SLICES = 64;
+  private static final double RECORDS_PER_MILLI = 1;
+
+  /** Without clients it only looks whether there are any by now. */
+  private static final long REST_MILLIS = 2_000;
+
+  private final ClientShards clients;
+  private final ClusterStore store;
+  private final String selfId;
+  private int slice;
+  private double credit;
+
+  RecordCheckpointer(ClientShards clients, ClusterStore store, String selfId) {
+    this.clients = clients;
+    this.store = store;
+    this.selfId = selfId;
+  }
+
+  void start(Vertx vertx, Duration period) {
+    arm(vertx, Math.max(1, period.toMillis() / SLICES));
+  }
+
+  private void arm(Vertx vertx, long passMillis) {
+    long millis = clients.size() == 0 ? Math.max(REST_MILLIS, passMillis) : passMillis;
+    vertx.setTimer(
+        millis,
+        id -> {
+          pass(millis);
+          arm(vertx, passMillis);
+        });
+  }
+
+  /** Some time has passed: queues the next slice if this node may write so many records by now. */
+  void pass(long millis) {
+    double price = (double) clients.size() / SLICES;
+    credit += millis * RECORDS_PER_MILLI;
+    if (price > 0 && credit >= price) {
+      credit = 0;
+      step();
+    }
+  }
+
+  /** Queues the next slice. */
+  void step() {
+    slice = (slice + 1) % SLICES;
+    if (store.isUsable()) {
+      int number = slice;
+      clients.all().forEach(shard -> writeSlice(shard, number));
+    }
+  }
+
+  private void writeSlice(ClientShard shard, int number) {
+    shard.offer(
+        (asked, now) -> {
+          List<ClientRecord> records = new ArrayList<>();
+          asked
+              .shard()
+              .forEachRow(
+                  row -> {
+                    if (row % SLICES == number) {
+                      add(records, asked, row, now);
+                    }
+                  });
+          store.putRecords(records);
+        });
+  }
+
+  /** Queues every record now, for a graceful stop; completes when they are queued. */
+  Future<Void> writeAll() {
+    return Future.join(
+            clients.all().stream()
+                .map(
+                    shard ->
+                        shard.ask(
+                            (asked, now) -> {
+                              List<ClientRecord> records = new ArrayList<>();
+                              asked.shard().forEachRow(row -> add(records, asked, row, now));
+                              store.putRecords(records);
+                              return true;
+                            }))
+                .toList())
+        .mapEmpty();
+  }
+
+  // A client whose connection is not here may be at home elsewhere by now: its record belongs to
+  // the node that holds the connection.
+  private void add(List<ClientRecord> records, ClientShard asked, int row, long nowNanos) {
+    ClientRecord record = asked.shard().record(row, selfId, nowNanos, System.currentTimeMillis());
+    ClientSpec spec = record.spec();
+    boolean over = record.verdict() == Verdict.DEAD || record.verdict() == Verdict.LEFT;
+    boolean elsewhere = spec.transport() == Transport.TCP && asked.connection(spec.id()) == null;
+    boolean claimed = asked.claiming().containsKey(spec.id());
+    if (!spec.anonymous() && !over && !elsewhere && !claimed) {
+      records.add(record);
+    }
+  }
+}

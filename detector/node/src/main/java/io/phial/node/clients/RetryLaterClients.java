@@ -1,0 +1,61 @@
+package io.phial.node.clients;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Clients whose connections this node had no room for and told to come back later. Whoever judges
+ * one of them asks before it gives a verdict, and hears that the client lives. Beyond the bound the
+ * one that was sent away first is forgotten, and judged by its silence. Thread-safe.
+ */
+final class RetryLaterClients {
+  private record Wait(long sinceNanos, long untilNanos) {}
+
+  private final int clientsMax;
+  private final Map<String, Wait> clients = new LinkedHashMap<>();
+  private final LongAdder full = new LongAdder();
+
+  RetryLaterClients(int clientsMax) {
+    this.clientsMax = clientsMax;
+  }
+
+  /** Tells the meters how many were forgotten before they were expected back. */
+  void meter(MeterRegistry meters) {
+    FunctionCounter.builder(PendingReregistrations.FULL, full, LongAdder::sum)
+        .tag("table", "retry_later_clients")
+        .register(meters);
+  }
+
+  synchronized void put(String id, int waitMillis, long nowNanos) {
+    clients.remove(id);
+    if (clients.size() >= clientsMax) {
+      Iterator<Wait> first = clients.values().iterator();
+      if (first.next().untilNanos - nowNanos > 0) {
+        full.increment();
+      }
+      first.remove();
+    }
+    clients.put(id, new Wait(nowNanos, nowNanos + waitMillis * 1_000_000L));
+  }
+
+  synchronized ClientLocation of(String id, long nowNanos) {
+    @Nullable Wait wait = clients.get(id);
+    if (wait == null || wait.untilNanos - nowNanos <= 0) {
+      return ClientLocation.UNKNOWN;
+    }
+    return new ClientLocation(
+        false,
+        (int) ((nowNanos - wait.sinceNanos) / 1_000_000),
+        (int) ((wait.untilNanos - nowNanos) / 1_000_000) + 1);
+  }
+
+  /** Forgets those that are expected back by now; call now and then. */
+  synchronized void sweep(long nowNanos) {
+    clients.values().removeIf(wait -> wait.untilNanos - nowNanos <= 0);
+  }
+}

@@ -1,0 +1,170 @@
+package io.phial.node.clients;
+
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.NodeInfo;
+import io.phial.node.access.BeatSink.Registration;
+import io.phial.node.access.SessionlessBeatSink;
+import io.phial.node.view.SlotOwners;
+import io.vertx.core.Future;
+
+/**
+ * Takes beats that name their client each time, at the owner of its slot. To the judge they are
+ * datagrams without a counter: where they arrive says nothing about the client. Thread-safe.
+ */
+final class SessionlessBeats implements SessionlessBeatSink {
+  private static final int RETRY_MILLIS = 5000;
+
+  private final ClientShards clients;
+  private final SlotOwners slotOwners;
+  private final ClientRouter clientRouter;
+
+  SessionlessBeats(ClientShards clients, SlotOwners slotOwners, ClientRouter clientRouter) {
+    this.clients = clients;
+    this.slotOwners = slotOwners;
+    this.clientRouter = clientRouter;
+  }
+
+  @Override
+  public ClientSpec profiled(ClientSpec spec, ClientTraits usage, boolean mayChoose) {
+    return clientRouter.profiled(spec, usage, mayChoose);
+  }
+
+  @Override
+  public int payloadBytesMax(ClientSpec spec) {
+    return clientRouter.payloadBytesMax(spec);
+  }
+
+  @Override
+  public Owner ownerOf(String id) {
+    NodeInfo owner = slotOwners.ownerOf(Slots.slotOf(id));
+    if (owner == null) {
+      return new Owner.Nobody();
+    }
+    return owner.id().equals(slotOwners.selfId())
+        ? new Owner.Here()
+        : new Owner.There(owner.id(), owner.http());
+  }
+
+  @Override
+  public Future<Registration> beat(ClientSpec spec, String protocol, byte[] payload) {
+    return clients.ofId(spec.id()).ask((shard, now) -> take(shard, spec, protocol, payload, now));
+  }
+
+  private Registration take(
+      ClientShard shard, ClientSpec spec, String protocol, byte[] payload, long nowNanos) {
+    int row = shard.shard().rowOf(spec.id());
+    int toTellMillis = 0;
+    if (row != Shard.NONE && isKnown(shard, row, spec)) {
+      shard.shard().onBeat(row, -1, nowNanos);
+      toTellMillis = clientRouter.toTellMillis(shard, row, nowNanos);
+    } else {
+      Registration.Refused later =
+          isNew(shard, row) ? clientRouter.refuseNewcomer(spec.id()) : null;
+      if (later != null) {
+        return later;
+      }
+      if (!register(shard, spec, nowNanos)) {
+        return new Registration.Refused("node full", RETRY_MILLIS);
+      }
+    }
+    note(shard, spec.id(), protocol, payload, nowNanos);
+    return new Registration.Accepted(
+        0, toTellMillis > 0 ? toTellMillis : chosenMillis(shard.shard(), spec));
+  }
+
+  /** What the node chose for a client to keep; 0 for who keeps what it declares. */
+  private static int chosenMillis(Shard shard, ClientSpec spec) {
+    if (!spec.terms().chosen()) {
+      return 0;
+    }
+    int row = shard.rowOf(spec.id());
+    // The pace of who does not do as it is told is no advice.
+    long nanos = shard.isFoundOut(row) ? spec.intervalNanos() : shard.spec(row).intervalNanos();
+    return (int) (nanos / 1_000_000);
+  }
+
+  // While clients are being loaded, one that is not here yet may be among them: sent away, it would
+  // be missed as soon as it is here.
+  private boolean isNew(ClientShard shard, int row) {
+    return row == Shard.NONE
+        ? !shard.isLoading(slotOwners.view())
+        : shard.shard().verdict(row) == Verdict.LEFT;
+  }
+
+  // A connection's client stays one: the request is a further sign of its life.
+  private static boolean isKnown(ClientShard shard, int row, ClientSpec spec) {
+    if (shard.shard().verdict(row) == Verdict.LEFT) {
+      return false;
+    }
+    ClientSpec known = shard.shard().spec(row);
+    // Who repeats an interval that it does not keep is not judged by it anew with every beat.
+    // Nor is who repeats what its interval was chosen from: it was told another one since.
+    boolean sameInterval =
+        spec.terms().chosen()
+            ? spec.terms().equals(known.terms())
+            : spec.intervalNanos() == 0
+                || spec.intervalNanos() == known.intervalNanos()
+                || shard.shard().isFoundOut(row);
+    boolean isAt = shard.connection(spec.id()) != null || known.transport() == Transport.UDP;
+    boolean sameProfile = spec.profile() == known.profile();
+    return isAt && sameInterval && sameProfile && spec.incarnation() <= known.incarnation();
+  }
+
+  private boolean register(ClientShard shard, ClientSpec spec, long nowNanos) {
+    ClientSpec paced = shard.shard().pacing().underLoad(spec);
+    if (shard.shard().register(paced, nowNanos) == Shard.NONE) {
+      return false;
+    }
+    ConnectedClient before = shard.connections().remove(spec.id());
+    if (before != null) {
+      before.takenOver();
+    }
+    clientRouter.claims().save(shard, spec.id(), nowNanos);
+    return true;
+  }
+
+  private static void note(
+      ClientShard shard, String id, String protocol, byte[] payload, long nowNanos) {
+    LatestPayloads.Word last = shard.words().of(id);
+    if (payload.length > 0 || last == null) {
+      shard.words().put(id, protocol, payload, nowNanos);
+    }
+  }
+
+  @Override
+  public Future<Boolean> silent(String id, int millis) {
+    return clients
+        .ofId(id)
+        .ask(
+            (shard, now) -> {
+              int row = shard.shard().rowOf(id);
+              if (row == Shard.NONE) {
+                return false;
+              }
+              shard.shard().onQuiet(row, -1, now + millis * 1_000_000L, now);
+              // Whoever takes the client over must not expect it before.
+              clientRouter.claims().save(shard, id, now);
+              return true;
+            });
+  }
+
+  @Override
+  public Future<Boolean> goodbye(String id) {
+    return clients
+        .ofId(id)
+        .ask(
+            (shard, now) -> {
+              int row = shard.shard().rowOf(id);
+              if (row == Shard.NONE) {
+                return false;
+              }
+              shard.shard().onGoodbye(row, now);
+              return true;
+            });
+  }
+}

@@ -1,0 +1,90 @@
+package io.phial.node.cluster;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.util.NetUtil;
+import io.phial.core.wire.CurrentKeyRing;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.KeyRing;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.ViewStoreKind;
+import io.phial.node.gossip.GossipSeal;
+import io.vertx.core.Vertx;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The store and the bus that the configuration asks for.
+ *
+ * @param store view and records
+ * @param bus rare messages between nodes
+ * @param keys seal what nodes tell each other, here as in gossip; null without any seal
+ */
+public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentKeyRing keys) {
+  /**
+   * Creates them; opens nothing.
+   *
+   * @param incarnation this node's one in gossip, asked whenever it joins
+   * @param isKnown true for the gossip address of a node that this one has heard
+   */
+  public static ClusterBackend of(
+      NodeConfig config,
+      LongSupplier incarnation,
+      Predicate<Endpoint> isKnown,
+      Vertx vertx,
+      MeterRegistry meters) {
+    String id = config.node().id();
+    KeyRing ring = config.gossip().keys();
+    CurrentKeyRing keys = ring == null ? null : new CurrentKeyRing(ring, () -> GossipSeal.salt(id));
+
+    if (config.cluster().view() == ViewStoreKind.EMBEDDED) {
+      SingleNodeCluster embedded =
+          new SingleNodeCluster(
+              id, vertx, config.clients().max(), config.events().capacity(), meters);
+      return new ClusterBackend(embedded, embedded, keys);
+    }
+    HazelcastCluster hazelcast =
+        new HazelcastCluster(
+            options(config),
+            incarnation,
+            member -> isKnown.test(gossipOf(member, distance(config))),
+            vertx,
+            keys,
+            meters);
+    return new ClusterBackend(hazelcast, hazelcast, keys);
+  }
+
+  /** Ports of one node keep the same distance on all nodes. */
+  static Endpoint gossipOf(InetSocketAddress member, int distance) {
+    int port = member.getPort() - distance;
+    return new Endpoint(NetUtil.toAddressString(member.getAddress()), port);
+  }
+
+  private static ClusterOptions options(NodeConfig config) {
+    return new ClusterOptions(
+        config.node().id(),
+        config.cluster().name(),
+        config.node().advertise(),
+        config.hazelcast().port(),
+        config.hazelcast().busPort(),
+        members(config),
+        config.cluster().operationTimeout(),
+        config.cluster().startTimeout(),
+        config.events().capacity(),
+        config.clients().deadRetention());
+  }
+
+  /** All nodes have their Hazelcast port at the same distance from their gossip port. */
+  private static int distance(NodeConfig config) {
+    return config.hazelcast().port() - config.gossip().port();
+  }
+
+  private static List<String> members(NodeConfig config) {
+    int distance = distance(config);
+    return config.cluster().join().stream()
+        .map(node -> new Endpoint(node.host(), node.port() + distance).toString())
+        .toList();
+  }
+}

@@ -1,0 +1,45 @@
+package io.phial.node.cluster;
+
+import com.hazelcast.nio.serialization.DataSerializableFactory;
+import com.hazelcast.nio.serialization.IdentifiedDataSerializable;
+
+/**
+ * Creates the few objects of ours that travel between Hazelcast members, by number, so that no
+ * class name and no Java serialisation is involved. Numbers are for ever; a new one needs all
+ * members to know it before it is sent.
+ */
+final class SerializableFactory implements DataSerializableFactory {
+  static final int FACTORY = 0x50484941;
+  static final int VIEW_SWAP = 1;
+  static final int RECORD_FILTER = 2;
+  static final int MERGE_POLICY = 3;
+  static final int VALUE_SWAP = 4;
+  static final int VIEW_EPOCH = 5;
+
+  private final ClusterSeal seal;
+
+  /** An object that this factory creates. */
+  interface Identified extends IdentifiedDataSerializable {
+    @Override
+    default int getFactoryId() {
+      return FACTORY;
+    }
+  }
+
+  SerializableFactory(ClusterSeal seal) {
+    this.seal = seal;
+  }
+
+  @Override
+  @SuppressWarnings("NullAway") // Hazelcast takes null for "not mine"
+  public IdentifiedDataSerializable create(int typeId) {
+    return switch (typeId) {
+      case VIEW_SWAP -> new ViewCompareAndSet();
+      case RECORD_FILTER -> new RecordFilter(seal);
+      case MERGE_POLICY -> new HigherVersionMergePolicy();
+      case VALUE_SWAP -> new ResealEntryProcessor();
+      case VIEW_EPOCH -> new ViewEpochReader();
+      default -> throw new IllegalArgumentException("typeId must be 1 to 5, was " + typeId);
+    };
+  }
+}

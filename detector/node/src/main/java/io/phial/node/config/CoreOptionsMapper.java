@@ -1,0 +1,48 @@
+package io.phial.node.config;
+
+import io.phial.core.member.MemberOptions;
+import io.phial.core.registry.ShardOptions;
+
+/** Settings as the core takes them; the only place that knows both. */
+public final class CoreOptionsMapper {
+  private static final long TICK_NANOS = 10_000_000;
+  private static final long STALL_NANOS = 250_000_000;
+  private static final long UNDECLARED_INTERVAL_NANOS = 30_000_000_000L;
+
+  private CoreOptionsMapper() {}
+
+  /**
+   * The options of one shard. Profiles keep to the bounds that hold for the intervals of all
+   * clients.
+   *
+   * @param clients the node's settings; all shards together share its limit of clients
+   */
+  public static ShardOptions shard(NodeConfig.Clients clients) {
+    long shortest = clients.intervalMin().toNanos();
+    long longest = clients.intervalMax().toNanos();
+    return new ShardOptions(
+            clients.max(),
+            TICK_NANOS,
+            STALL_NANOS,
+            clients.suspectPhi(),
+            clients.deadPhi(),
+            clients.graceIntervals(),
+            clients.graceMin().toNanos(),
+            clients.reconnectGrace().toNanos(),
+            UNDECLARED_INTERVAL_NANOS,
+            clients.deadRetention().toNanos())
+        .withProfiles(
+            clients.profiles().stream().map(profile -> profile.within(shortest, longest)).toList());
+  }
+
+  /** The options of the membership. */
+  public static MemberOptions member(NodeConfig.Members members) {
+    return new MemberOptions(
+        members.tick().toNanos(),
+        members.interval().toNanos(),
+        members.observers(),
+        members.suspectPhi(),
+        2 * members.suspectPhi(),
+        members.stability().toNanos());
+  }
+}

@@ -1,0 +1,166 @@
+package io.phial.node.config;
+
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Profile;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The options of profiles, {@code profiles.<name>.<key>}: those of the four that are always there,
+ * and of further ones that {@code profiles.custom} names. A further one begins with the defaults of
+ * {@code service}.
+ */
+final class ProfileSettings {
+  static final String PREFIX = "profiles.";
+  static final String MODEL = "service";
+
+  /** Names of the profiles that are always there, by number from 1 on. */
+  static final List<String> NAMES = List.of("game", MODEL, "im", "iot");
+
+  static final int CUSTOM_MAX = ClientSpec.PROFILE_MAX - NAMES.size();
+
+  private static final int IDS_MAX = 32;
+
+  /** One key: its kind, and its default in each of {@link #NAMES}. */
+  record Key<T>(String name, ValueType<T> kind, List<String> defaults, String help) {}
+
+  /** All keys in the order of their declaration. */
+  static final List<Key<?>> KEYS = new ArrayList<>();
+
+  static final Key<Duration> INTERVAL_MIN =
+      key(
+          "interval-min",
+          ValueTypes.duration("10ms", "1d"),
+          List.of("250ms", "500ms", "20s", "1m"),
+          "Shortest interval that clients are told; 50 ms is the floor. Longer: less "
+              + "load. Shorter: faster detection.");
+  static final Key<Duration> INTERVAL_MAX =
+      key(
+          "interval-max",
+          ValueTypes.duration("10ms", "1d"),
+          List.of("2s", "10s", "5m", "1h"),
+          "Longest foreground interval. Longer: saves battery. Shorter: faster " + "detection.");
+  static final Key<Duration> DETECTION_TARGET =
+      key(
+          "detection-target",
+          ValueTypes.duration("100ms", "7d"),
+          List.of("4s", "6s", "4m", "20m"),
+          "Wanted time from the last heartbeat to DEAD; sets the interval of clients "
+              + "that declare none. Longer: less load. Shorter: faster detection.");
+  static final Key<Double> SUSPECT_PHI =
+      key(
+          "suspect-phi",
+          ValueTypes.decimal(1, 16),
+          List.of("3", "4", "4", "4"),
+          "Threshold of SUSPECT. Higher: fewer false alarms. Lower: faster detection.");
+  static final Key<Double> DEAD_PHI =
+      key(
+          "dead-phi",
+          ValueTypes.decimal(1, 1000),
+          List.of("8", "8", "8", "8"),
+          "Threshold of DEAD. Higher: slow clients survive. Lower: faster detection.");
+  static final Key<Double> MISSED_MIN =
+      key(
+          "missed-beats-min",
+          ValueTypes.decimal(1, 1000),
+          List.of("3", "4", "3", "3"),
+          "Fewest silent intervals before DEAD. More: tolerates pauses. Fewer: faster "
+              + "detection.");
+  static final Key<Duration> SILENCE_MIN =
+      key(
+          "silence-min",
+          ValueTypes.duration("0s", "1d"),
+          List.of("1s", "2s", "10s", "10s"),
+          "Shortest silence before DEAD. Longer: tolerates pauses. Shorter: faster "
+              + "detection.");
+  static final Key<Duration> BACKGROUND =
+      key(
+          "background-interval",
+          ValueTypes.duration("0s", "1d"),
+          List.of("30s", "0s", "4m", "0s"),
+          "Interval in the background, 0s for no change. Longer: saves battery. "
+              + "Shorter: faster detection.");
+  static final Key<Integer> PAYLOAD_MAX =
+      key(
+          "payload-bytes-max",
+          ValueTypes.integer(0, 4096),
+          List.of("64", "256", "256", "256"),
+          "Longest payload. Higher: clients can report more. Lower: less memory.");
+  static final Key<Integer> LOAD_PRIORITY =
+      key(
+          "load-priority",
+          ValueTypes.integer(0, 7),
+          List.of("2", "1", "0", "0"),
+          "Overload steps before its intervals are doubled. Higher: other profiles slow"
+              + " down first. Lower: this one does.");
+  static final Key<List<String>> IDS =
+      key(
+          "ids",
+          ValueTypes.prefixes(IDS_MAX),
+          List.of("", "", "", ""),
+          "Clients that name no profile get this one if their id has one of these " + "prefixes.");
+
+  private ProfileSettings() {}
+
+  private static <T> Key<T> key(
+      String name, ValueType<T> kind, List<String> defaults, String help) {
+    Key<T> key = new Key<>(name, kind, defaults, help);
+    KEYS.add(key);
+    return key;
+  }
+
+  /** The options of one profile. */
+  static List<Setting<?>> of(String profile) {
+    return KEYS.stream().<Setting<?>>map(key -> option(profile, key)).toList();
+  }
+
+  static <T> Setting<T> option(String profile, Key<T> key) {
+    int known = NAMES.indexOf(profile);
+    String defaultText = key.defaults().get(known < 0 ? NAMES.indexOf(MODEL) : known);
+    return new Setting<>(PREFIX + profile + "." + key.name(), key.kind(), defaultText);
+  }
+
+  /** The option of a further profile by this name, whether or not the profile is listed. */
+  static Optional<Setting<?>> byName(String name) {
+    String profile = profileOf(name);
+    if (!Profile.isName(profile)) {
+      return Optional.empty();
+    }
+    return of(profile).stream().filter(option -> option.name().equals(name)).findFirst();
+  }
+
+  /** The profile that the name of an option speaks of, or an empty text. */
+  static String profileOf(String name) {
+    int dot = name.lastIndexOf('.');
+    return name.startsWith(PREFIX) && dot > PREFIX.length()
+        ? name.substring(PREFIX.length(), dot)
+        : "";
+  }
+
+  /** True for the name of a profile that is not there by itself. */
+  static boolean isCustom(String profile) {
+    return Profile.isName(profile)
+        && !NAMES.contains(profile)
+        && !profile.equals(Profile.DEFAULT_NAME)
+        && !profile.equals("custom");
+  }
+
+  /** Reads one profile from values that each passed their own bound. */
+  static Profile read(String name, ConfigRules values) {
+    return new Profile(
+        name,
+        values.of(option(name, INTERVAL_MIN)).toNanos(),
+        values.of(option(name, INTERVAL_MAX)).toNanos(),
+        values.of(option(name, DETECTION_TARGET)).toNanos(),
+        values.of(option(name, SUSPECT_PHI)),
+        values.of(option(name, DEAD_PHI)),
+        values.of(option(name, MISSED_MIN)),
+        values.of(option(name, SILENCE_MIN)).toNanos(),
+        values.of(option(name, BACKGROUND)).toNanos(),
+        values.of(option(name, PAYLOAD_MAX)),
+        values.of(option(name, LOAD_PRIORITY)),
+        values.of(option(name, IDS)));
+  }
+}

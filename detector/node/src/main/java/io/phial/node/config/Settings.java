@@ -1,0 +1,337 @@
+package io.phial.node.config;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Declares every setting of a node, once. Its flag, environment name, validation, help and row in
+ * {@code docs/configuration.md} all come from here. Profile fields are in {@link ProfileSettings}.
+ */
+public final class Settings {
+  /** What the environment names of all options begin with. */
+  public static final String ENVIRONMENT_PREFIX = "PHIAL_";
+
+  private static final int TYPOS_MAX = 2;
+  static final int HOSTS_MAX = 64;
+  static final int TARGETS_MAX = 10_000;
+
+  // Declared before the options: they enter it as they are created.
+  private static final List<Setting<?>> OPTIONS = new ArrayList<>();
+
+  /** This node's own name. */
+  public static final Setting<String> NODE_ID =
+      option("node.id", ValueTypes.label(1, 64), HostName.find())
+          .alias("--id")
+          .help(
+              "Unique name of this node. Use one that survives restarts, such as a "
+                  + "StatefulSet's pod name.");
+
+  static final Setting<String> NODE_ZONE =
+      option("node.zone", ValueTypes.label(0, 64), "")
+          .alias("--zone")
+          .help(
+              "Failure domain. Set: observers and takeovers are spread over zones. Empty: "
+                  + "losing a rack may silence all observers of a node.");
+  static final Setting<Integer> NODE_CAPACITY =
+      option("node.capacity", ValueTypes.integer(1, 1000), "100")
+          .help("Weight relative to other nodes. Higher: more clients here. Lower: fewer.");
+  static final Setting<String> NODE_BIND =
+      option("node.bind", ValueTypes.address(false), "127.0.0.1")
+          .alias("--bind")
+          .help(
+              "Address to listen on. A wildcard needs `node.advertise`, and UDP replies may"
+                  + " then come from another address, which some firewalls drop.");
+  static final Setting<String> NODE_ADVERTISE =
+      option("node.advertise", ValueTypes.address(true), "")
+          .alias("--advertise")
+          .help("Address that others use to reach this node. Empty: `node.bind`.");
+  static final Setting<Integer> NODE_EVENT_LOOPS =
+      option("node.event-loops", ValueTypes.integer(0, 64), "0")
+          .help(
+              "Threads that judge clients, 0 for one per processor. More: more heartbeats "
+                  + "per second. Fewer: less memory. One is enough for 100,000 clients.");
+  static final Setting<Boolean> NODE_NATIVE_TRANSPORT =
+      option("node.native-transport", ValueTypes.truth(), "true")
+          .help("Use epoll where it loads. Turn it off where native code is forbidden.");
+  static final Setting<Duration> NODE_STOP_TIMEOUT =
+      option("node.stop-timeout", ValueTypes.duration("1s", "60s"), "10s")
+          .help(
+              "Time limit of a graceful stop. Longer: more time to hand over. Shorter: "
+                  + "exits sooner. Keep it below the supervisor's grace period.");
+
+  static final Setting<String> NODE_DATA_DIR =
+      option("node.data-dir", ValueTypes.path(), "")
+          .help(
+              "Directory for this node's snapshots. Empty: restarting all nodes at once "
+                  + "forgets the clients.");
+
+  static final Setting<String> CLUSTER_NAME =
+      option("cluster.name", ValueTypes.label(1, 64), "phial")
+          .alias("--cluster")
+          .help("Name of the cluster. Nodes ignore traffic from other clusters.");
+  static final Setting<List<String>> JOIN =
+      option("join", ValueTypes.hosts(HOSTS_MAX), "")
+          .help(
+              "Nodes to find the cluster by; may include this one. A name stands for all "
+                  + "its addresses. Add a gossip port only if it differs from this node's; "
+                  + "`hazelcast.port` must then differ by as much.");
+  static final Setting<ViewStoreKind> CLUSTER_VIEW =
+      option("cluster.view", ValueTypes.choice(ViewStoreKind.class), "auto")
+          .alias("--view")
+          .help(
+              "Where shared state lives. `embedded` saves about 45 MiB, but no node takes "
+                  + "over another's clients. `auto` means `hazelcast` if `join` is set; set "
+                  + "`hazelcast` on a first node that has no `join`.");
+  static final Setting<Duration> CLUSTER_CHECKPOINT =
+      option("cluster.checkpoint", ValueTypes.duration("1s", "10m"), "10s")
+          .help(
+              "How often client statistics and snapshots are saved. Longer: less traffic. "
+                  + "Shorter: fresher data after a takeover or restart.");
+
+  static final Setting<Integer> GOSSIP_PORT =
+      option("gossip.port", ValueTypes.integer(1, 65535), "7946")
+          .help("UDP and TCP port for other nodes.");
+  static final Setting<SealKind> GOSSIP_SEAL =
+      option("gossip.seal", ValueTypes.choice(SealKind.class), "sealed")
+          .help(
+              "Encryption between nodes. `sealed` requires AES-GCM. For migration, `mixed` "
+                  + "encrypts but also accepts plain text. `plain` protects nothing.");
+  static final Setting<String> GOSSIP_KEYS =
+      option("gossip.keys", ValueTypes.keys(), "")
+          .secret()
+          .help(
+              "Keys and cluster id from `phial keygen`, the same on all nodes. The first "
+                  + "key encrypts; all decrypt. Needed when `join` names other nodes.");
+  static final Setting<String> GOSSIP_KEYS_FILE =
+      option("gossip.keys-file", ValueTypes.path(), "")
+          .help("File to use instead of `gossip.keys`. It is reloaded every 5 s.");
+
+  static final Setting<Integer> HAZELCAST_PORT =
+      option("hazelcast.port", ValueTypes.integer(1, 65535), "5701")
+          .help("TCP port of Hazelcast. It has no TLS: open it to nodes only.");
+  static final Setting<Integer> HAZELCAST_BUS_PORT =
+      option("hazelcast.bus-port", ValueTypes.integer(0, 65535), "0")
+          .help("TCP port of the event bus. Fix it if a firewall separates the nodes.");
+
+  static final Setting<Integer> TCP_PORT =
+      option("tcp.port", ValueTypes.integer(0, 65535), "7070").help("Port for TCP heartbeats.");
+  static final Setting<Integer> TCP_TLS_PORT =
+      option("tcp.tls-port", ValueTypes.port(), "off")
+          .help("Port for TCP heartbeats over TLS. Needs `tls.cert` and `tls.key`.");
+  static final Setting<Integer> UDP_PORT =
+      option("udp.port", ValueTypes.integer(0, 65535), "7070").help("Port for UDP heartbeats.");
+
+  static final Setting<Integer> HTTP_PORT =
+      option("http.port", ValueTypes.integer(0, 65535), "8080").help("Port of the HTTP API.");
+  static final Setting<Integer> HTTP_TLS_PORT =
+      option("http.tls-port", ValueTypes.port(), "off")
+          .help("Port of the HTTP API over TLS. Needs `tls.cert` and `tls.key`.");
+  static final Setting<Duration> HTTP_QUERY_TIMEOUT =
+      option("http.query-timeout", ValueTypes.duration("100ms", "30s"), "3s")
+          .help(
+              "Time until a query fails with 503. Longer: complete answers while a node "
+                  + "hangs. Shorter: callers wait less.");
+  static final Setting<Duration> HTTP_EVENT_KEEP_ALIVE =
+      option("http.event-keep-alive", ValueTypes.duration("100ms", "5m"), "15s")
+          .help(
+              "Time between comments on a quiet event stream. Longer: less traffic. "
+                  + "Shorter: proxies keep it open and readers notice a broken one sooner.");
+
+  static final Setting<Integer> HEALTH_PORT =
+      option("health.port", ValueTypes.integer(0, 65535), "0")
+          .help("Extra port for `/livez`, `/readyz` and `/metrics` only. 0 opens none.");
+  static final Setting<Integer> WEBSOCKET_PORT =
+      option("websocket.port", ValueTypes.port(), "off")
+          .help("Port for WebSocket clients, such as 7071.");
+  static final Setting<Integer> WEBSOCKET_TLS_PORT =
+      option("websocket.tls-port", ValueTypes.port(), "off")
+          .help("Port for WebSocket over TLS. Needs `tls.cert` and `tls.key`.");
+
+  static final Setting<Integer> MQTT_PORT =
+      option("mqtt.port", ValueTypes.port(), "off").help("Port for MQTT clients, usually 1883.");
+  static final Setting<Integer> MQTT_TLS_PORT =
+      option("mqtt.tls-port", ValueTypes.port(), "off")
+          .help("Port for MQTT over TLS. Needs `tls.cert` and `tls.key`.");
+
+  static final Setting<Integer> GRPC_PORT =
+      option("grpc.port", ValueTypes.port(), "off")
+          .help("Port of the gRPC health service, such as 9090.");
+
+  static final Setting<String> TLS_CERT =
+      option("tls.cert", ValueTypes.path(), "")
+          .help("PEM file with the certificate chain. It is reloaded every 10 s.");
+  static final Setting<String> TLS_KEY =
+      option("tls.key", ValueTypes.path(), "").help("PEM file with the private key (PKCS #8).");
+
+  static final Setting<List<ProbeTarget>> PROBE_TARGETS =
+      option("probe.targets", ValueTypes.targets(TARGETS_MAX), "")
+          .help(
+              "Services to probe because they send no heartbeats. Example: `db-1 "
+                  + "tcp://10.0.0.5:5432 interval=2s`. Give all nodes the same list.");
+
+  static final Setting<Duration> MEMBER_INTERVAL =
+      option("member.interval", ValueTypes.duration("20ms", "60s"), "500ms")
+          .help(
+              "Time between heartbeats of a node. Longer: less traffic. Shorter: a hang is "
+                  + "found sooner, in about three intervals.");
+  static final Setting<Integer> MEMBER_OBSERVERS =
+      option("member.observers", ValueTypes.integer(2, 16), "4")
+          .help("How many nodes watch each node. More: surer verdicts. Fewer: less traffic.");
+  static final Setting<Double> MEMBER_SUSPECT_PHI =
+      option("member.suspect-phi", ValueTypes.decimal(0.5, 16), "2.5")
+          .help(
+              "Phi at which an observer suspects a node. UNREACHABLE needs a combined phi "
+                  + "of twice this. Higher: fewer false alarms. Lower: faster detection.");
+  static final Setting<Duration> MEMBER_STABILITY =
+      option("member.stability", ValueTypes.duration("100ms", "1h"), "3s")
+          .help(
+              "How long a node is UNREACHABLE before it is DEAD. Longer: a paused node "
+                  + "stays a member. Shorter: its clients are taken over sooner.");
+
+  static final Setting<Integer> CLIENTS_MAX =
+      option("clients.max", ValueTypes.integer(1, 50_000_000), "1000000")
+          .help(
+              "Most clients on this node. Higher: room for more, at 64 bytes plus the name "
+                  + "each. Lower: a flood cannot exhaust the heap.");
+  static final Setting<Double> CLIENTS_SUSPECT_PHI =
+      option("clients.suspect-phi", ValueTypes.decimal(1, 16), "4")
+          .help(
+              "Threshold of SUSPECT. About one heartbeat in 10^phi causes a false alarm. "
+                  + "Higher: fewer false alarms. Lower: faster detection.");
+  static final Setting<Double> CLIENTS_DEAD_PHI =
+      option("clients.dead-phi", ValueTypes.decimal(1, 1000), "8")
+          .help(
+              "Threshold of DEAD, at least that of SUSPECT. Higher: slow clients survive. "
+                  + "Lower: faster detection.");
+  static final Setting<Double> CLIENTS_GRACE_INTERVALS =
+      option("clients.grace-intervals", ValueTypes.decimal(1, 1000), "4")
+          .help(
+              "Fewest silent intervals before DEAD. More: tolerates pauses. Fewer: faster "
+                  + "detection.");
+  static final Setting<Duration> CLIENTS_GRACE_MIN =
+      option("clients.grace-min", ValueTypes.duration("0s", "1h"), "2s")
+          .help(
+              "Shortest silence before DEAD. Longer: tolerates network pauses. Shorter: "
+                  + "faster detection at short intervals.");
+  static final Setting<Duration> CLIENTS_RECONNECT_GRACE =
+      option("clients.reconnect-grace", ValueTypes.duration("0s", "1h"), "3s")
+          .help(
+              "Time a named client has to reconnect. It is SUSPECT meanwhile. Longer: "
+                  + "tolerates restarts and roaming. Shorter: crashes are found sooner.");
+  static final Setting<Boolean> CLIENTS_REDIRECT =
+      option("clients.redirect", ValueTypes.truth(), "true")
+          .help(
+              "Tell connected clients which node to use. Turn it off behind a load balancer"
+                  + " or NAT, where clients cannot reach the nodes' own addresses.");
+  static final Setting<Duration> CLIENTS_DEAD_RETENTION =
+      option("clients.dead-retention", ValueTypes.duration("0s", "7d"), "10m")
+          .help(
+              "How long a DEAD or LEFT client stays listed. Longer: more history. Shorter: "
+                  + "less memory.");
+  static final Setting<Integer> CLIENTS_REGISTRATIONS_MAX =
+      option("clients.registrations-per-second-max", ValueTypes.integer(1, 1_000_000), "5000")
+          .help(
+              "UDP and HTTP registrations per second on this node. Higher: a fleet returns "
+                  + "sooner after an outage. Lower: a storm disturbs other clients less.");
+  static final Setting<byte[]> CLIENTS_SECRET =
+      option("clients.secret", ValueTypes.hex(), "")
+          .secret()
+          .help(
+              "Key that authenticates heartbeats, the same on all nodes. Empty: anyone who "
+                  + "knows `cluster.name` can forge them.");
+  static final Setting<String> CLIENTS_SECRET_FILE =
+      option("clients.secret-file", ValueTypes.path(), "")
+          .help(
+              "File to use instead of `clients.secret`. Keys on further lines are accepted "
+                  + "too, for rotation.");
+
+  static final Setting<List<String>> PROFILES_CUSTOM =
+      option("profiles.custom", ValueTypes.profiles(ProfileSettings.CUSTOM_MAX), "")
+          .help(
+              "Names of your own profiles. Each starts with the defaults of `service`. Only"
+                  + " append, in the same order on all nodes.");
+
+  static {
+    ProfileSettings.NAMES.forEach(name -> OPTIONS.addAll(ProfileSettings.of(name)));
+  }
+
+  static final Setting<LogFormat> LOG_FORMAT =
+      option("log.format", ValueTypes.choice(LogFormat.class), "text")
+          .help("Format of the log on stderr: `text` for people, `json` for collectors.");
+  static final Setting<LogLevel> LOG_LEVEL =
+      option("log.level", ValueTypes.choice(LogLevel.class), "info")
+          .help(
+              "Detail of the log. `warn` omits verdict changes. `trace` adds the info lines"
+                  + " of Hazelcast, Vert.x and Netty.");
+  static final Setting<Boolean> EVENTS_PRINT =
+      option("events.print", ValueTypes.truth(), "false")
+          .alias("--print-events")
+          .help("Print one JSON line to stdout for each verdict change.");
+  static final Setting<Integer> EVENTS_CAPACITY =
+      option("events.capacity", ValueTypes.integer(16, 1_000_000), "16384")
+          .help(
+              "Events kept in the log, the same on all nodes. More: readers can be away "
+                  + "longer. Fewer: less memory (500 bytes per event and copy).");
+
+  static final Setting<List<String>> WEBHOOKS_URLS =
+      option("webhooks.urls", ValueTypes.urls(16), "")
+          .help(
+              "URLs that get every event, in order and at least once. Give all nodes the "
+                  + "same list.");
+  static final Setting<byte[]> WEBHOOKS_SECRET =
+      option("webhooks.secret", ValueTypes.hex(), "")
+          .secret()
+          .help("Key that signs webhooks, the same on all nodes. Needed with `webhooks.urls`.");
+  static final Setting<String> WEBHOOKS_SECRET_FILE =
+      option("webhooks.secret-file", ValueTypes.path(), "")
+          .help("File to use instead of `webhooks.secret`.");
+
+  private Settings() {}
+
+  /** All of them and those of further profiles. */
+  static List<Setting<?>> with(List<String> profiles) {
+    List<Setting<?>> all = new ArrayList<>(OPTIONS);
+    profiles.forEach(name -> all.addAll(ProfileSettings.of(name)));
+    return List.copyOf(all);
+  }
+
+  /** All of them, in the order of the documentation. */
+  public static List<Setting<?>> all() {
+    return List.copyOf(OPTIONS);
+  }
+
+  /** The option of this name; any name of a further profile is known. */
+  public static Optional<Setting<?>> byName(String name) {
+    return OPTIONS.stream()
+        .filter(option -> option.name().equals(name))
+        .findFirst()
+        .or(() -> ProfileSettings.byName(name));
+  }
+
+  /** All settings except the fields of profiles. */
+  public static List<Setting<?>> general() {
+    return OPTIONS.stream()
+        .filter(option -> ProfileSettings.profileOf(option.name()).isEmpty())
+        .toList();
+  }
+
+  /** What to tell someone who used an unknown name: a similar one, or where to look. */
+  static String advice(String unknown, Function<Setting<?>, String> spelling) {
+    return OPTIONS.stream()
+        .map(spelling)
+        .filter(name -> EditDistance.distance(name, unknown) <= TYPOS_MAX)
+        .min(Comparator.comparingInt(name -> EditDistance.distance(name, unknown)))
+        .map(name -> "; did you mean " + name + "?")
+        .orElse("; docs/configuration.md lists the settings, CHANGELOG.md the removed ones");
+  }
+
+  private static <T> Setting<T> option(String name, ValueType<T> kind, String defaultText) {
+    Setting<T> option = new Setting<>(name, kind, defaultText);
+    OPTIONS.add(option);
+    return option;
+  }
+}

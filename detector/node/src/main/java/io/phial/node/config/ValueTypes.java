@@ -1,0 +1,282 @@
+package io.phial.node.config;
+
+import io.netty.util.NetUtil;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.KeyRing;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** The kinds of settings there are. */
+final class ValueTypes {
+  static final int SECRET_BYTES_MIN = 16;
+  static final int SECRET_BYTES_MAX = 64;
+  static final String UNITS = " (a number with ns, us, ms, s, m, h or d)";
+
+  private static final Pattern HOST_NAME =
+      Pattern.compile("[A-Za-z0-9]([A-Za-z0-9-]{0,62})(\\.[A-Za-z0-9][A-Za-z0-9-]{0,62})*\\.?");
+
+  private ValueTypes() {}
+
+  private static <T> ValueType<T> checked(
+      String bound, Function<String, T> reader, Predicate<T> valid, Function<T, String> writer) {
+    return new ValueType<>(
+        bound,
+        text -> {
+          T value = reader.apply(text);
+          require(valid.test(value));
+          return value;
+        },
+        writer);
+  }
+
+  private static ValueType<String> text(String bound, Predicate<String> valid) {
+    return checked(bound, text -> text, valid, text -> text);
+  }
+
+  private static ValueType<List<String>> list(int max, String what, Predicate<List<String>> valid) {
+    return checked(
+        "at most " + max + " " + what,
+        text -> words(text, max),
+        valid,
+        all -> String.join(",", all));
+  }
+
+  static ValueType<Integer> integer(int min, int max) {
+    return checked(
+        min + " to " + max, Integer::valueOf, n -> n >= min && n <= max, String::valueOf);
+  }
+
+  /** A port that may stay closed. */
+  static ValueType<Integer> port() {
+    ValueType<Integer> number = integer(0, 65_535);
+    return new ValueType<>(
+        number.bound() + " or off",
+        text -> text.equals("off") ? Integer.valueOf(ProtocolSettings.OFF) : number.parse(text),
+        value -> value == ProtocolSettings.OFF ? "off" : String.valueOf(value));
+  }
+
+  /** What is probed; each id once. */
+  static ValueType<List<ProbeTarget>> targets(int max) {
+    return new ValueType<>(
+        "at most "
+            + max
+            + " of id tcp://, http:// or grpc://host:port[/path]"
+            + " [interval=5s] [timeout=1s] [expect=200], separated by commas",
+        text -> {
+          List<ProbeTarget> found = words(text, max).stream().map(ProbeTarget::parse).toList();
+          require(found.stream().map(ProbeTarget::id).distinct().count() == found.size());
+          return List.copyOf(found);
+        },
+        value -> value.stream().map(ProbeTarget::toString).collect(Collectors.joining(",")));
+  }
+
+  static ValueType<Double> decimal(double min, double max) {
+    String bound = number(min) + " to " + number(max);
+    return checked(bound, Double::valueOf, n -> n >= min && n <= max, ValueTypes::number);
+  }
+
+  static ValueType<Duration> duration(String min, String max) {
+    Duration least = Durations.parse(min);
+    Duration most = Durations.parse(max);
+    return new ValueType<>(
+        "a duration of " + min + " to " + max + UNITS,
+        text -> {
+          Duration value = Durations.parse(text);
+          require(value.compareTo(least) >= 0 && value.compareTo(most) <= 0);
+          return value;
+        },
+        Durations::format);
+  }
+
+  static ValueType<Boolean> truth() {
+    return new ValueType<>(
+        "true or false",
+        text -> {
+          require(text.equals("true") || text.equals("false"));
+          return text.equals("true");
+        },
+        String::valueOf);
+  }
+
+  static <E extends Enum<E>> ValueType<E> choice(Class<E> type) {
+    List<String> words =
+        List.of(type.getEnumConstants()).stream()
+            .map(word -> word.name().toLowerCase(Locale.ROOT))
+            .toList();
+    return new ValueType<>(
+        String.join(", ", words.subList(0, words.size() - 1))
+            + " or "
+            + words.get(words.size() - 1),
+        text -> {
+          require(words.contains(text.toLowerCase(Locale.ROOT)));
+          return Enum.valueOf(type, text.toUpperCase(Locale.ROOT));
+        },
+        value -> value.name().toLowerCase(Locale.ROOT));
+  }
+
+  /** A name of nodes, zones and clusters. */
+  static ValueType<String> label(int charactersMin, int charactersMax) {
+    String form = "[A-Za-z0-9._-]{%d,%d}".formatted(charactersMin, charactersMax);
+    String bound = charactersMin + " to " + charactersMax + " characters of A-Z a-z 0-9 . _ -";
+    return text(bound, label -> label.matches(form));
+  }
+
+  /** A path of a file; whether it can be read is found out when it is read. */
+  static ValueType<String> path() {
+    return text(
+        "the path of a file, at most 4096 characters",
+        path -> path.length() <= 4096 && path.indexOf('\0') < 0);
+  }
+
+  /** A numeric address; a name would have to be resolved, which can block and change. */
+  static ValueType<String> address(boolean mayBeEmpty) {
+    return new ValueType<>(
+        "a numeric IPv4 or IPv6 address" + (mayBeEmpty ? " or empty" : ""),
+        text -> {
+          require((mayBeEmpty && text.isEmpty()) || isNumeric(text));
+          return canonical(text);
+        },
+        value -> value);
+  }
+
+  /** Other nodes; {@link #endpoint} tells what each means. */
+  static ValueType<List<String>> hosts(int max) {
+    return new ValueType<>(
+        "at most " + max + " of host or host:port, separated by commas",
+        text -> {
+          List<String> found = words(text, max);
+          for (String host : found) {
+            try {
+              endpoint(host, 1);
+            } catch (IllegalArgumentException e) {
+              throw new InvalidListItemException(host, e);
+            }
+          }
+          return found;
+        },
+        value -> String.join(",", value));
+  }
+
+  /** Addresses that requests are sent to. */
+  static ValueType<List<String>> urls(int max) {
+    return list(
+        max,
+        "http or https addresses, separated by commas",
+        all -> all.stream().allMatch(ValueTypes::isUrl));
+  }
+
+  /** Names of further profiles, each once. */
+  static ValueType<List<String>> profiles(int max) {
+    return list(
+        max,
+        "names of 1 to 16 of a-z 0-9 -, none of them built in, each once",
+        all -> all.stream().filter(ProfileSettings::isCustom).distinct().count() == all.size());
+  }
+
+  /** What the ids of clients begin with. */
+  static ValueType<List<String>> prefixes(int max) {
+    return list(
+        max,
+        "beginnings of ids, 1 to 128 printable characters without blanks",
+        all -> all.stream().allMatch(word -> word.matches("[!-~]{1,128}")));
+  }
+
+  private static List<String> words(String text, int max) {
+    List<String> found = new ArrayList<>();
+    for (String part : text.split(",", -1)) {
+      if (!part.isBlank()) {
+        found.add(part.strip());
+      }
+    }
+    require(found.size() <= max);
+    return List.copyOf(found);
+  }
+
+  private static boolean isUrl(String text) {
+    URI uri = URI.create(text);
+    boolean isHttp = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
+    return isHttp && uri.getHost() != null && uri.getUserInfo() == null && text.length() <= 2048;
+  }
+
+  /** Hexadecimal digits; empty when not given. */
+  static ValueType<byte[]> hex() {
+    return new ValueType<>(
+        "%d to %d hexadecimal digits".formatted(2 * SECRET_BYTES_MIN, 2 * SECRET_BYTES_MAX),
+        text -> {
+          byte[] value = HexFormat.of().parseHex(text);
+          require(
+              value.length == 0
+                  || (value.length >= SECRET_BYTES_MIN && value.length <= SECRET_BYTES_MAX));
+          return value;
+        },
+        value -> HexFormat.of().formatHex(value));
+  }
+
+  /** Keys of the seal between nodes, as text; empty when not given. */
+  static ValueType<String> keys() {
+    return new ValueType<>(
+        "1 to 16 of id:base64 (ids 1 to 255, keys of 16 or 32 bytes) and one cluster:ID, separated"
+            + " by commas",
+        text -> {
+          require(text.isBlank() || !KeyRing.parse(text).ids().isEmpty());
+          return text.strip();
+        },
+        value -> value);
+  }
+
+  static boolean isWildcard(String address) {
+    return address.equals("0.0.0.0") || address.matches("[0:]+");
+  }
+
+  /**
+   * Where a host is; a name is looked up by whoever uses it, and stands for all it means.
+   *
+   * @param text {@code host}, {@code host:port} or {@code [v6]:port}
+   * @param otherwise the port when none is given
+   */
+  static Endpoint endpoint(String text, int otherwise) {
+    boolean hasPort = text.indexOf(':') >= 0 && !NetUtil.isValidIpV6Address(text);
+    Endpoint parsed = Endpoint.parse(hasPort ? text : text + ":" + otherwise);
+    // The one name whose meaning is fixed; everybody types it.
+    Endpoint found =
+        parsed.host().equals("localhost") ? new Endpoint("127.0.0.1", parsed.port()) : parsed;
+    require(isNumeric(found.host()) || isName(found.host()));
+    return new Endpoint(canonical(found.host()), found.port());
+  }
+
+  /** Nodes compare addresses as text, so IPv6 gets one spelling (RFC 5952); a zone is kept. */
+  private static String canonical(String host) {
+    return NetUtil.isValidIpV6Address(host) && host.indexOf('%') < 0
+        ? NetUtil.toAddressString(NetUtil.createInetAddressFromIpAddressString(host))
+        : host;
+  }
+
+  private static boolean isNumeric(String address) {
+    return NetUtil.isValidIpV4Address(address) || NetUtil.isValidIpV6Address(address);
+  }
+
+  // What has a colon or only digits and dots is an address with a mistake, not a name.
+  private static boolean isName(String host) {
+    return host.length() <= 253 && HOST_NAME.matcher(host).matches() && !host.matches("[0-9.]+");
+  }
+
+  private static String number(double value) {
+    return value == Math.rint(value) && Math.abs(value) < 1e9
+        ? String.valueOf((long) value)
+        : String.valueOf(value);
+  }
+
+  private static void require(boolean holds) {
+    if (!holds) {
+      throw new IllegalArgumentException("out of bounds");
+    }
+  }
+}

@@ -1,0 +1,158 @@
+package io.phial.node.datagram;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollDatagramChannel;
+import io.netty.channel.socket.DatagramChannel;
+import io.netty.channel.socket.DatagramPacket;
+import io.netty.channel.socket.nio.NioDatagramChannel;
+import io.netty.channel.unix.UnixChannel;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+
+/** A socket by way of Netty's channels, for machines without {@link SocketCalls}. */
+final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements DatagramPort {
+  private static final int BATCH = 64;
+  private static final InetSocketAddress NOBODY = new InetSocketAddress(0);
+
+  private final Receiver receiver;
+  private final byte[] scratch;
+  private final DatagramChannel channel;
+  private InetSocketAddress sender = NOBODY;
+  private boolean reading;
+
+  private NettyDatagramPort(Receiver receiver, DatagramChannel channel, int datagramBytesMax) {
+    this.receiver = receiver;
+    this.scratch = new byte[datagramBytesMax];
+    this.channel = channel;
+  }
+
+  /**
+   * Opens a socket.
+   *
+   * @param epoll true when the event loop is one of Linux's epoll
+   */
+  static Future<DatagramPort> open(
+      EventLoop loop, boolean epoll, PortOptions options, Receiver receiver) {
+    DatagramChannel channel = epoll ? new EpollDatagramChannel() : new NioDatagramChannel();
+    int bytesMax = options.datagramBytesMax();
+    FixedRecvByteBufAllocator buffers =
+        new FixedRecvByteBufAllocator(epoll ? BATCH * bytesMax : bytesMax);
+    // Counted in datagrams, not in calls.
+    buffers.maxMessagesPerRead(TURN);
+    channel.config().setRecvByteBufAllocator(buffers);
+    channel.config().setOption(ChannelOption.SO_RCVBUF, options.receiveBufferBytes());
+    if (epoll) {
+      channel.config().setOption(EpollChannelOption.SO_REUSEPORT, options.shared());
+      channel.config().setOption(EpollChannelOption.MAX_DATAGRAM_PAYLOAD_SIZE, bytesMax);
+    }
+    int unsentBytesMax = options.unsentBytesMax();
+    channel
+        .config()
+        .setWriteBufferWaterMark(new WriteBufferWaterMark(unsentBytesMax / 2, unsentBytesMax));
+    NettyDatagramPort port = new NettyDatagramPort(receiver, channel, bytesMax);
+    Promise<DatagramPort> opened = Promise.promise();
+    new Bootstrap()
+        .group(loop)
+        .channelFactory(() -> channel)
+        .handler(port)
+        .bind(options.address())
+        .addListener(
+            bound -> {
+              if (bound.isSuccess()) {
+                opened.complete(port);
+              } else {
+                opened.fail(bound.cause());
+              }
+            });
+    return opened.future();
+  }
+
+  @Override
+  public int port() {
+    return channel.localAddress().getPort();
+  }
+
+  @Override
+  public int descriptor() {
+    return channel instanceof UnixChannel open && open.fd().isOpen() ? open.fd().intValue() : -1;
+  }
+
+  @Override
+  public InetSocketAddress sender() {
+    return sender;
+  }
+
+  @Override
+  public void answer(byte[] data) {
+    send(data, sender);
+  }
+
+  @Override
+  public void send(byte[] data, InetSocketAddress to) {
+    if (!channel.isWritable()) {
+      receiver.onUnsent(1);
+      return;
+    }
+    ByteBuf bytes = channel.alloc().directBuffer(data.length).writeBytes(data);
+    DatagramPacket packet = new DatagramPacket(bytes, to);
+    // A failure comes to exceptionCaught; a promise for each answer would be garbage.
+    var unused =
+        reading
+            ? channel.write(packet, channel.voidPromise())
+            : channel.writeAndFlush(packet, channel.voidPromise());
+  }
+
+  @Override
+  public void steer(int mask, int sockets) {
+    // Every loop passes on what is not its own.
+  }
+
+  @Override
+  public Future<Void> close() {
+    Promise<Void> closed = Promise.promise();
+    channel.close().addListener(done -> closed.complete());
+    return closed.future();
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    DatagramPacket packet = (DatagramPacket) message;
+    try {
+      reading = true;
+      sender = packet.sender();
+      ByteBuf content = packet.content();
+      int length = Math.min(content.readableBytes(), scratch.length);
+      content.readBytes(scratch, 0, length);
+      receiver.onDatagram(this, scratch, length);
+    } finally {
+      packet.release();
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    reading = false;
+    receiver.onBatchEnd();
+    context.flush();
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    if (cause instanceof IOException) {
+      // Reading does not fail on a socket without a peer: this one was sent to where no way leads.
+      receiver.onUnsent(1);
+    } else {
+      receiver.onError(cause);
+    }
+  }
+}

@@ -1,0 +1,310 @@
+package io.phial.node.events;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.ClusterStore;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.MembershipSource;
+import io.phial.node.view.SlotOwners;
+import io.phial.node.view.ViewCoordinator;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.PoolOptions;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.random.RandomGenerator;
+import java.util.zip.CRC32;
+
+/**
+ * The cluster's log of events at this node: what is decided here goes into the journal, to the
+ * other nodes and into the log; what they decide comes into the journal; and the receivers of
+ * webhooks are told while it is this node's turn. All of it on one loop of its own, so that a slow
+ * log or receiver holds up nobody.
+ *
+ * <p>The first event after a quiet time leaves at once, those that follow within {@value
+ * #GATHER_MILLIS} ms leave together. The log is read soon after there was something new, and now
+ * and then in case that a message got lost.
+ */
+public final class EventLogService {
+  private static final long GATHER_MILLIS = 20;
+  private static final long TICK_MILLIS = 1_000;
+  private static final long READ_SOON_MILLIS = 300;
+  private static final long READ_MILLIS = 10_000;
+  private static final long WEBHOOKS_MILLIS = 50;
+
+  private final NodeConfig config;
+  private final ClusterStore store;
+  private final MembershipSource gossip;
+  private final SlotOwners slotOwners;
+  private final MeterRegistry meters;
+  private final EventJournal journal;
+  private final Vertx vertx;
+  private final Context loop;
+  private final EventBroadcast broadcast;
+  private final EventOutbox outbox;
+  private final LogFollower follower;
+  private final NodeVerdictReconciler nodes;
+  private final AtomicLong sights = new AtomicLong();
+  private final AtomicBoolean isFlushDue = new AtomicBoolean();
+  private long flushedNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(GATHER_MILLIS);
+  private boolean isReadDue;
+  private int storeMembers;
+
+  /** Creates it; starts nothing. */
+  public EventLogService(
+      Vertx vertx,
+      NodeConfig config,
+      ClusterBackend cluster,
+      MembershipSource gossip,
+      SlotOwners slotOwners,
+      MeterRegistry meters) {
+    this.vertx = vertx;
+    this.config = config;
+    this.gossip = gossip;
+    this.slotOwners = slotOwners;
+    this.meters = meters;
+    this.loop = vertx.getOrCreateContext();
+    this.store = cluster.store();
+    String id = slotOwners.selfId();
+    long life = System.currentTimeMillis();
+    journal = new EventJournal(config.events().capacity());
+    broadcast = new EventBroadcast(id, cluster.bus(), meters);
+    outbox = new EventOutbox(id, life, config.events().queueMax(), store, new OutboxHost(), meters);
+    follower = new LogFollower(store, store::isUsable, journal, outbox, meters);
+    nodes = new NodeVerdictReconciler(id, follower::nodeVerdict, e -> offer(e, false));
+  }
+
+  /** This node's copy of the log. */
+  public EventJournal journal() {
+    return journal;
+  }
+
+  /**
+   * Starts to read and write the log and to call webhooks.
+   *
+   * @param status asked about verdicts that a partition may have left behind
+   */
+  public void start(StatusFeed status) {
+    int clientsMax = config.clients().max();
+    var repair =
+        new StaleVerdictRepair(
+            journal, clientsMax, id -> onLoop(status.one(id)), this::tellOwnReaders, meters);
+    loop.runOnContext(
+        v -> {
+          readSoon();
+          vertx.setPeriodic(TICK_MILLIS, id -> tick(repair));
+          vertx.setPeriodic(READ_MILLIS, id -> follower.poll());
+          startWebhooks(config.webhooks());
+        });
+  }
+
+  /**
+   * Listens to the verdicts of other nodes. Call it before the store starts.
+   *
+   * @param listener takes the id of the judge and its verdict about a client
+   */
+  public void listen(BiConsumer<String, VerdictEvent> listener) {
+    broadcast.listen(
+        (node, events) -> {
+          events.stream()
+              .filter(event -> event.kind() == VerdictEvent.Kind.CLIENT)
+              .forEach(event -> listener.accept(node, event));
+          loop.runOnContext(v -> onNews(events));
+        });
+  }
+
+  private <T> Future<T> onLoop(Future<T> answer) {
+    return Future.fromCompletionStage(answer.toCompletionStage(), loop);
+  }
+
+  private void onNews(List<VerdictEvent> events) {
+    events.forEach(follower::hear);
+    readSoon();
+  }
+
+  private void startWebhooks(NodeConfig.Webhooks settings) {
+    if (settings.urls().isEmpty()) {
+      return;
+    }
+    RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
+    HttpClientOptions options =
+        new HttpClientOptions().setMaxRedirects(0).setDecompressionSupported(false);
+    var client = vertx.createHttpClient(options, new PoolOptions().setHttp1MaxSize(2));
+    List<Webhook> hooks =
+        settings.urls().stream()
+            .map(
+                url ->
+                    new Webhook(
+                        url, settings, client, journal, new StoreMarks(store, url), random, meters))
+            .toList();
+    vertx.setPeriodic(
+        WEBHOOKS_MILLIS,
+        id -> hooks.forEach(hook -> hook.step(isCoordinator(), System.nanoTime())));
+  }
+
+  /**
+   * A verdict was decided here. Any thread.
+   *
+   * @param partial others may know better, whoever is in reach
+   */
+  public void offer(VerdictEvent event, boolean partial) {
+    outbox.offer(event, slotOwners.epoch(), isPartial(partial));
+  }
+
+  private void flushSoon() {
+    if (isFlushDue.compareAndSet(false, true)) {
+      loop.runOnContext(v -> gather());
+    }
+  }
+
+  private void gather() {
+    long sinceMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - flushedNanos);
+    if (sinceMillis >= GATHER_MILLIS) {
+      flush();
+    } else {
+      vertx.setTimer(GATHER_MILLIS - sinceMillis, id -> flush());
+    }
+  }
+
+  private void flush() {
+    isFlushDue.set(false);
+    flushedNanos = System.nanoTime();
+    if (outbox.flush(flushedNanos) && broadcast.flush()) {
+      flushSoon();
+    }
+  }
+
+  /** A verdict about a node changed as this node sees it. Any thread. */
+  public void onNodeVerdict(VerdictEvent event) {
+    if (nodes.isMine(event.id(), gossip.sharing().members())) {
+      offer(event, false);
+    } else {
+      tellOwnReaders(event);
+    }
+  }
+
+  private void tellOwnReaders(VerdictEvent event) {
+    long number = -sights.incrementAndGet();
+    long epoch = slotOwners.epoch();
+    journal.tell(
+        event.withOrigin(
+            new EventOrigin(slotOwners.selfId(), outbox.life(), number, epoch, isPartial(false))));
+  }
+
+  /** This node was held dead. */
+  public void onOwnDeath() {
+    outbox.fence();
+    broadcast.clear();
+  }
+
+  /** The log has something new, or may have. */
+  private void readSoon() {
+    if (!isReadDue) {
+      isReadDue = true;
+      vertx.setTimer(
+          READ_SOON_MILLIS,
+          id -> {
+            isReadDue = false;
+            follower.poll();
+            if (!journal.isLoaded()) {
+              readSoon();
+            }
+          });
+    }
+  }
+
+  private void tick(StaleVerdictRepair repair) {
+    flush();
+    boolean isUsable = store.isUsable();
+    int members = isUsable ? store.members() : 0;
+    if (members != storeMembers) {
+      // It may be another log by now.
+      readSoon();
+    }
+    storeMembers = members;
+    follower.tick();
+    GossipLoop.Snapshot now = gossip.sharing();
+    boolean settled = journal.isLoaded() && outbox.size() == 0 && !now.impaired();
+    if (settled && isUsable) {
+      nodes.reconcile(now.members(), System.nanoTime(), System.currentTimeMillis());
+    }
+
+    repair.tick(isUsable && !now.impaired() && !isPartial(false));
+  }
+
+  private boolean isCoordinator() {
+    return store.isUsable() && speaks(slotOwners, gossip.sharing());
+  }
+
+  /**
+   * True for the one node that tells the receivers: the lowest id alive in the majority. A side
+   * without one that goes on alone has such a node too, for the other side may be dead; what it
+   * tells is partial.
+   */
+  static boolean speaks(SlotOwners slotOwners, GossipLoop.Snapshot now) {
+    return (now.majority() || slotOwners.isOwnSide())
+        && !now.impaired()
+        && slotOwners.selfId().equals(ViewCoordinator.coordinator(now.members()));
+  }
+
+  private boolean isPartial(boolean outOfSight) {
+    return slotOwners.footing(gossip.sharing()).isPartial(outOfSight);
+  }
+
+  private final class OutboxHost implements EventOutbox.Host {
+    @Override
+    public void onDecided(VerdictEvent event) {
+      journal.tell(event);
+      broadcast.offer(event);
+      flushSoon();
+    }
+
+    @Override
+    public void onAppended() {
+      readSoon();
+      if (outbox.size() > 0) {
+        flushSoon();
+      }
+    }
+
+    @Override
+    public boolean isLogUsable() {
+      // The first read must find only what was there before this node started.
+      return store.isUsable() && journal.isLoaded();
+    }
+
+    @Override
+    public boolean isFit() {
+      return !gossip.sharing().impaired();
+    }
+  }
+
+  /** How far a receiver was told, in the shared store. */
+  private record StoreMarks(ClusterStore store, String url) implements Webhook.Marks {
+    private String name() {
+      CRC32 check = new CRC32();
+      check.update(url.getBytes(StandardCharsets.UTF_8));
+      return "webhook-" + Long.toHexString(check.getValue()) + "-" + url.length();
+    }
+
+    @Override
+    public Future<Optional<byte[]>> read() {
+      return store.readMark(name());
+    }
+
+    @Override
+    public Future<Void> write(byte[] mark) {
+      return store.writeMark(name(), System.currentTimeMillis(), mark);
+    }
+  }
+}

@@ -1,0 +1,214 @@
+package io.phial.node.access.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.wire.Endpoint;
+import io.phial.node.access.Await;
+import io.phial.node.access.BeatSink.Registration;
+import io.phial.node.access.SessionlessBeatSink;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpVersion;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Two APIs: the first knows that the second is the owner. */
+@Timeout(60)
+class HttpIngressTest {
+  private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+  private final Vertx vertx = Vertx.vertx();
+  private final Recording first = new Recording();
+  private final Recording second = new Recording();
+  private int firstPort;
+  private int secondPort;
+
+  private static final class Recording implements SessionlessBeatSink {
+    final List<String> calls = new CopyOnWriteArrayList<>();
+    volatile Owner owner = new Owner.Here();
+    volatile Registration answer = new Registration.Accepted(0);
+
+    @Override
+    public Owner ownerOf(String id) {
+      return owner;
+    }
+
+    @Override
+    public Future<Registration> beat(ClientSpec spec, String protocol, byte[] payload) {
+      String said = new String(payload, StandardCharsets.UTF_8);
+      calls.add(spec.id() + " " + spec.intervalNanos() / 1_000_000 + " " + protocol + " " + said);
+      return Future.succeededFuture(answer);
+    }
+
+    @Override
+    public Future<Boolean> silent(String id, int millis) {
+      calls.add("silent " + id + " " + millis);
+      return Future.succeededFuture(true);
+    }
+
+    @Override
+    public Future<Boolean> goodbye(String id) {
+      calls.add("bye " + id);
+      return Future.succeededFuture(!id.equals("nobody"));
+    }
+  }
+
+  @BeforeEach
+  void start() throws Exception {
+    firstPort = serve(first);
+    secondPort = serve(second);
+  }
+
+  private int serve(SessionlessBeatSink sink) throws Exception {
+    HttpIngress beats = new HttpIngress(vertx, sink, 16, 8, new SimpleMeterRegistry());
+    HttpServer server = vertx.createHttpServer();
+    server.requestHandler(
+        request -> {
+          if (!beats.take(request)) {
+            request.response().setStatusCode(404).end();
+          }
+        });
+    return Await.completed(server.listen(0, "127.0.0.1")).actualPort();
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    Await.completed(vertx.close());
+  }
+
+  @Test
+  void shouldNotWaitForABodyForEver() throws Exception {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), firstPort)) {
+      socket.setSoTimeout(40_000);
+      OutputStream out = socket.getOutputStream();
+      String head = "PUT /v1/clients/slow/beat HTTP/1.1\r\nhost: a\r\ncontent-length: 9\r\n\r\n";
+      out.write(head.getBytes(StandardCharsets.US_ASCII));
+      CompletableFuture<String> answer =
+          CompletableFuture.supplyAsync(
+              () -> {
+                try {
+                  return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+                } catch (IOException e) {
+                  throw new UncheckedIOException(e);
+                }
+              });
+      // Some bytes, none near the end of its patience: one that comes after it would reset the
+      // answer.
+      for (int i = 0; i < 4 && !answer.isDone(); i++) {
+        out.write('x');
+        answer.copy().completeOnTimeout("", 1, TimeUnit.SECONDS).join();
+      }
+      assertThat(answer.get(40, TimeUnit.SECONDS)).startsWith("HTTP/1.1 408 ");
+    }
+    assertThat(first.calls).isEmpty();
+  }
+
+  @Test
+  void shouldTakeBeatsAndGoodbyes() throws Exception {
+    assertThat(send("PUT", "/v1/clients/a%2Fb/beat?interval=5s", "hot").statusCode())
+        .isEqualTo(200);
+    assertThat(send("POST", "/v1/clients/c/beat", "").body())
+        .isEqualTo("{\"id\":\"c\",\"intervalMs\":null}");
+    assertThat(send("DELETE", "/v1/clients/c/beat", "").statusCode()).isEqualTo(200);
+    assertThat(send("DELETE", "/v1/clients/nobody/beat", "").statusCode()).isEqualTo(404);
+    assertThat(first.calls)
+        .containsExactly("a/b 5000 http hot", "c 0 http ", "bye c", "bye nobody");
+  }
+
+  @Test
+  void shouldPassBeatsToTheOwnerOnce() throws Exception {
+    first.owner = new SessionlessBeatSink.Owner.There("n2", new Endpoint("127.0.0.1", secondPort));
+    assertThat(send("PUT", "/v1/clients/a/beat?interval=5s", "hot").statusCode()).isEqualTo(200);
+    assertThat(second.calls).containsExactly("a 5000 http hot");
+    second.owner = new SessionlessBeatSink.Owner.There("n1", new Endpoint("127.0.0.1", firstPort));
+    HttpResponse<String> circle = send("PUT", "/v1/clients/a/beat", "");
+    assertThat(circle.statusCode()).isEqualTo(503);
+    assertThat(circle.body()).contains("owner changing");
+    assertThat(first.calls).isEmpty();
+  }
+
+  @Test
+  void shouldPassOnWhenTheOwnerWantsABeatAgain() throws Exception {
+    first.owner = new SessionlessBeatSink.Owner.There("n2", new Endpoint("127.0.0.1", secondPort));
+    second.answer = new Registration.Refused("busy", 7_200);
+    HttpResponse<String> refused = send("PUT", "/v1/clients/a/beat", "");
+    assertThat(refused.statusCode()).isEqualTo(503);
+    assertThat(refused.headers().firstValue("retry-after")).contains("8");
+  }
+
+  @Test
+  void shouldTellWhenTheOwnerIsAway() throws Exception {
+    first.owner = new SessionlessBeatSink.Owner.There("n2", new Endpoint("127.0.0.1", 1));
+    HttpResponse<String> answer = send("PUT", "/v1/clients/a/beat", "");
+    assertThat(answer.statusCode()).isEqualTo(503);
+    assertThat(answer.headers().firstValue("retry-after")).contains("1");
+    first.owner = new SessionlessBeatSink.Owner.Nobody();
+    assertThat(send("PUT", "/v1/clients/a/beat", "").body()).contains("starting");
+  }
+
+  @Test
+  void shouldRefuseWhatItCannotTake() throws Exception {
+    assertThat(send("PUT", "/v1/clients/a/beat", "x".repeat(17)).statusCode()).isEqualTo(413);
+    assertThat(send("PUT", "/v1/clients/a%20b/beat", "").statusCode()).isEqualTo(400);
+    assertThat(send("PUT", "/v1/clients/tcp:a/beat", "").statusCode()).isEqualTo(400);
+    assertThat(send("PUT", "/v1/clients/a/beat?interval=1", "").statusCode()).isEqualTo(400);
+    assertThat(send("PUT", "/v1/clients/a/beat?intervall=1s", "").statusCode()).isEqualTo(400);
+    assertThat(send("GET", "/v1/clients/a/beat", "").statusCode()).isEqualTo(405);
+    assertThat(send("PUT", "/v1/clients/a/b/beat", "").statusCode()).isEqualTo(404);
+    first.answer = new Registration.Refused("node full", 5000);
+    HttpResponse<String> full = send("PUT", "/v1/clients/a/beat", "");
+    assertThat(full.statusCode()).isEqualTo(503);
+    assertThat(full.headers().firstValue("retry-after")).contains("5");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"HTTP_1_1, close", "HTTP_2,"})
+  void shouldCloseTheConnectionAfterARefusalOnlyInHttp1(HttpVersion version, String expected)
+      throws Exception {
+    HttpClientOptions options = new HttpClientOptions().setProtocolVersion(version);
+    HttpClientRequest request =
+        Await.completed(
+            vertx
+                .createHttpClient(options)
+                .request(HttpMethod.PUT, firstPort, "127.0.0.1", "/v1/clients/a/beat"));
+    HttpClientResponse refused = Await.completed(request.send("x".repeat(17)));
+    assertThat(refused.version()).isEqualTo(version);
+    assertThat(refused.statusCode()).isEqualTo(413);
+    assertThat(refused.getHeader("connection")).isEqualTo(expected);
+  }
+
+  private HttpResponse<String> send(String method, String path, String body) throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + firstPort + path))
+            .method(method, HttpRequest.BodyPublishers.ofString(body))
+            .timeout(Duration.ofSeconds(20))
+            .build();
+    return HTTP.send(request, HttpResponse.BodyHandlers.ofString());
+  }
+}

@@ -1,0 +1,48 @@
+package io.phial.node.gossip;
+
+import static io.phial.node.NodeFixture.await;
+import static io.phial.node.NodeFixture.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.wire.Endpoint;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class CrashDetectionConnectionTest {
+  /** A process that ends closes in order; a firewall can only reset. */
+  @Test
+  void shouldTellAnOrderlyEndFromAReset() throws Exception {
+    Vertx vertx = Vertx.vertx();
+    List<Boolean> ends = new CopyOnWriteArrayList<>();
+    try (ServerSocket server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+      Endpoint to = new Endpoint("127.0.0.1", server.getLocalPort());
+      CrashDetectionConnection line =
+          new CrashDetectionConnection(
+              vertx, vertx.createNetClient(), to, () -> Buffer.buffer("hi"), 60_000, ends::add);
+      vertx.getOrCreateContext().runOnContext(v -> line.connect());
+      end(server, false);
+      until("the first end", () -> ends.size() == 1);
+      end(server, true);
+      until("the second end", () -> ends.size() == 2);
+      assertThat(ends).containsExactly(true, false);
+    } finally {
+      await(vertx.close());
+    }
+  }
+
+  private static void end(ServerSocket server, boolean reset) throws Exception {
+    try (Socket socket = server.accept()) {
+      // What is not read would make a reset of the end.
+      assertThat(socket.getInputStream().readNBytes(2)).hasSize(2);
+      socket.setSoLinger(reset, 0);
+    }
+  }
+}

@@ -1,0 +1,89 @@
+package io.phial.node.gossip;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.node.clients.ShardsFixture;
+import io.vertx.core.Future;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class SoleSurvivorCheckTest {
+  private static final long SECOND = 1_000_000_000L;
+
+  private final GossipLoop.Snapshot deaf =
+      new GossipLoop.Snapshot(
+          List.of(member("n1"), member("n2"), member("n3")), true, true, 1, true, false);
+  private int members = 1;
+  private long now = Long.MAX_VALUE - 4 * SECOND;
+  private final SoleSurvivorCheck soleSurvivor =
+      new SoleSurvivorCheck("n1", nanos -> Future.succeededFuture(true), () -> members, () -> deaf);
+
+  private static Member member(String id) {
+    return new Member(ShardsFixture.node(id), 1, MemberState.ALIVE, 0, 0, 0, false, "");
+  }
+
+  /** Hears no node for so long. */
+  private void pass(int seconds, boolean hearsClients) {
+    for (int i = 0; i < seconds; i++) {
+      now += SECOND;
+      soleSurvivor.onStep(true, hearsClients, now);
+    }
+  }
+
+  private boolean isFit() {
+    return !soleSurvivor.seen(deaf).impaired();
+  }
+
+  @Test
+  void shouldGoOnAloneWhenOnlyClientsAreHeard() {
+    pass(5, true);
+    assertThat(isFit()).as("it may pass").isFalse();
+    pass(1, true);
+    assertThat(isFit()).isTrue();
+    assertThat(soleSurvivor.seen(deaf).majority()).isFalse();
+    assertThat(soleSurvivor.seen(deaf).members())
+        .extracting(Member::state)
+        .containsExactly(MemberState.ALIVE, MemberState.UNREACHABLE, MemberState.UNREACHABLE);
+    pass(58, false);
+    assertThat(isFit()).as("some beat rarely").isTrue();
+    pass(3, false);
+    assertThat(isFit()).as("now it is deaf").isFalse();
+  }
+
+  @Test
+  void shouldJudgeNobodyWhenItIsDeaf() {
+    pass(2, true);
+    pass(100, false);
+    assertThat(isFit()).as("the beats were sent before").isFalse();
+  }
+
+  @Test
+  void shouldJudgeNobodyWhileTheStoreReachesOthers() {
+    members = 2;
+    pass(100, true);
+    assertThat(isFit()).isFalse();
+    members = 0;
+    pass(100, true);
+    assertThat(isFit()).as("the store is away and knows nothing").isFalse();
+  }
+
+  @Test
+  void shouldBeginAnewAfterAStall() {
+    pass(4, true);
+    now += 60 * SECOND;
+    pass(5, true);
+    assertThat(isFit()).isFalse();
+  }
+
+  @Test
+  void shouldNotBeAloneOnceAnotherNodeIsHeard() {
+    pass(10, true);
+    assertThat(isFit()).isTrue();
+    GossipLoop.Snapshot hears = new GossipLoop.Snapshot(deaf.members(), true, true, 1);
+    assertThat(soleSurvivor.seen(hears)).isSameAs(hears);
+    soleSurvivor.onStep(false, true, now + SECOND);
+    assertThat(isFit()).isFalse();
+  }
+}

@@ -1,0 +1,64 @@
+package io.phial.node.sockets;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.node.access.Await;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.net.NetServer;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class EventLoopYieldTest {
+  private static final int STEPS = 20;
+
+  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+  private final AtomicInteger heard = new AtomicInteger();
+  private final AtomicInteger steps = new AtomicInteger();
+
+  @AfterEach
+  void stop() throws Exception {
+    Await.completed(vertx.close());
+  }
+
+  /** A long work in many steps; it ends when a byte was read, or after too many steps. */
+  private void work(Context loop) {
+    if (heard.get() == 0 && steps.incrementAndGet() < STEPS) {
+      long ends = System.nanoTime() + 10_000_000;
+      while (System.nanoTime() < ends) {
+        Thread.onSpinWait();
+      }
+      EventLoopYield.run(loop, () -> work(loop));
+    }
+  }
+
+  @Test
+  void shouldLookAtTheSocketsBetweenTheSteps() throws Exception {
+    NetServer server = vertx.createNetServer();
+    server.connectHandler(socket -> socket.handler(bytes -> heard.incrementAndGet()));
+    int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
+    Context loop = vertx.getOrCreateContext();
+    try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      OutputStream out = client.getOutputStream();
+      loop.runOnContext(
+          unused -> {
+            try {
+              // It waits in the socket from now on.
+              out.write(1);
+            } catch (java.io.IOException e) {
+              throw new java.io.UncheckedIOException(e);
+            }
+            work(loop);
+          });
+      Await.until(heard::get, 1);
+    }
+    assertThat(steps.get()).isLessThan(STEPS);
+  }
+}
