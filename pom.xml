@@ -44,7 +44,7 @@
     <jctools.version>4.0.7</jctools.version>
     <jackson.version>2.22.4</jackson.version>
     <picocli.version>4.7.7</picocli.version>
-    <snakeyaml.version>2.0</snakeyaml.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <micrometer.version>1.17.0</micrometer.version>
     <slf4j.version>2.0.18</slf4j.version>
