@@ -1,7 +1,7 @@
 package io.phial.chaos.sim;
 
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalRequest;
+import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.IntervalRule;
 import io.phial.core.registry.PhaseSpreader;
 import io.phial.core.registry.Profile;
@@ -122,7 +122,8 @@ final class SimIngress {
       return spec.withProfile(number, declared);
     }
     boolean background = hello.usage().mode() == ClientTraits.Mode.BACKGROUND;
-    IntervalRequest terms = new IntervalRequest(true, true, hello.intervalMillis(), background, 0);
+    IntervalPreferences terms =
+        new IntervalPreferences(true, true, hello.intervalMillis(), background, 0);
     return spec.withProfile(number, IntervalRule.chosenNanos(profile, terms, 0, 0))
         .withTerms(terms);
   }

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** One agent: watches, a keeper, the knowledge of peers and two small servers. */
+/** One agent: watches, a reporter, the knowledge of peers and two small servers. */
 final class Agent implements AutoCloseable {
   private static final long GLANCE_MILLIS = 50;
   private static final long STUCK_NANOS = 60_000_000_000L;

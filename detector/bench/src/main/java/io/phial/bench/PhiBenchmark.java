@@ -1,7 +1,7 @@
 package io.phial.bench;
 
 import io.phial.core.phi.PhiOptions;
-import io.phial.core.phi.SubjectEstimate;
+import io.phial.core.phi.SingleSubjectPhi;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -28,7 +28,7 @@ public class PhiBenchmark {
   private static final int BEATS = 2_000;
   private static final double LOSS = 0.05;
 
-  private SubjectEstimate estimate;
+  private SingleSubjectPhi estimate;
   private long lastNanos;
   private int step;
 
@@ -36,7 +36,7 @@ public class PhiBenchmark {
   @Setup(Level.Trial)
   public void learn() {
     SplittableRandom random = new SplittableRandom(7);
-    estimate = new SubjectEstimate(PhiOptions.defaults(), INTERVAL_NANOS, 0);
+    estimate = new SingleSubjectPhi(PhiOptions.defaults(), INTERVAL_NANOS, 0);
     for (int beat = 1; beat <= BEATS; beat++) {
       if (random.nextDouble() >= LOSS) {
         lastNanos = beat * INTERVAL_NANOS + (long) (random.nextDouble() * 20_000_000);

@@ -1,10 +1,10 @@
 package io.phial.bench;
 
 import io.phial.core.phi.PhiOptions;
-import io.phial.core.phi.SubjectEstimate;
+import io.phial.core.phi.SingleSubjectPhi;
 
 /** Ours as the others are: one object for one client, without a shard, ids or verdicts. */
-final class SubjectFleet extends Fleet<SubjectEstimate> {
+final class SubjectFleet extends Fleet<SingleSubjectPhi> {
   private static final long SECOND_NANOS = 1_000_000_000L;
 
   private long sequence;
@@ -17,12 +17,12 @@ final class SubjectFleet extends Fleet<SubjectEstimate> {
   SubjectFleet(String[] ids, long nowNanos) {
     super(
         ids,
-        new SubjectEstimate[ids.length],
-        () -> new SubjectEstimate(PhiOptions.defaults(), SECOND_NANOS, nowNanos));
+        new SingleSubjectPhi[ids.length],
+        () -> new SingleSubjectPhi(PhiOptions.defaults(), SECOND_NANOS, nowNanos));
   }
 
   @Override
-  double beat(SubjectEstimate estimate, long nanos, long laterNanos) {
+  double beat(SingleSubjectPhi estimate, long nanos, long laterNanos) {
     estimate.onBeat(++sequence, nanos, true);
     return estimate.phi(laterNanos);
   }

@@ -2,7 +2,7 @@ package io.phial.client;
 
 /**
  * One client's side of a protocol, as a state machine: inputs are what arrived, wake-ups and the
- * time; outputs go to its outbox and listener. Not thread-safe.
+ * time; outputs go to its actions and listener. Not thread-safe.
  */
 sealed interface Beater permits UdpBeater, TcpBeater {
   /** Begins to register. */

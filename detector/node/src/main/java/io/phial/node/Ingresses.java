@@ -20,8 +20,8 @@ import io.phial.node.access.websocket.WebSocketIngressOptions;
 import io.phial.node.api.HttpApi;
 import io.phial.node.clients.ClientMonitor;
 import io.phial.node.cluster.NodeBus;
+import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.ProtocolSettings;
 import io.phial.node.config.Secret;
 import io.phial.node.config.StartException;
 import io.phial.node.events.StatusFeed;
@@ -57,7 +57,7 @@ final class Ingresses {
   private static final int WAITING_PER_PENDING = 4;
 
   private final NodeConfig config;
-  private final ProtocolSettings protocols;
+  private final ClientProtocolSettings protocols;
   private final String bind;
   private final NodeBus bus;
   private final ServerSocketSetup sockets;
@@ -84,32 +84,32 @@ final class Ingresses {
     udp = new UdpIngress(udpOptions(), secrets(), beats, meters);
     http =
         new HttpIngress(vertx, sessionless, payloadBytesMax(), config.http().forwardsMax(), meters);
-    ProtocolSettings.WebSocket ws = protocols.webSocket();
+    ClientProtocolSettings.WebSocket ws = protocols.webSocket();
     webSocket =
         isOff(ws.port(), ws.tlsPort())
             ? null
             : new WebSocketIngress(vertx, options(ws), sockets, ws.tlsPort(), beats, meters);
-    ProtocolSettings.Mqtt m = protocols.mqtt();
+    ClientProtocolSettings.Mqtt m = protocols.mqtt();
     mqtt =
         isOff(m.port(), m.tlsPort())
             ? null
             : new MqttIngress(vertx, options(m), sockets, m.tlsPort(), beats, status, meters);
-    ProtocolSettings.Grpc g = protocols.grpc();
+    ClientProtocolSettings.Grpc g = protocols.grpc();
     grpc =
-        g.port() == ProtocolSettings.OFF
+        g.port() == ClientProtocolSettings.OFF
             ? null
             : new GrpcHealthServer(
                 vertx, bind, g.port(), g.connectionsMax(), g.watchesMax(), status, meters);
-    ProtocolSettings.Probes probes = protocols.probes();
+    ClientProtocolSettings.Probes probes = protocols.probes();
     prober = probes.targets().isEmpty() ? null : new Prober(vertx, probes, sessionless, meters);
   }
 
   /** How many event loops the protocols in use take, so that they crowd nobody else's. */
-  static int loops(ProtocolSettings config) {
+  static int loops(ClientProtocolSettings config) {
     int loops = config.probes().targets().isEmpty() ? 0 : 1;
     loops += isOff(config.webSocket().port(), config.webSocket().tlsPort()) ? 0 : 1;
     loops += isOff(config.mqtt().port(), config.mqtt().tlsPort()) ? 0 : 1;
-    return loops + (config.grpc().port() == ProtocolSettings.OFF ? 0 : 1);
+    return loops + (config.grpc().port() == ClientProtocolSettings.OFF ? 0 : 1);
   }
 
   /** Beats over HTTP share the port of the API. */
@@ -224,7 +224,7 @@ final class Ingresses {
   }
 
   private static boolean isOff(int port, int tlsPort) {
-    return port == ProtocolSettings.OFF && tlsPort == ProtocolSettings.OFF;
+    return port == ClientProtocolSettings.OFF && tlsPort == ClientProtocolSettings.OFF;
   }
 
   private int payloadBytesMax() {
@@ -256,7 +256,7 @@ final class Ingresses {
         datagrams.unsentBytesMax());
   }
 
-  private WebSocketIngressOptions options(ProtocolSettings.WebSocket ws) {
+  private WebSocketIngressOptions options(ClientProtocolSettings.WebSocket ws) {
     return new WebSocketIngressOptions(
         bind,
         ws.port(),
@@ -266,7 +266,7 @@ final class Ingresses {
         BEAT_GAP_NANOS);
   }
 
-  private MqttIngressOptions options(ProtocolSettings.Mqtt m) {
+  private MqttIngressOptions options(ClientProtocolSettings.Mqtt m) {
     return new MqttIngressOptions(
         bind,
         m.port(),

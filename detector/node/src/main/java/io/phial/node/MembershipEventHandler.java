@@ -13,7 +13,7 @@ import io.phial.node.events.TransitionLogger;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
-import io.phial.node.view.ViewService;
+import io.phial.node.view.ViewLifecycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +24,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
   private final NodeConfig config;
   private final MembershipSource members;
   private final ClusterStore store;
-  private final ViewService view;
+  private final ViewLifecycle view;
   private final EventLogService events;
   private final ClientMonitor clients;
   private volatile boolean rejoining;
@@ -34,7 +34,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
       NodeConfig config,
       MembershipSource members,
       ClusterStore store,
-      ViewService view,
+      ViewLifecycle view,
       EventLogService events,
       ClientMonitor clients) {
     this.config = config;

@@ -13,7 +13,7 @@ import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventLogService;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.metrics.Metrics;
-import io.phial.node.view.ViewService;
+import io.phial.node.view.ViewLifecycle;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import org.jspecify.annotations.Nullable;
@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  * One Phial node: its parts, and the order in which they start and stop. Thread-safe; call {@link
  * #start} and {@link #stop} once each.
  */
-public final class PhialNode implements NodeLifecycle {
+public final class PhialNode implements NodeHandle {
   private final NodeConfig config;
   private final Metrics metrics;
   private final Vertx vertx;
   private final GossipService gossip;
   private final ClusterBackend cluster;
-  private final ViewService view;
+  private final ViewLifecycle view;
   private final EventLogService events;
   private final ClientMonitor clients;
   private final Ingresses ingresses;
@@ -50,7 +50,7 @@ public final class PhialNode implements NodeLifecycle {
     vertx = NodeVertx.open(config);
     gossip = new GossipService(vertx, config, meters);
     cluster = ClusterBackend.of(config, gossip::incarnation, gossip::isKnown, vertx, meters);
-    view = new ViewService(vertx, config.node().id(), cluster.store(), gossip);
+    view = new ViewLifecycle(vertx, config.node().id(), cluster.store(), gossip);
     events = new EventLogService(vertx, config, cluster, gossip, view.slots(), meters);
     clients = new ClientMonitor(vertx, config, gossip, cluster, view.slots(), events, meters);
     api = new HttpApi(vertx, bind, config.http(), clients.queries(), events.journal(), metrics);

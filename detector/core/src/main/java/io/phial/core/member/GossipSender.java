@@ -31,7 +31,7 @@ final class GossipSender {
   private final Roster roster;
   private final MembershipActions outbox;
   private final RumourQueue rumours = new RumourQueue();
-  private final RumourBroadcaster broadcast;
+  private final UrgentRumourBroadcaster broadcast;
   private final TokenBucket joined = new TokenBucket(JOINED_BYTES_MAX, JOINED_BYTES_PER_SECOND);
   private long birth;
   private long incarnation;
@@ -49,7 +49,7 @@ final class GossipSender {
     this.incarnation = incarnation;
     this.roster = roster;
     this.outbox = outbox;
-    broadcast = new RumourBroadcaster(options, roster, this, random);
+    broadcast = new UrgentRumourBroadcaster(options, roster, this, random);
   }
 
   NodeInfo self() {

@@ -1,7 +1,7 @@
 package io.phial.core.member;
 
 import io.phial.core.phi.PhiOptions;
-import io.phial.core.phi.SubjectEstimate;
+import io.phial.core.phi.SingleSubjectPhi;
 import io.phial.core.wire.Rumour;
 import java.util.List;
 import java.util.TreeMap;
@@ -41,7 +41,7 @@ final class PeerObservation {
 
   // Observation; the estimate is there once this node has been one of its observers.
   long observedNanos;
-  private @Nullable SubjectEstimate estimate;
+  private @Nullable SingleSubjectPhi estimate;
   final TreeMap<String, ObserverVote> votes = new TreeMap<>();
   List<RosterEntry> observers = List.of();
   long observersVersion = -1;
@@ -86,7 +86,7 @@ final class PeerObservation {
     observedNanos = nowNanos;
     beats = 0;
     lossState.restart();
-    SubjectEstimate current = estimate;
+    SingleSubjectPhi current = estimate;
     if (current != null) {
       current.restart(options.intervalNanos(), nowNanos);
       return;
@@ -99,7 +99,7 @@ final class PeerObservation {
             MEMORY_BEATS,
             0.005,
             0.15);
-    estimate = new SubjectEstimate(phi, options.intervalNanos(), nowNanos);
+    estimate = new SingleSubjectPhi(phi, options.intervalNanos(), nowNanos);
   }
 
   void unobserve() {
@@ -144,12 +144,12 @@ final class PeerObservation {
   }
 
   long silenceNanos(long nowNanos) {
-    SubjectEstimate current = estimate;
+    SingleSubjectPhi current = estimate;
     return current == null ? -1 : nowNanos - current.lastArrivalNanos();
   }
 
   double phi(long nowNanos) {
-    SubjectEstimate current = estimate;
+    SingleSubjectPhi current = estimate;
     return current == null ? 0 : current.phi(nowNanos);
   }
 
@@ -166,7 +166,7 @@ final class PeerObservation {
     sequence = newSequence;
     beats++;
     beatNanos = nowNanos;
-    SubjectEstimate current = estimate;
+    SingleSubjectPhi current = estimate;
     if (peer.observed && current != null) {
       if (queued) {
         current.onQueuedBeat(newSequence, nowNanos);
@@ -179,7 +179,7 @@ final class PeerObservation {
   void shift(long stallNanos, boolean observed) {
     observedNanos += stallNanos;
     lossState.confirmedNanos += stallNanos;
-    SubjectEstimate current = estimate;
+    SingleSubjectPhi current = estimate;
     if (observed && current != null) {
       current.shift(stallNanos);
     }

@@ -19,7 +19,7 @@ public final class ClientRecordCodec {
       41
           + 7
           + 4
-          + IdArena.ID_CHARS_MAX
+          + ColdFieldArena.ID_CHARS_MAX
           + 64
           + ClientSpec.ZONE_CHARS_MAX
           + ArrivalModel.EXPORT_BYTES_MAX;
@@ -47,7 +47,7 @@ public final class ClientRecordCodec {
     byte[] estimator = record.estimator();
     bound("home", home.length, HOME_CHARS_MAX);
     bound("estimator", estimator.length, ArrivalModel.EXPORT_BYTES_MAX);
-    boolean hasTerms = !spec.terms().equals(IntervalRequest.NONE);
+    boolean hasTerms = !spec.terms().equals(IntervalPreferences.NONE);
     ByteBuffer out =
         ByteBuffer.allocate(
             FIXED_BYTES
@@ -111,8 +111,8 @@ public final class ClientRecordCodec {
     long intervalNanos = in.getLong();
     long lastSeenEpochMillis = in.getLong();
     long quietUntilEpochMillis = in.getLong();
-    IntervalRequest terms = (flags & TERMS) != 0 ? terms(in) : IntervalRequest.NONE;
-    String id = new String(part(in, IdArena.ID_CHARS_MAX), StandardCharsets.ISO_8859_1);
+    IntervalPreferences terms = (flags & TERMS) != 0 ? terms(in) : IntervalPreferences.NONE;
+    String id = new String(part(in, ColdFieldArena.ID_CHARS_MAX), StandardCharsets.ISO_8859_1);
     String home = new String(part(in, HOME_CHARS_MAX), StandardCharsets.UTF_8);
     String zone = new String(part(in, ClientSpec.ZONE_CHARS_MAX), StandardCharsets.ISO_8859_1);
     byte[] estimator = part(in, ArrivalModel.EXPORT_BYTES_MAX);
@@ -135,12 +135,12 @@ public final class ClientRecordCodec {
         spec, home, verdict, lastSeenEpochMillis, estimator, quietUntilEpochMillis);
   }
 
-  private static IntervalRequest terms(ByteBuffer in) throws MalformedRecordException {
+  private static IntervalPreferences terms(ByteBuffer in) throws MalformedRecordException {
     int marks = in.get();
-    if (!IntervalRequest.isMarks(marks)) {
+    if (!IntervalPreferences.isMarks(marks)) {
       throw malformed("no terms " + marks);
     }
-    return IntervalRequest.of(marks, in.getInt(), in.getShort() & 0xFFFF);
+    return IntervalPreferences.of(marks, in.getInt(), in.getShort() & 0xFFFF);
   }
 
   private static byte[] part(ByteBuffer in, int bytesMax) throws MalformedRecordException {

@@ -25,7 +25,7 @@ public record ClientSpec(
     boolean anonymous,
     int profile,
     String zone,
-    IntervalRequest terms) {
+    IntervalPreferences terms) {
   /** The highest profile. */
   public static final int PROFILE_MAX = 15;
 
@@ -62,11 +62,11 @@ public record ClientSpec(
         anonymous,
         profile,
         zone,
-        IntervalRequest.NONE);
+        IntervalPreferences.NONE);
   }
 
   /** The same with other terms. */
-  public ClientSpec withTerms(IntervalRequest value) {
+  public ClientSpec withTerms(IntervalPreferences value) {
     return new ClientSpec(
         id, session, incarnation, transport, intervalNanos, anonymous, profile, zone, value);
   }

@@ -11,12 +11,12 @@ final class ClientTable {
 
   private final SharedCapacity capacity;
   private final RowStorage records;
-  private final IdArena ids = new IdArena();
+  private final ColdFieldArena ids = new ColdFieldArena();
   private final ZoneNumbers zones = new ZoneNumbers();
   private final int seed;
   private final RowIndex byId;
   private final RowIndex bySession;
-  private final IdArena.Moved idMoved = this::idMoved;
+  private final ColdFieldArena.Moved idMoved = this::idMoved;
   private int compacted;
 
   // Only written: or the compiler would leave out what is read ahead.
@@ -61,7 +61,7 @@ final class ClientTable {
   }
 
   private int hash(String id) {
-    return IdArena.hash(id, seed);
+    return ColdFieldArena.hash(id, seed);
   }
 
   int rowOf(String id) {
@@ -222,7 +222,7 @@ final class ClientTable {
     return zones;
   }
 
-  IntervalRequest terms(int row) {
+  IntervalPreferences terms(int row) {
     return ids.terms(records.idReference(row));
   }
 
@@ -257,7 +257,7 @@ final class ClientTable {
   }
 
   static void check(ClientSpec spec) {
-    checkText("id", spec.id(), 1, IdArena.ID_CHARS_MAX);
+    checkText("id", spec.id(), 1, ColdFieldArena.ID_CHARS_MAX);
     checkText("zone", spec.zone(), 0, ClientSpec.ZONE_CHARS_MAX);
     if (spec.profile() < 0 || spec.profile() > ClientSpec.PROFILE_MAX) {
       throw new IllegalArgumentException(

@@ -75,7 +75,7 @@ public final class IntervalAdjuster {
    * @return the spec itself when the load has no say
    */
   public ClientSpec underLoad(ClientSpec spec) {
-    IntervalRequest terms = spec.terms();
+    IntervalPreferences terms = spec.terms();
     if (loadSteps == 0 || !terms.follows() || !terms.chosen()) {
       return spec;
     }
@@ -136,7 +136,7 @@ public final class IntervalAdjuster {
   }
 
   private boolean choose(int row) {
-    IntervalRequest terms = clients.terms(row);
+    IntervalPreferences terms = clients.terms(row);
     if (!terms.follows() || !terms.chosen()) {
       return false;
     }
@@ -190,7 +190,7 @@ public final class IntervalAdjuster {
 
   /** One sentence that tells why a client has its interval. */
   String explain(int row, double lossRate) {
-    IntervalRequest terms = clients.terms(row);
+    IntervalPreferences terms = clients.terms(row);
     if (!clients.is(row, RowFlags.DECLARED)) {
       return RowFlags.cadence(records.flags(row)) >= IntervalLearner.KNOWN
           ? "learned from its beats"

@@ -42,17 +42,17 @@ public final class IntervalRule {
    * @return nanoseconds, above 0
    */
   public static long chosenNanos(
-      Profile profile, IntervalRequest terms, double lossRate, int loadSteps) {
+      Profile profile, IntervalPreferences terms, double lossRate, int loadSteps) {
     double wanted = baseNanos(profile, terms) / lossFactor(profile, terms, lossRate);
     double loaded = Math.max(wanted, shortest(profile)) * loadFactor(profile, loadSteps);
     return (long) Math.min(Math.min(loaded, longest(profile, terms)), natNanos(terms));
   }
 
-  private static boolean isQuiet(Profile profile, IntervalRequest terms) {
+  private static boolean isQuiet(Profile profile, IntervalPreferences terms) {
     return terms.background() && profile.backgroundNanos() > 0;
   }
 
-  private static double baseNanos(Profile profile, IntervalRequest terms) {
+  private static double baseNanos(Profile profile, IntervalPreferences terms) {
     if (isQuiet(profile, terms)) {
       return profile.backgroundNanos();
     }
@@ -61,7 +61,7 @@ public final class IntervalRule {
         : profile.detectionNanos() / (profile.missedBeatsMin() + INTERVALS_BESIDE);
   }
 
-  private static double lossFactor(Profile profile, IntervalRequest terms, double lossRate) {
+  private static double lossFactor(Profile profile, IntervalPreferences terms, double lossRate) {
     if (lossRate <= 0 || isQuiet(profile, terms)) {
       return 1;
     }
@@ -78,13 +78,13 @@ public final class IntervalRule {
     return profile.intervalNanosMin();
   }
 
-  private static double longest(Profile profile, IntervalRequest terms) {
+  private static double longest(Profile profile, IntervalPreferences terms) {
     return isQuiet(profile, terms)
         ? Math.max(profile.intervalNanosMax(), profile.backgroundNanos())
         : profile.intervalNanosMax();
   }
 
-  private static double natNanos(IntervalRequest terms) {
+  private static double natNanos(IntervalPreferences terms) {
     return terms.natLimitSeconds() == 0
         ? Double.MAX_VALUE
         : NAT_SHARE * terms.natLimitSeconds() * SECOND;
@@ -92,7 +92,7 @@ public final class IntervalRule {
 
   /** One sentence that tells why an interval was chosen, with each term that had a say. */
   public static String explain(
-      Profile profile, IntervalRequest terms, double lossRate, int loadSteps) {
+      Profile profile, IntervalPreferences terms, double lossRate, int loadSteps) {
     StringBuilder text = new StringBuilder("profile ").append(profile.name()).append(": ");
     text.append(seconds(baseNanos(profile, terms)));
     if (isQuiet(profile, terms)) {

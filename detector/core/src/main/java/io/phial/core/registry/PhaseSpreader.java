@@ -14,7 +14,8 @@ public final class PhaseSpreader {
 
   /** The place of a client in a span of time, by a hash of its id: 0 to the span. */
   static long ofId(String id, long spanNanos) {
-    double share = (RowIndex.mix(IdArena.hash(id, 0x5bd1e995)) >>> 1) / (double) Integer.MAX_VALUE;
+    double share =
+        (RowIndex.mix(ColdFieldArena.hash(id, 0x5bd1e995)) >>> 1) / (double) Integer.MAX_VALUE;
     return (long) (share * Math.max(0, spanNanos));
   }
 

@@ -8,7 +8,7 @@ public sealed interface Frame
     permits Frame.Spoken,
         Frame.ShortBeat,
         ForwardedBeats,
-        ForwardedPayload,
+        ForwardedBeatWithPayload,
         ForwardedSilenceAnnouncement,
         UnknownSessions,
         NewIntervals {

@@ -95,7 +95,7 @@ final class FrameBodyCodec {
       writeHead(LEAVE, leave.from(), out);
     } else if (frame instanceof ForwardedBeats beats) {
       writeForwarded(beats, out);
-    } else if (frame instanceof ForwardedPayload word) {
+    } else if (frame instanceof ForwardedBeatWithPayload word) {
       writeWord(word, out);
     } else if (frame instanceof ForwardedSilenceAnnouncement silence) {
       out.put((byte) FORWARDED_SILENCE);
@@ -342,14 +342,14 @@ final class FrameBodyCodec {
     return new ForwardedBeats(sender, sessions, sequences, goodbyes);
   }
 
-  private static void writeWord(ForwardedPayload word, ByteBuffer out) {
+  private static void writeWord(ForwardedBeatWithPayload word, ByteBuffer out) {
     out.put((byte) FORWARDED_WORD);
     WirePrimitives.writeId(word.sender(), out);
     out.putInt(word.session()).putChar(word.sequence());
     out.put((byte) word.payload().length).put(word.payload());
   }
 
-  private static ForwardedPayload readWord(ByteBuffer in) throws MalformedFrameException {
+  private static ForwardedBeatWithPayload readWord(ByteBuffer in) throws MalformedFrameException {
     String sender = WirePrimitives.readId(in);
     WirePrimitives.need(in, 7);
     int session = in.getInt();
@@ -361,7 +361,7 @@ final class FrameBodyCodec {
     WirePrimitives.need(in, length);
     byte[] payload = new byte[length];
     in.get(payload);
-    return new ForwardedPayload(sender, session, sequence, payload);
+    return new ForwardedBeatWithPayload(sender, session, sequence, payload);
   }
 
   private static ForwardedSilenceAnnouncement readSilence(ByteBuffer in)

@@ -48,7 +48,7 @@ public final class GossipBandwidthLimit {
       return Share.EXCHANGE;
     }
     return frame instanceof ForwardedBeats
-            || frame instanceof ForwardedPayload
+            || frame instanceof ForwardedBeatWithPayload
             || frame instanceof ForwardedSilenceAnnouncement
             || frame instanceof UnknownSessions
             || frame instanceof NewIntervals

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 class IntervalAdjusterTest {
   private static final Profile SERVICE =
       new Profile("s", SECOND / 10, 20 * SECOND, 6 * SECOND, 4, 8, 4, SECOND, 0, 64, 1, List.of());
-  private static final IntervalRequest FOLLOWS = new IntervalRequest(true, true, 0, false, 0);
+  private static final IntervalPreferences FOLLOWS =
+      new IntervalPreferences(true, true, 0, false, 0);
 
   private final ShardFixture f =
       new ShardFixture(ShardFixture.OPTIONS.withProfiles(List.of(SERVICE)), -7);
@@ -26,7 +27,7 @@ class IntervalAdjusterTest {
   private int mailbox;
   private long intervalNanos = SECOND;
 
-  private void register(IntervalRequest terms) {
+  private void register(IntervalPreferences terms) {
     ClientSpec spec = ShardFixture.udp("a", 77).withProfile(1, SECOND).withTerms(terms);
     row = f.register(spec);
   }
@@ -107,7 +108,7 @@ class IntervalAdjusterTest {
   @Test
   void shouldRegisterWithTheIntervalThatTheLoadAllows() {
     ClientSpec follows = ShardFixture.udp("a", 77).withProfile(1, SECOND).withTerms(FOLLOWS);
-    ClientSpec keeps = follows.withTerms(new IntervalRequest(true, false, 0, false, 0));
+    ClientSpec keeps = follows.withTerms(new IntervalPreferences(true, false, 0, false, 0));
     for (int steps = 0; steps <= 7; steps++) {
       f.shard.pacing().loadSteps(steps);
       assertThat(f.shard.pacing().underLoad(follows).intervalNanos())
@@ -131,7 +132,7 @@ class IntervalAdjusterTest {
 
   @Test
   void shouldTellNothingToWhoDoesNotFollow() {
-    register(new IntervalRequest(true, false, 0, false, 0));
+    register(new IntervalPreferences(true, false, 0, false, 0));
     f.shard.pacing().loadSteps(7);
     beat(60 * SECOND, 0.2);
     assertThat(intervalNanos).isEqualTo(SECOND);
@@ -176,15 +177,15 @@ class IntervalAdjusterTest {
 
   @Test
   void shouldKeepTheTermsAcrossATakeover() throws Exception {
-    register(new IntervalRequest(true, true, 1_500, true, 240));
+    register(new IntervalPreferences(true, true, 1_500, true, 240));
     byte[] record = ClientRecordCodec.encode(f.shard.record(row, "n1", f.now, 0));
     assertThat(ClientRecordCodec.decode(record).spec().terms())
-        .isEqualTo(new IntervalRequest(true, true, 1_500, true, 240));
+        .isEqualTo(new IntervalPreferences(true, true, 1_500, true, 240));
   }
 
   @Test
   void shouldTellTheLimitOfWhoKeepsWhatItDeclares() {
-    register(new IntervalRequest(false, false, 0, false, 240));
+    register(new IntervalPreferences(false, false, 0, false, 240));
     assertThat(f.shard.snapshot(row, f.now).intervalReason())
         .isEqualTo("declared by the client, cut off after 240 s idle");
   }
@@ -196,7 +197,8 @@ class IntervalAdjusterTest {
       @ForAll @IntRange(max = 65_535) int natSeconds,
       @ForAll @LongRange(max = 1_000) long lossPerMille,
       @ForAll @IntRange(max = 9) int load) {
-    IntervalRequest terms = new IntervalRequest(true, true, declaredMillis, background, natSeconds);
+    IntervalPreferences terms =
+        new IntervalPreferences(true, true, declaredMillis, background, natSeconds);
     long chosen = IntervalRule.chosenNanos(SERVICE, terms, lossPerMille / 1e3, load);
     assertThat(chosen).isPositive().isLessThanOrEqualTo(SERVICE.intervalNanosMax());
     if (natSeconds > 0) {

@@ -79,8 +79,8 @@ class ProfilesTest {
   }
 
   private static long chosen(int declaredMillis, boolean background, int natSeconds) {
-    IntervalRequest terms =
-        new IntervalRequest(true, false, declaredMillis, background, natSeconds);
+    IntervalPreferences terms =
+        new IntervalPreferences(true, false, declaredMillis, background, natSeconds);
     return IntervalRule.chosenNanos(profile("a", 3, List.of()), terms, 0, 0);
   }
 
@@ -96,7 +96,7 @@ class ProfilesTest {
 
   @Test
   void shouldLengthenByTheLoadWhatTheLowerBoundGives() {
-    IntervalRequest hasty = new IntervalRequest(true, true, 1, false, 0);
+    IntervalPreferences hasty = new IntervalPreferences(true, true, 1, false, 0);
     Profile profile = profile("a", 3, List.of());
     assertThat(IntervalRule.chosenNanos(profile, hasty, 0, 1)).isEqualTo(SECOND / 2);
     assertThat(IntervalRule.chosenNanos(profile, hasty, 0, 3)).isEqualTo(2 * SECOND);

@@ -176,7 +176,8 @@ final class GoldenFramesTest {
                 new Rumour.Lossy("n3", 9, "n4", 300, 0, 80),
                 new Rumour.Lossy("n3", 9, "n5", 410, 3, 0))));
     frames.put(
-        "forwarded-word", new ForwardedPayload("n1", 0x12345678, (char) 7, new byte[] {1, 2}));
+        "forwarded-word",
+        new ForwardedBeatWithPayload("n1", 0x12345678, (char) 7, new byte[] {1, 2}));
     frames.put(
         "new-intervals",
         new NewIntervals("n1", new int[] {0x12345678}, new char[] {0xABCD}, new char[] {0x132}));

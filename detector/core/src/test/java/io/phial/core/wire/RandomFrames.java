@@ -62,10 +62,10 @@ final class RandomFrames {
     return new NewIntervals(id(), sessions, sequences, codes);
   }
 
-  private ForwardedPayload word() {
+  private ForwardedBeatWithPayload word() {
     byte[] payload = new byte[1 + random.nextInt(BeatCodec.PAYLOAD_BYTES_MAX)];
     random.nextBytes(payload);
-    return new ForwardedPayload(id(), random.nextInt(), (char) random.nextInt(), payload);
+    return new ForwardedBeatWithPayload(id(), random.nextInt(), (char) random.nextInt(), payload);
   }
 
   Rumour rumour() {

@@ -52,7 +52,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
    * @param codecs stand between it and the bytes
    */
   public final void takeOver(ChannelHandler... codecs) {
-    channel.config().setRecvByteBufAllocator(ReadBufferAllocator.INSTANCE);
+    channel.config().setRecvByteBufAllocator(FixedReadBufferAllocator.INSTANCE);
     ChannelPipeline pipeline = channel.pipeline();
     if (pipeline.get(SOCKET) != null) {
       pipeline.remove(SOCKET);

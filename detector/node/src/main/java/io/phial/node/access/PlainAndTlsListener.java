@@ -6,7 +6,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
-import io.phial.node.config.ProtocolSettings;
+import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -62,13 +62,13 @@ public final class PlainAndTlsListener {
   /**
    * Opens the ports, on the event loop that is to serve them. Call once.
    *
-   * @param wanted 0 for any free one, {@link ProtocolSettings#OFF} for none
+   * @param wanted 0 for any free one, {@link ClientProtocolSettings#OFF} for none
    * @param tlsWanted the same for the one inside TLS
    */
   public Future<Void> open(int wanted, int tlsWanted) {
     Future<Void> opened =
-        wanted == ProtocolSettings.OFF ? Future.succeededFuture() : openPlain(wanted);
-    return tlsWanted == ProtocolSettings.OFF
+        wanted == ClientProtocolSettings.OFF ? Future.succeededFuture() : openPlain(wanted);
+    return tlsWanted == ClientProtocolSettings.OFF
         ? opened
         : opened.compose(done -> openSecure(tlsWanted));
   }

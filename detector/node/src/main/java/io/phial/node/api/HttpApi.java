@@ -1,8 +1,8 @@
 package io.phial.node.api;
 
 import io.phial.core.registry.Verdict;
+import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.ProtocolSettings;
 import io.phial.node.events.EventJournal;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionLimit;
@@ -124,7 +124,7 @@ public final class HttpApi {
   }
 
   private Future<Void> secure() {
-    if (http.tlsPort() == ProtocolSettings.OFF) {
+    if (http.tlsPort() == ClientProtocolSettings.OFF) {
       return Future.succeededFuture();
     }
     return listen(sockets.secure(options()), http.tlsPort())

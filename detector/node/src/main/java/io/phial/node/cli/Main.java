@@ -1,6 +1,6 @@
 package io.phial.node.cli;
 
-import io.phial.node.NodeLifecycle;
+import io.phial.node.NodeHandle;
 import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.NodeConfig;
@@ -35,7 +35,7 @@ public final class Main {
   }
 
   /** The same with another way to make nodes. */
-  static void main(String[] args, Function<NodeConfig, NodeLifecycle> factory) {
+  static void main(String[] args, Function<NodeConfig, NodeHandle> factory) {
     widenCommonPool();
     forgetNamesSoon();
     lookAtSocketsOften();
@@ -82,7 +82,7 @@ public final class Main {
       PrintWriter out,
       PrintWriter err,
       Map<String, String> environment,
-      Function<NodeConfig, NodeLifecycle> factory) {
+      Function<NodeConfig, NodeHandle> factory) {
     CommandLine line =
         new CommandLine(new PhialCommand())
             .addSubcommand(new NodeCommand(environment, factory, StopSignals.ofProcess()))

@@ -1,7 +1,7 @@
 package io.phial.node.cli;
 
 import io.phial.core.wire.NodeInfo;
-import io.phial.node.NodeLifecycle;
+import io.phial.node.NodeHandle;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.NodeConfig;
@@ -37,7 +37,7 @@ final class NodeCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(NodeCommand.class);
 
   private final Map<String, String> environment;
-  private final Function<NodeConfig, NodeLifecycle> factory;
+  private final Function<NodeConfig, NodeHandle> factory;
   private final StopSignals signals;
 
   @Mixin private ConfigFlags flags = new ConfigFlags();
@@ -45,7 +45,7 @@ final class NodeCommand implements Callable<Integer> {
 
   NodeCommand(
       Map<String, String> environment,
-      Function<NodeConfig, NodeLifecycle> factory,
+      Function<NodeConfig, NodeHandle> factory,
       StopSignals signals) {
     this.environment = environment;
     this.factory = factory;
@@ -73,7 +73,7 @@ final class NodeCommand implements Callable<Integer> {
   }
 
   private int run(NodeConfig config, Logging logging) throws InterruptedException {
-    NodeLifecycle node;
+    NodeHandle node;
     try {
       node = factory.apply(config);
     } catch (RuntimeException e) {
@@ -118,7 +118,7 @@ final class NodeCommand implements Callable<Integer> {
     return false;
   }
 
-  private void runUntilStop(NodeConfig config, NodeLifecycle node) throws InterruptedException {
+  private void runUntilStop(NodeConfig config, NodeHandle node) throws InterruptedException {
     if (!config.printEvents()) {
       signals.await();
       return;
@@ -141,7 +141,7 @@ final class NodeCommand implements Callable<Integer> {
         .log("node ready");
   }
 
-  private static boolean stop(NodeConfig config, NodeLifecycle node) throws InterruptedException {
+  private static boolean stop(NodeConfig config, NodeHandle node) throws InterruptedException {
     LOG.info("node stops");
     long millisMax = config.node().stopTimeout().toMillis();
     try {

@@ -2,7 +2,7 @@ package io.phial.node.clients;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.registry.TenantRateLimit;
+import io.phial.core.registry.RegistrationRateLimit;
 import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.config.NodeConfig;
 import java.util.concurrent.atomic.LongAdder;
@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * wait. Thread-safe.
  */
 final class AdmissionControl {
-  private final TenantRateLimit datagrams;
-  private final TenantRateLimit connections;
+  private final RegistrationRateLimit datagrams;
+  private final RegistrationRateLimit connections;
   private final LongAdder refused = new LongAdder();
 
   AdmissionControl(NodeConfig.Clients limits) {
@@ -23,9 +23,9 @@ final class AdmissionControl {
     this.connections = admission(limits.connectsPerSecondMax(), limits);
   }
 
-  private static TenantRateLimit admission(int perSecondMax, NodeConfig.Clients limits) {
-    return new TenantRateLimit(
-        new TenantRateLimit.Limits(
+  private static RegistrationRateLimit admission(int perSecondMax, NodeConfig.Clients limits) {
+    return new RegistrationRateLimit(
+        new RegistrationRateLimit.Limits(
             perSecondMax,
             limits.tenantPerSecondMax(),
             limits.tenantsMax(),
@@ -44,7 +44,7 @@ final class AdmissionControl {
         .register(meters);
   }
 
-  private static long forgotten(TenantRateLimit admission) {
+  private static long forgotten(RegistrationRateLimit admission) {
     synchronized (admission) {
       return admission.tenantsForgotten();
     }
@@ -60,7 +60,7 @@ final class AdmissionControl {
     return refusal(connections, id);
   }
 
-  private @Nullable Refused refusal(TenantRateLimit admission, String id) {
+  private @Nullable Refused refusal(RegistrationRateLimit admission, String id) {
     int retryAfterMillis;
     // A few instructions for each registration: loops rarely meet here.
     synchronized (admission) {

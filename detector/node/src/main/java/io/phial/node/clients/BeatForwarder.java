@@ -3,8 +3,8 @@ package io.phial.node.clients;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.ForwardedBeatWithPayload;
 import io.phial.core.wire.ForwardedBeats;
-import io.phial.core.wire.ForwardedPayload;
 import io.phial.core.wire.ForwardedSilenceAnnouncement;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
@@ -93,7 +93,7 @@ final class BeatForwarder {
 
   /** Hands a beat with a payload over at once. */
   void word(NodeInfo owner, int session, int sequence, byte[] payload) {
-    alone(owner, new ForwardedPayload(sender, session, (char) sequence, payload));
+    alone(owner, new ForwardedBeatWithPayload(sender, session, (char) sequence, payload));
   }
 
   /** Hands an announcement of silence over at once. */

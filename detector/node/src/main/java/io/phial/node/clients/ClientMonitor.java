@@ -52,7 +52,7 @@ public final class ClientMonitor {
   private final SessionlessBeats sessionless;
   private final ForwardedBeatReceiver forwarded;
   private final Takeover takeover;
-  private final PartitionNotifier partitions;
+  private final ShardPartitionNotifier partitions;
   private final RecordCheckpointer checkpoint;
   private final WarmRestart warm;
   private final ClusterQueries queries;
@@ -93,7 +93,7 @@ public final class ClientMonitor {
         new ForwardedBeatReceiver(shards, slots, clientRouter, unknown, gossip::send, meters);
     takeover =
         new Takeover(later, shards, slots, store, publisher, config.cluster().takeoverSpread());
-    partitions = new PartitionNotifier(id, shards);
+    partitions = new ShardPartitionNotifier(id, shards);
     checkpoint = new RecordCheckpointer(shards, store, id);
     warm = new WarmRestart(vertx, config, shards, store, gossip::all, meters);
     queries = new ClusterQueries(vertx, slots, shards, cluster, gossip, warm::memory);

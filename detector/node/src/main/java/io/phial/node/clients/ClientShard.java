@@ -90,7 +90,7 @@ final class ClientShard extends VerticleBase {
   private final Map<String, Future<?>> claiming = new HashMap<>();
   private final LatestPayloads words;
   private final EarlyBeats earlyBeats;
-  private final BeatBatch beats = new BeatBatch();
+  private final ShardBeatBatch beats = new ShardBeatBatch();
   private final ArrayDeque<VerdictChange> changes = new ArrayDeque<>();
   private final MpscArrayQueue<Task> inbox;
   private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -182,7 +182,7 @@ final class ClientShard extends VerticleBase {
   }
 
   /** For beats that come together; empty between tasks, and only on the shard's thread. */
-  BeatBatch beats() {
+  ShardBeatBatch beats() {
     return beats;
   }
 

@@ -31,7 +31,7 @@ final class ConnectionOwnership {
 
   /**
    * Bus operation: does this client's connection live at the asked node, or has the client
-   * announced a silence or been told to wait there? The answer is {@link ClientLocation}.
+   * announced a silence or been told to wait there? The answer is {@link ClientLocationReply}.
    */
   static final String CONNECTED = "connected";
 
@@ -162,12 +162,12 @@ final class ConnectionOwnership {
     return clients
         .ofId(id)
         .ask((shard, now) -> whereabouts(shard, id, now))
-        .map(ClientLocation::encode);
+        .map(ClientLocationReply::encode);
   }
 
-  private ClientLocation whereabouts(ClientShard shard, String id, long nowNanos) {
+  private ClientLocationReply whereabouts(ClientShard shard, String id, long nowNanos) {
     boolean here = isConnected(shard, id) || isQuiet(shard, id, nowNanos);
-    return here ? ClientLocation.HERE : sentAway.of(id, nowNanos);
+    return here ? ClientLocationReply.HERE : sentAway.of(id, nowNanos);
   }
 
   /** Clients that were told to come back later; whoever judges them will ask. */

@@ -149,7 +149,7 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
   }
 
   private void take(ClientShard shard, long[] batch, int count, long nowNanos) {
-    BeatBatch beats = shard.beats();
+    ShardBeatBatch beats = shard.beats();
     for (int i = 0; i < count; i++) {
       int session = (int) (batch[i] >>> 32);
       int sequence = (int) (batch[i] >>> 1) & 0xFFFF;
@@ -167,7 +167,7 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
     take(shard, beats, nowNanos);
   }
 
-  private void take(ClientShard shard, BeatBatch beats, long nowNanos) {
+  private void take(ClientShard shard, ShardBeatBatch beats, long nowNanos) {
     int unknown = beats.take(shard.shard(), nowNanos);
     for (int i = 0; i < beats.known(); i++) {
       taker.taken(shard, beats.knownSession(i), beats.knownSequence(i), beats.row(i), nowNanos);

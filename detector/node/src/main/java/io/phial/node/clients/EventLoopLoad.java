@@ -1,6 +1,6 @@
 package io.phial.node.clients;
 
-import io.phial.core.registry.OverloadLevel;
+import io.phial.core.registry.OverloadTracker;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.concurrent.TimeUnit;
@@ -16,7 +16,7 @@ final class EventLoopLoad {
   // Timers have whole milliseconds and are never early.
   private static final long USUAL_NANOS = 2_000_000;
 
-  private final OverloadLevel steps;
+  private final OverloadTracker steps;
   private long atNanos = System.nanoTime();
   private long usedNanos;
   private long lateNanos;
@@ -25,7 +25,7 @@ final class EventLoopLoad {
 
   /** Begins; {@code busyMax} is the share of the time that may be used without overload. */
   EventLoopLoad(double busyMax) {
-    this.steps = new OverloadLevel(busyMax);
+    this.steps = new OverloadTracker(busyMax);
   }
 
   /** A tick came this much later than it was wanted. */

@@ -4,8 +4,8 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.ForwardedBeatWithPayload;
 import io.phial.core.wire.ForwardedBeats;
-import io.phial.core.wire.ForwardedPayload;
 import io.phial.core.wire.ForwardedSilenceAnnouncement;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.IntervalCode;
@@ -49,7 +49,7 @@ final class ForwardedBeatReceiver {
       for (ClientShard shard : clients.all()) {
         shard.offer((asked, now) -> take(asked, from, beats, now));
       }
-    } else if (frame instanceof ForwardedPayload word) {
+    } else if (frame instanceof ForwardedBeatWithPayload word) {
       int session = word.session();
       char sequence = word.sequence();
       byte[] payload = word.payload();

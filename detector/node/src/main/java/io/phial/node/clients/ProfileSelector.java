@@ -3,7 +3,7 @@ package io.phial.node.clients;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalRequest;
+import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.IntervalRule;
 import io.phial.core.registry.Profile;
 import io.phial.core.registry.Profiles;
@@ -60,11 +60,11 @@ final class ProfileSelector {
       return spec.withProfile(number, spec.intervalNanos())
           .withTerms(
               natLimitSeconds == 0
-                  ? IntervalRequest.NONE
-                  : new IntervalRequest(false, false, 0, false, natLimitSeconds));
+                  ? IntervalPreferences.NONE
+                  : new IntervalPreferences(false, false, 0, false, natLimitSeconds));
     }
-    IntervalRequest terms =
-        new IntervalRequest(
+    IntervalPreferences terms =
+        new IntervalPreferences(
             true,
             false,
             (int) (spec.intervalNanos() / 1_000_000),

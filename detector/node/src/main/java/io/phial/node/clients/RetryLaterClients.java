@@ -43,12 +43,12 @@ final class RetryLaterClients {
     clients.put(id, new Wait(nowNanos, nowNanos + waitMillis * 1_000_000L));
   }
 
-  synchronized ClientLocation of(String id, long nowNanos) {
+  synchronized ClientLocationReply of(String id, long nowNanos) {
     @Nullable Wait wait = clients.get(id);
     if (wait == null || wait.untilNanos - nowNanos <= 0) {
-      return ClientLocation.UNKNOWN;
+      return ClientLocationReply.UNKNOWN;
     }
-    return new ClientLocation(
+    return new ClientLocationReply(
         false,
         (int) ((nowNanos - wait.sinceNanos) / 1_000_000),
         (int) ((wait.untilNanos - nowNanos) / 1_000_000) + 1);

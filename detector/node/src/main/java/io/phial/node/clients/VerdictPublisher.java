@@ -35,8 +35,8 @@ import java.util.concurrent.TimeUnit;
  * shards' threads.
  */
 final class VerdictPublisher implements ClientShard.Sinks {
-  private static final Future<ClientLocation> UNKNOWN =
-      Future.succeededFuture(ClientLocation.UNKNOWN);
+  private static final Future<ClientLocationReply> UNKNOWN =
+      Future.succeededFuture(ClientLocationReply.UNKNOWN);
   private static final long MILLI = 1_000_000L;
   private static final long FENCE_MILLIS = 1000;
   private static final Duration ASK = Duration.ofMillis(FENCE_MILLIS);
@@ -144,7 +144,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
                 shard.insist(
                     (asked, now) -> {
                       if (now - doubt.sinceNanos() + FENCE_NANOS >= nanosMax(asked, doubt.id())) {
-                        settle(asked, doubt, ClientLocation.UNKNOWN, now);
+                        settle(asked, doubt, ClientLocationReply.UNKNOWN, now);
                       } else {
                         // Some tries take their time to fail.
                         long pause = Math.max(0, FENCE_NANOS - (now - triedNanos));
@@ -170,7 +170,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
   // The record names the node that last claimed the client; whether it still has the connection, it
   // says itself, for it may have been held dead and have forgotten. A claim may also be late or
   // lost while the store's owner of the record hangs, so the others are asked too.
-  private Future<ClientLocation> askHome(String id) {
+  private Future<ClientLocationReply> askHome(String id) {
     return store
         .readRecord(id)
         .timeout(FENCE_MILLIS, TimeUnit.MILLISECONDS)
@@ -186,8 +186,8 @@ final class VerdictPublisher implements ClientShard.Sinks {
         .compose(where -> where.here() ? Future.succeededFuture(where) : askAll(id));
   }
 
-  private Future<ClientLocation> askAll(String id) {
-    List<Future<ClientLocation>> answers = new ArrayList<>();
+  private Future<ClientLocationReply> askAll(String id) {
+    List<Future<ClientLocationReply>> answers = new ArrayList<>();
     for (String peer : present) {
       if (!peer.equals(slotOwners.selfId())) {
         answers.add(ask(peer, id));
@@ -205,16 +205,16 @@ final class VerdictPublisher implements ClientShard.Sinks {
                     : Future.failedFuture(e));
   }
 
-  private static ClientLocation best(List<Future<ClientLocation>> answers) {
+  private static ClientLocationReply best(List<Future<ClientLocationReply>> answers) {
     return answers.stream()
         .filter(Future::succeeded)
         .map(Future::result)
-        .reduce(ClientLocation.UNKNOWN, ClientLocation::or);
+        .reduce(ClientLocationReply.UNKNOWN, ClientLocationReply::or);
   }
 
-  private Future<ClientLocation> ask(String node, String id) {
+  private Future<ClientLocationReply> ask(String node, String id) {
     return bus.request(node, ConnectionOwnership.CONNECTED, Buffer.buffer(id), ASK)
-        .map(ClientLocation::decode);
+        .map(ClientLocationReply::decode);
   }
 
   /** Which nodes may have a client: all that are not gone, the silent ones too. */
@@ -223,7 +223,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
   }
 
   private void settle(
-      ClientShard shard, PendingVerdict doubt, ClientLocation where, long nowNanos) {
+      ClientShard shard, PendingVerdict doubt, ClientLocationReply where, long nowNanos) {
     VerdictChange change = doubt.change();
     int row = shard.shard().rowOf(change.id());
     if (row != Shard.NONE
@@ -231,7 +231,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
         && isWaiting(shard, row, where, nowNanos)) {
       shard.shard().onQuiet(row, -1, nowNanos + where.waitMillis() * MILLI, nowNanos);
       // What is left to say, if anything, is that it is well.
-      shard.insist((asked, now) -> settle(asked, doubt, ClientLocation.UNKNOWN, now));
+      shard.insist((asked, now) -> settle(asked, doubt, ClientLocationReply.UNKNOWN, now));
       return;
     }
     // A newer doubt has a question of its own.
@@ -264,7 +264,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
 
   // It lives, but the node where it went had no room for it. Not when it was heard here since.
   private static boolean isWaiting(
-      ClientShard shard, int row, ClientLocation where, long nowNanos) {
+      ClientShard shard, int row, ClientLocationReply where, long nowNanos) {
     long silence = shard.shard().snapshot(row, nowNanos).silenceNanos();
     return where.waitMillis() > 0 && silence >= where.sentAwayMillis() * MILLI;
   }

@@ -39,14 +39,14 @@ final class FounderElection {
   private final ClusterOptions options;
   private final Predicate<InetSocketAddress> isPeer;
   private final BooleanSupplier stopped;
-  private final MemberAddressResolver names;
+  private final HazelcastSeedResolver names;
 
   FounderElection(
       ClusterOptions options, Predicate<InetSocketAddress> isPeer, BooleanSupplier stopped) {
     this.options = options;
     this.isPeer = isPeer;
     this.stopped = stopped;
-    this.names = new MemberAddressResolver(options.members(), isPeer);
+    this.names = new HazelcastSeedResolver(options.members(), isPeer);
   }
 
   /** Returns when another member listens, or when it is this one's turn to found the cluster. */

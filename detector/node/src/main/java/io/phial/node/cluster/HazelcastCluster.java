@@ -157,7 +157,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     if (state == State.STOPPED) {
       throw ClusterException.away("start");
     }
-    MemberAddressResolver names = new MemberAddressResolver(options.members(), isPeer);
+    HazelcastSeedResolver names = new HazelcastSeedResolver(options.members(), isPeer);
     Config config = HazelcastSettings.config(options, incarnation.getAsLong(), seal, hints, names);
     HazelcastSession opened = HazelcastSession.open(config, seal, hints, this::onLost);
     opened.openBus(options, seal.bus(), handlers, meters);

@@ -53,7 +53,7 @@ final class HazelcastSettings {
       long incarnation,
       ClusterSeal seal,
       ViewChangeNotifier hints,
-      MemberAddressResolver names) {
+      HazelcastSeedResolver names) {
     Config config = new Config();
     String life = UUID.randomUUID().toString();
     // Without a name of its own the instance, and so each of its threads, is called like the
@@ -76,7 +76,7 @@ final class HazelcastSettings {
     return config;
   }
 
-  private static void network(Config config, ClusterOptions options, MemberAddressResolver names) {
+  private static void network(Config config, ClusterOptions options, HazelcastSeedResolver names) {
     ServerSocketEndpointConfig endpoint = new ServerSocketEndpointConfig();
     endpoint.setPort(options.hazelcastPort()).setPortAutoIncrement(false).setReuseAddress(true);
     endpoint.getInterfaces().setEnabled(true).addInterface(options.bindAddress());

@@ -83,7 +83,7 @@ final class ConfigRules {
             Settings.HTTP_TLS_PORT,
             Settings.WEBSOCKET_TLS_PORT,
             Settings.MQTT_TLS_PORT)) {
-      if (of(port) != ProtocolSettings.OFF && !(cert && key)) {
+      if (of(port) != ClientProtocolSettings.OFF && !(cert && key)) {
         violated(port, "off when tls.cert and tls.key are not given");
       }
     }
@@ -335,19 +335,19 @@ final class ConfigRules {
         of(Settings.HTTP_EVENT_KEEP_ALIVE));
   }
 
-  private ProtocolSettings protocols() {
-    return new ProtocolSettings(
-        new ProtocolSettings.Payloads(
+  private ClientProtocolSettings protocols() {
+    return new ClientProtocolSettings(
+        new ClientProtocolSettings.Payloads(
             profiles().stream()
                 .mapToInt(Profile::payloadBytesMax)
                 .reduce(DerivedLimits.PAYLOAD_BYTES, Math::max)),
-        new ProtocolSettings.Sockets(
+        new ClientProtocolSettings.Sockets(
             of(Settings.TLS_CERT), of(Settings.TLS_KEY), DerivedLimits.TLS_RELOAD),
-        new ProtocolSettings.WebSocket(
+        new ClientProtocolSettings.WebSocket(
             of(Settings.WEBSOCKET_PORT), of(Settings.WEBSOCKET_TLS_PORT)),
-        new ProtocolSettings.Mqtt(of(Settings.MQTT_PORT), of(Settings.MQTT_TLS_PORT)),
-        new ProtocolSettings.Grpc(of(Settings.GRPC_PORT)),
-        new ProtocolSettings.Probes(
+        new ClientProtocolSettings.Mqtt(of(Settings.MQTT_PORT), of(Settings.MQTT_TLS_PORT)),
+        new ClientProtocolSettings.Grpc(of(Settings.GRPC_PORT)),
+        new ClientProtocolSettings.Probes(
             of(Settings.PROBE_TARGETS),
             DerivedLimits.concurrentProbes(of(Settings.PROBE_TARGETS).size())));
   }

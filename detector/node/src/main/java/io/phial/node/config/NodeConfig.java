@@ -21,7 +21,7 @@ public record NodeConfig(
     Udp udp,
     Http http,
     Health health,
-    ProtocolSettings protocols,
+    ClientProtocolSettings protocols,
     Members members,
     Clients clients,
     Log log,
@@ -120,7 +120,8 @@ public record NodeConfig(
    * Plain connections of clients.
    *
    * @param port 0 for any free one
-   * @param tlsPort the same inside TLS; 0 for any free one, {@link ProtocolSettings#OFF} for none
+   * @param tlsPort the same inside TLS; 0 for any free one, {@link ClientProtocolSettings#OFF} for
+   *     none
    */
   public record Tcp(int port, int tlsPort) {
     /** Connections beyond this are refused. */
@@ -156,7 +157,8 @@ public record NodeConfig(
    * The HTTP API.
    *
    * @param port 0 for any free one
-   * @param tlsPort the same inside TLS; 0 for any free one, {@link ProtocolSettings#OFF} for none
+   * @param tlsPort the same inside TLS; 0 for any free one, {@link ClientProtocolSettings#OFF} for
+   *     none
    * @param connectionsMax connections beyond are closed at once
    * @param idleTimeout a connection without traffic is closed after this long
    * @param forwardsMax beats that wait for the owners of their clients at other nodes

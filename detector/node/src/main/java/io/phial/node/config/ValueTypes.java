@@ -59,8 +59,9 @@ final class ValueTypes {
     ValueType<Integer> number = integer(0, 65_535);
     return new ValueType<>(
         number.bound() + " or off",
-        text -> text.equals("off") ? Integer.valueOf(ProtocolSettings.OFF) : number.parse(text),
-        value -> value == ProtocolSettings.OFF ? "off" : String.valueOf(value));
+        text ->
+            text.equals("off") ? Integer.valueOf(ClientProtocolSettings.OFF) : number.parse(text),
+        value -> value == ClientProtocolSettings.OFF ? "off" : String.valueOf(value));
   }
 
   /** What is probed; each id once. */

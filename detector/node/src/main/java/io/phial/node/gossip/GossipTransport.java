@@ -7,7 +7,7 @@ import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.GossipBandwidthLimit;
 import io.phial.core.wire.GossipBandwidthLimit.Share;
-import io.phial.core.wire.GossipRefusal;
+import io.phial.core.wire.GossipRefusalReply;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.node.config.NodeConfig;
@@ -211,7 +211,7 @@ final class GossipTransport {
   }
 
   private void onPacket(Endpoint from, byte[] bytes) {
-    Kind refusal = GossipRefusal.decode(bytes);
+    Kind refusal = GossipRefusalReply.decode(bytes);
     if (refusal != null) {
       listener.onRefused(from, refusal, true);
       return;
@@ -226,9 +226,9 @@ final class GossipTransport {
 
   // Whoever is set up wrongly hears nothing that it understands, and would blame the network.
   private void refuse(Endpoint to, int length, Kind reason) {
-    byte[] refusal = GossipRefusal.encode(reason);
+    byte[] refusal = GossipRefusalReply.encode(reason);
     long now = System.nanoTime();
-    if (refusal == null || length < GossipRefusal.BYTES || stopped) {
+    if (refusal == null || length < GossipRefusalReply.BYTES || stopped) {
       return;
     }
     listener.onRefused(to, reason, false);

@@ -3,7 +3,7 @@ package io.phial.node.sockets;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.netty.channel.epoll.EpollSocketChannel;
-import io.phial.node.config.ProtocolSettings;
+import io.phial.node.config.ClientProtocolSettings;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.NetServerOptions;
@@ -31,7 +31,7 @@ public final class ServerSocketSetup {
 
   /** As configured. */
   public static ServerSocketSetup of(
-      Vertx vertx, ProtocolSettings.Sockets config, MeterRegistry meters) {
+      Vertx vertx, ClientProtocolSettings.Sockets config, MeterRegistry meters) {
     boolean encrypted = !config.tlsCert().isEmpty() && !config.tlsKey().isEmpty();
     return new ServerSocketSetup(encrypted ? new TlsFiles(vertx, config, meters) : null);
   }

@@ -2,7 +2,7 @@ package io.phial.node.sockets;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.node.config.ProtocolSettings;
+import io.phial.node.config.ClientProtocolSettings;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -24,7 +24,7 @@ final class TlsFiles {
   private static final long FILE_BYTES_MAX = 1 << 20;
 
   private final Vertx vertx;
-  private final ProtocolSettings.Sockets config;
+  private final ClientProtocolSettings.Sockets config;
   private final List<Function<ServerSSLOptions, Future<Boolean>>> servers =
       new CopyOnWriteArrayList<>();
   private final Counter changed;
@@ -37,7 +37,7 @@ final class TlsFiles {
   /** Both files at one moment. */
   private record Pair(Buffer cert, Buffer key) {}
 
-  TlsFiles(Vertx vertx, ProtocolSettings.Sockets config, MeterRegistry meters) {
+  TlsFiles(Vertx vertx, ClientProtocolSettings.Sockets config, MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
     this.changed = reloads(meters, "changed");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.Channel;
-import io.phial.node.config.ProtocolSettings;
+import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
@@ -51,7 +51,9 @@ class PlainAndTlsListenerTest {
     // The port inside TLS is opened by who hears of the plain one, and belongs to the same loop.
     Context after =
         Await.completed(
-            onLoop(() -> ports.open(0, ProtocolSettings.OFF).map(done -> Vertx.currentContext())));
+            onLoop(
+                () ->
+                    ports.open(0, ClientProtocolSettings.OFF).map(done -> Vertx.currentContext())));
     assertThat(after).isSameAs(loop);
     try (Socket client = new Socket(InetAddress.getLoopbackAddress(), ports.port())) {
       Channel channel = connected.poll(10, TimeUnit.SECONDS);
@@ -64,9 +66,9 @@ class PlainAndTlsListenerTest {
 
   @Test
   void shouldTellWhyAPortCannotBeOpened() throws Exception {
-    Await.completed(onLoop(() -> ports.open(0, ProtocolSettings.OFF)));
+    Await.completed(onLoop(() -> ports.open(0, ClientProtocolSettings.OFF)));
     PlainAndTlsListener second = ports();
-    assertThat(Await.failure(onLoop(() -> second.open(ports.port(), ProtocolSettings.OFF))))
+    assertThat(Await.failure(onLoop(() -> second.open(ports.port(), ClientProtocolSettings.OFF))))
         .hasMessageContaining("in use");
     Await.completed(onLoop(() -> second.close(List.of())));
     assertThat(second.port()).isZero();

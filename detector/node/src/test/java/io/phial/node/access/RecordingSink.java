@@ -1,7 +1,7 @@
 package io.phial.node.access;
 
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalRequest;
+import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.wire.ClientTraits;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -49,7 +49,7 @@ public final class RecordingSink implements BeatSink {
     }
     int declaredMillis = (int) (spec.intervalNanos() / 1_000_000);
     return spec.withProfile(0, chosenNanos)
-        .withTerms(new IntervalRequest(true, false, declaredMillis, false, 0));
+        .withTerms(new IntervalPreferences(true, false, declaredMillis, false, 0));
   }
 
   @Override

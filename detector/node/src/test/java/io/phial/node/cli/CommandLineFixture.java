@@ -1,6 +1,6 @@
 package io.phial.node.cli;
 
-import io.phial.node.NodeLifecycle;
+import io.phial.node.NodeHandle;
 import io.phial.node.config.NodeConfig;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -25,7 +25,7 @@ final class CommandLineFixture {
         CommandLineFixture::none);
   }
 
-  private static NodeLifecycle none(NodeConfig config) {
+  private static NodeHandle none(NodeConfig config) {
     throw new IllegalStateException("no node is to be made here");
   }
 }

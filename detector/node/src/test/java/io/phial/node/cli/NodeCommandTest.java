@@ -2,7 +2,7 @@ package io.phial.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.node.NodeLifecycle;
+import io.phial.node.NodeHandle;
 import io.phial.node.events.EventLine;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -27,7 +27,7 @@ class NodeCommandTest {
     runner.shutdownNow();
   }
 
-  private Future<Integer> run(NodeLifecycle node, String... args) {
+  private Future<Integer> run(NodeHandle node, String... args) {
     CommandLine line =
         new CommandLine(new NodeCommand(Map.of(), config -> node, signals))
             .setOut(new PrintWriter(out, true));

@@ -2,7 +2,7 @@ package io.phial.node.cli;
 
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
-import io.phial.node.NodeLifecycle;
+import io.phial.node.NodeHandle;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventOrigin;
 import io.phial.node.events.VerdictEvent;
@@ -10,7 +10,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 
 /** A node that does as a test says. */
-final class PuppetNode implements NodeLifecycle {
+final class PuppetNode implements NodeHandle {
   final Promise<Void> started = Promise.promise();
   final Promise<Void> stopped = Promise.promise();
   final Promise<Void> failure = Promise.promise();

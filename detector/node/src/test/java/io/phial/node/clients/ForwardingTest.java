@@ -8,12 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalRequest;
+import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.ForwardedBeatWithPayload;
 import io.phial.core.wire.ForwardedBeats;
-import io.phial.core.wire.ForwardedPayload;
 import io.phial.core.wire.ForwardedSilenceAnnouncement;
 import io.phial.core.wire.UnknownSessions;
 import io.phial.node.access.BeatSink.Registration;
@@ -137,7 +137,8 @@ class ForwardingTest {
     owner.turn();
     assertThat(word()).isEqualTo("one");
     ingress.datagramWord(session, 2, "two");
-    ForwardedPayload forwarded = (ForwardedPayload) ingress.frames.remove(0).frame();
+    ForwardedBeatWithPayload forwarded =
+        (ForwardedBeatWithPayload) ingress.frames.remove(0).frame();
     owner.relay.onFrame(FROM, forwarded);
     owner.turn();
     assertThat(word()).isEqualTo("two");
@@ -222,7 +223,7 @@ class ForwardingTest {
   private final ClientSpec paced =
       udp(id)
           .withProfile(2, 1_000_000_000L)
-          .withTerms(new IntervalRequest(true, true, 0, false, 0));
+          .withTerms(new IntervalPreferences(true, true, 0, false, 0));
 
   private ShardsFixture owner() {
     ShardOptions options =

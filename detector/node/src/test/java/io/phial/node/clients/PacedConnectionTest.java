@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalRequest;
+import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.ShardOptions;
 import io.phial.node.access.BeatSink.Connected;
 import io.phial.node.access.BeatSink.Listener;
@@ -26,7 +26,7 @@ class PacedConnectionTest {
   private final View view = view("n1", "n2");
   private final String id = idOf(view, "n1", 0);
   private final ClientSpec spec =
-      tcp(id).withProfile(2, SECOND).withTerms(new IntervalRequest(true, true, 0, false, 0));
+      tcp(id).withProfile(2, SECOND).withTerms(new IntervalPreferences(true, true, 0, false, 0));
   private final RecordingStore store = new RecordingStore();
   private final ShardsFixture loaded =
       new ShardsFixture(

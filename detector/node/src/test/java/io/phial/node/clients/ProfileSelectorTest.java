@@ -3,7 +3,7 @@ package io.phial.node.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.IntervalRequest;
+import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.IntervalRule;
 import io.phial.core.registry.Profile;
 import io.phial.core.registry.Profiles;
@@ -46,7 +46,7 @@ class ProfileSelectorTest {
 
     ClientSpec told = new ProfileSelector(limits, profiles).profiled(declared, usage, true);
     assertThat(told.intervalNanos()).isBetween(5 * SECOND, 30 * SECOND);
-    IntervalRequest terms = told.terms().following();
+    IntervalPreferences terms = told.terms().following();
     assertThat(IntervalRule.chosenNanos(profile, terms, 0, 0) / 1_000_000)
         .as("without losses and load")
         .isEqualTo(told.intervalNanos() / 1_000_000);

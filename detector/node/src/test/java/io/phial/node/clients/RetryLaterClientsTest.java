@@ -20,7 +20,7 @@ class RetryLaterClientsTest {
     assertThat(forgotten()).as("it was expected back by then").isZero();
     sentAway.put("last", 60_000, 2 * SECOND);
     assertThat(forgotten()).isEqualTo(1);
-    assertThat(sentAway.of("long", 2 * SECOND)).isEqualTo(ClientLocation.UNKNOWN);
+    assertThat(sentAway.of("long", 2 * SECOND)).isEqualTo(ClientLocationReply.UNKNOWN);
     assertThat(sentAway.of("later", 3 * SECOND).waitMillis()).isPositive();
   }
 

@@ -139,9 +139,9 @@ final class MqttConnection extends AnsweringConnection
       expel(Disconnect.PROTOCOL_ERROR);
       return;
     }
-    ConnectNegotiation.Outcome outcome =
-        ConnectNegotiation.of(connect, shared.options(), shared.sink(), shared.leavingFor(isSsl()));
-    ConnectNegotiation accepted = outcome.negotiation();
+    ConnectOutcome.Outcome outcome =
+        ConnectOutcome.of(connect, shared.options(), shared.sink(), shared.leavingFor(isSsl()));
+    ConnectOutcome accepted = outcome.negotiation();
     if (accepted == null) {
       shared.counters().refused.increment();
       send(OutgoingPackets.connAck(outcome.code(), outcome.properties()));
@@ -154,7 +154,7 @@ final class MqttConnection extends AnsweringConnection
       if (known != null) {
         // Better than a welcome and a DISCONNECT: after a welcome many clients come back at once.
         shared.counters().refused.increment();
-        send(ConnectNegotiation.refusal(known, accepted.terms().isV5()));
+        send(ConnectOutcome.refusal(known, accepted.terms().isV5()));
         close();
         return;
       }
@@ -428,7 +428,7 @@ final class MqttConnection extends AnsweringConnection
             // The welcome was faster.
             shared.counters().refused.increment();
             client = null;
-            end(Disconnect.SERVER_BUSY, ConnectNegotiation.retry(told));
+            end(Disconnect.SERVER_BUSY, ConnectOutcome.retry(told));
           }
         });
   }
@@ -449,7 +449,7 @@ final class MqttConnection extends AnsweringConnection
     if (dropped != null) {
       dropped.dropped();
     }
-    end(Disconnect.USE_ANOTHER_SERVER, ConnectNegotiation.reference(shared.leavingFor(isSsl())));
+    end(Disconnect.USE_ANOTHER_SERVER, ConnectOutcome.reference(shared.leavingFor(isSsl())));
   }
 
   @Override

@@ -8,7 +8,7 @@ import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.access.PlainAndTlsListener;
 import io.phial.node.access.TimerOnDemand;
-import io.phial.node.config.ProtocolSettings;
+import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
@@ -55,14 +55,14 @@ public final class MqttIngress {
       BeatSink sink,
       StatusFeed feed,
       MeterRegistry meters) {
-    this(vertx, options, ServerSocketSetup.plain(), ProtocolSettings.OFF, sink, feed, meters);
+    this(vertx, options, ServerSocketSetup.plain(), ClientProtocolSettings.OFF, sink, feed, meters);
   }
 
   /**
    * Creates the ingress; starts nothing.
    *
-   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link ProtocolSettings#OFF} for
-   *     none
+   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link
+   *     ClientProtocolSettings#OFF} for none
    */
   public MqttIngress(
       Vertx vertx,

@@ -7,8 +7,8 @@ import io.phial.core.registry.Transport;
 import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.access.grpc.HealthClient;
+import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
-import io.phial.node.config.ProtocolSettings;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -37,7 +37,7 @@ public final class Prober {
   private static final byte[] NOTHING = {};
 
   private final Vertx vertx;
-  private final ProtocolSettings.Probes config;
+  private final ClientProtocolSettings.Probes config;
   private final SessionlessBeatSink sink;
   private final HttpClient http;
   private final NetClient tcp;
@@ -55,7 +55,10 @@ public final class Prober {
 
   /** Creates it; asks nobody. */
   public Prober(
-      Vertx vertx, ProtocolSettings.Probes config, SessionlessBeatSink sink, MeterRegistry meters) {
+      Vertx vertx,
+      ClientProtocolSettings.Probes config,
+      SessionlessBeatSink sink,
+      MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
     this.sink = sink;

@@ -18,7 +18,7 @@ import io.phial.node.access.IngressCounters;
 import io.phial.node.access.NettyConnection;
 import io.phial.node.access.PlainAndTlsListener;
 import io.phial.node.access.TimerOnDemand;
-import io.phial.node.config.ProtocolSettings;
+import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
@@ -81,14 +81,14 @@ public final class WebSocketIngress {
   /** Creates an ingress without TLS; starts nothing. */
   public WebSocketIngress(
       Vertx vertx, WebSocketIngressOptions options, BeatSink sink, MeterRegistry meters) {
-    this(vertx, options, ServerSocketSetup.plain(), ProtocolSettings.OFF, sink, meters);
+    this(vertx, options, ServerSocketSetup.plain(), ClientProtocolSettings.OFF, sink, meters);
   }
 
   /**
    * Creates the ingress; starts nothing.
    *
-   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link ProtocolSettings#OFF} for
-   *     none
+   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link
+   *     ClientProtocolSettings#OFF} for none
    */
   public WebSocketIngress(
       Vertx vertx,

@@ -8,8 +8,8 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.node.access.Await;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.SessionlessBeatSink;
+import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
-import io.phial.node.config.ProtocolSettings;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -51,7 +51,7 @@ class ProberTest {
           ProbeTarget.parse(
               "db tcp://127.0.0.1:" + deaf.getLocalPort() + " interval=100ms timeout=100ms");
       Prober prober =
-          new Prober(vertx, new ProtocolSettings.Probes(List.of(target), 64), sink(), meters);
+          new Prober(vertx, new ClientProtocolSettings.Probes(List.of(target), 64), sink(), meters);
       Await.completed(prober.start());
       Await.isTrue(
           () -> meters.get("phial_probes").tag("outcome", "failed").counter().count() >= FAILED);

@@ -13,7 +13,7 @@ import java.util.List;
  * @param grpc the gRPC health service
  * @param probes things that do not beat by themselves
  */
-public record ProtocolSettings(
+public record ClientProtocolSettings(
     Payloads payloads, Sockets sockets, WebSocket webSocket, Mqtt mqtt, Grpc grpc, Probes probes) {
   /** The value of a port that is not opened. */
   public static final int OFF = -1;

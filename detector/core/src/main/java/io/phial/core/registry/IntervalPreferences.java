@@ -11,23 +11,24 @@ package io.phial.core.registry;
  * @param natLimitSeconds silence after which its path to the node is closed, up to {@value
  *     #NAT_SECONDS_MAX}; 0 for not known
  */
-public record IntervalRequest(
+public record IntervalPreferences(
     boolean chosen, boolean follows, int declaredMillis, boolean background, int natLimitSeconds) {
   /** Longest limit. */
   public static final int NAT_SECONDS_MAX = 0xFFFF;
 
   /** The client keeps what it declares. */
-  public static final IntervalRequest NONE = new IntervalRequest(false, false, 0, false, 0);
+  public static final IntervalPreferences NONE = new IntervalPreferences(false, false, 0, false, 0);
 
   // What most clients with a connection have; shared, as each of their specs refers to it.
-  private static final IntervalRequest FOLLOWING = new IntervalRequest(false, true, 0, false, 0);
+  private static final IntervalPreferences FOLLOWING =
+      new IntervalPreferences(false, true, 0, false, 0);
 
   private static final int CHOSEN = 1;
   private static final int FOLLOWS = 2;
   private static final int BACKGROUND = 4;
 
   /** Checks the bounds. */
-  public IntervalRequest {
+  public IntervalPreferences {
     if (declaredMillis < 0) {
       throw new IllegalArgumentException("declaredMillis must be 0 or more, was " + declaredMillis);
     }
@@ -38,11 +39,11 @@ public record IntervalRequest(
   }
 
   /** The same for a client that follows what acknowledgements tell. */
-  public IntervalRequest following() {
+  public IntervalPreferences following() {
     if (equals(NONE)) {
       return FOLLOWING;
     }
-    return new IntervalRequest(chosen, true, declaredMillis, background, natLimitSeconds);
+    return new IntervalPreferences(chosen, true, declaredMillis, background, natLimitSeconds);
   }
 
   /** All that is no number, in three bits. */
@@ -54,8 +55,8 @@ public record IntervalRequest(
     return marks >= 0 && marks <= (CHOSEN | FOLLOWS | BACKGROUND);
   }
 
-  static IntervalRequest of(int marks, int declaredMillis, int natLimitSeconds) {
-    return new IntervalRequest(
+  static IntervalPreferences of(int marks, int declaredMillis, int natLimitSeconds) {
+    return new IntervalPreferences(
         (marks & CHOSEN) != 0,
         (marks & FOLLOWS) != 0,
         declaredMillis,

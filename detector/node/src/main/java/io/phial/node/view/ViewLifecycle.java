@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Starts and stops the upkeep of the view. Thread-safe; calls before the start do nothing. */
-public final class ViewService {
+public final class ViewLifecycle {
   private final Vertx vertx;
   private final SlotOwners slots;
   private final ClusterStore store;
@@ -19,7 +19,7 @@ public final class ViewService {
   private volatile Optional<ViewCoordinator> viewCoordinator = Optional.empty();
 
   /** Creates it; starts nothing. */
-  public ViewService(Vertx vertx, String selfId, ClusterStore store, MembershipSource members) {
+  public ViewLifecycle(Vertx vertx, String selfId, ClusterStore store, MembershipSource members) {
     this.vertx = vertx;
     this.slots = new SlotOwners(selfId);
     this.store = store;

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * a name, which behind the name of all nodes may well be the asking node's.) Threads may share it;
  * it blocks as long as a look-up takes.
  */
-final class MemberAddressResolver implements DiscoveryService {
-  private static final Logger LOG = LoggerFactory.getLogger(MemberAddressResolver.class);
+final class HazelcastSeedResolver implements DiscoveryService {
+  private static final Logger LOG = LoggerFactory.getLogger(HazelcastSeedResolver.class);
 
   private final List<String> members;
   private final Predicate<InetSocketAddress> isPeer;
@@ -34,7 +34,7 @@ final class MemberAddressResolver implements DiscoveryService {
    * @param members {@code host:port} each
    * @param isPeer Hazelcast is told of no other address
    */
-  MemberAddressResolver(List<String> members, Predicate<InetSocketAddress> isPeer) {
+  HazelcastSeedResolver(List<String> members, Predicate<InetSocketAddress> isPeer) {
     this.members = List.copyOf(members);
     this.isPeer = isPeer;
   }
@@ -59,7 +59,7 @@ final class MemberAddressResolver implements DiscoveryService {
 
   /** True when a member is given by a name, behind which others may come and go. */
   boolean holdsNames() {
-    return members.stream().map(MemberAddressResolver::host).anyMatch(host -> !isLiteral(host));
+    return members.stream().map(HazelcastSeedResolver::host).anyMatch(host -> !isLiteral(host));
   }
 
   private static String host(String member) {

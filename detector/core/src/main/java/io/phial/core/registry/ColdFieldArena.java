@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * less 1 with a mark when dead (1), terms: declared interval in ms (4), NAT limit in s (2), marks
  * (1); id in ASCII.
  */
-final class IdArena {
+final class ColdFieldArena {
   /** Told where an entry has gone. */
   interface Moved {
     /** The entry of this id has another reference from now on. */
@@ -239,17 +239,17 @@ final class IdArena {
     page(reference).put(offset(reference) + ZONE, (byte) zone);
   }
 
-  IntervalRequest terms(int reference) {
+  IntervalPreferences terms(int reference) {
     ByteBuffer page = page(reference);
     int at = offset(reference) + TERMS;
     int marks = page.get(at + 6);
     int natLimitSeconds = page.getShort(at + 4) & 0xFFFF;
     return marks == 0 && natLimitSeconds == 0
-        ? IntervalRequest.NONE
-        : IntervalRequest.of(marks, page.getInt(at), natLimitSeconds);
+        ? IntervalPreferences.NONE
+        : IntervalPreferences.of(marks, page.getInt(at), natLimitSeconds);
   }
 
-  void terms(int reference, IntervalRequest terms) {
+  void terms(int reference, IntervalPreferences terms) {
     page(reference)
         .putInt(offset(reference) + TERMS, terms.declaredMillis())
         .putShort(offset(reference) + TERMS + 4, (short) terms.natLimitSeconds())

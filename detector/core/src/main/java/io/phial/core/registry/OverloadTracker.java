@@ -7,7 +7,7 @@ package io.phial.core.registry;
  * swing. No step follows another before that one can have shown: clients hear of it with their next
  * beats, and where those are far apart, many steps would be taken for one. Not thread-safe.
  */
-public final class OverloadLevel {
+public final class OverloadTracker {
   private static final int SECONDS_UP = 3;
   private static final int SECONDS_DOWN = 30;
   private static final double ROOM = 1 / 3.0;
@@ -24,7 +24,7 @@ public final class OverloadLevel {
    *
    * @param busyMax share of the time that it may be busy, above 0
    */
-  public OverloadLevel(double busyMax) {
+  public OverloadTracker(double busyMax) {
     this.busyMax = busyMax;
   }
 

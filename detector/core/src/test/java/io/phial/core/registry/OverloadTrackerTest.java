@@ -10,12 +10,13 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-class OverloadLevelTest {
+class OverloadTrackerTest {
   private static final int CLIENTS = 1_500;
   private static final long INTERVAL = 30 * SECOND;
-  private static final IntervalRequest FOLLOWS = new IntervalRequest(true, true, 30_000, false, 0);
+  private static final IntervalPreferences FOLLOWS =
+      new IntervalPreferences(true, true, 30_000, false, 0);
 
-  private final OverloadLevel steps = new OverloadLevel(0.8);
+  private final OverloadTracker steps = new OverloadTracker(0.8);
 
   private int pass(int seconds, double busy) {
     int last = 0;

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * @param sequence the low 16 bits of its counter
  * @param payload 1 to {@value BeatCodec#PAYLOAD_BYTES_MAX} bytes
  */
-public record ForwardedPayload(String sender, int session, char sequence, byte[] payload)
+public record ForwardedBeatWithPayload(String sender, int session, char sequence, byte[] payload)
     implements Frame {
   /** Checks the length. */
-  public ForwardedPayload {
+  public ForwardedBeatWithPayload {
     if (payload.length < 1 || payload.length > BeatCodec.PAYLOAD_BYTES_MAX) {
       throw new IllegalArgumentException("payload must be 1 to 64 bytes, was " + payload.length);
     }
@@ -23,7 +23,7 @@ public record ForwardedPayload(String sender, int session, char sequence, byte[]
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof ForwardedPayload word
+    return other instanceof ForwardedBeatWithPayload word
         && sender.equals(word.sender)
         && session == word.session
         && sequence == word.sequence

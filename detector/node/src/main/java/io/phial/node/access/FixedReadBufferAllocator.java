@@ -11,8 +11,8 @@ import io.netty.util.concurrent.FastThreadLocal;
  * <p>What Netty notes during a read means nothing after it, and an event loop reads one connection
  * at a time. So all of a loop share one place for these notes, which saves 72 bytes for each.
  */
-final class ReadBufferAllocator implements RecvByteBufAllocator {
-  static final ReadBufferAllocator INSTANCE = new ReadBufferAllocator();
+final class FixedReadBufferAllocator implements RecvByteBufAllocator {
+  static final FixedReadBufferAllocator INSTANCE = new FixedReadBufferAllocator();
 
   private static final int BYTES = 1_024;
 
@@ -24,7 +24,7 @@ final class ReadBufferAllocator implements RecvByteBufAllocator {
         }
       };
 
-  private ReadBufferAllocator() {}
+  private FixedReadBufferAllocator() {}
 
   /** Called by a connection's event loop before its first read. */
   @Override

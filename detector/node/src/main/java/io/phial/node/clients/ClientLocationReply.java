@@ -10,9 +10,9 @@ import io.vertx.core.buffer.Buffer;
  * @param sentAwayMillis how long ago it was there and told to come back later
  * @param waitMillis how much longer it was told to wait; 0 when it was not
  */
-record ClientLocation(boolean here, int sentAwayMillis, int waitMillis) {
-  static final ClientLocation UNKNOWN = new ClientLocation(false, 0, 0);
-  static final ClientLocation HERE = new ClientLocation(true, 0, 0);
+record ClientLocationReply(boolean here, int sentAwayMillis, int waitMillis) {
+  static final ClientLocationReply UNKNOWN = new ClientLocationReply(false, 0, 0);
+  static final ClientLocationReply HERE = new ClientLocationReply(true, 0, 0);
 
   private static final int WAIT_AT = 1;
   private static final int BYTES = WAIT_AT + 2 * Integer.BYTES;
@@ -22,7 +22,7 @@ record ClientLocation(boolean here, int sentAwayMillis, int waitMillis) {
   }
 
   /** Which of two answers counts. */
-  ClientLocation or(ClientLocation other) {
+  ClientLocationReply or(ClientLocationReply other) {
     return here || (!other.here && waitMillis >= other.waitMillis) ? this : other;
   }
 
@@ -31,12 +31,13 @@ record ClientLocation(boolean here, int sentAwayMillis, int waitMillis) {
     return waitMillis == 0 ? answer : answer.appendInt(sentAwayMillis).appendInt(waitMillis);
   }
 
-  static ClientLocation decode(Buffer answer) {
+  static ClientLocationReply decode(Buffer answer) {
     boolean here = answer.length() > 0 && answer.getByte(0) == 1;
     if (here || answer.length() < BYTES) {
       return here ? HERE : UNKNOWN;
     }
     int sentAway = Math.max(0, answer.getInt(WAIT_AT));
-    return new ClientLocation(false, sentAway, Math.max(0, answer.getInt(WAIT_AT + Integer.BYTES)));
+    return new ClientLocationReply(
+        false, sentAway, Math.max(0, answer.getInt(WAIT_AT + Integer.BYTES)));
   }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * answer, so this one is in plain text: {@value #MAGIC}, then one byte for the reason. Anybody can
  * forge it, so a node that has met others only reports it.
  */
-public final class GossipRefusal {
+public final class GossipRefusalReply {
   private static final String MAGIC = "PHIAL-NO";
   private static final byte[] PREFIX = MAGIC.getBytes(StandardCharsets.US_ASCII);
   private static final Kind[] REASONS = {Kind.FOREIGN, Kind.WRONG_KEY, Kind.UNSEALED};
@@ -18,7 +18,7 @@ public final class GossipRefusal {
   /** Its length. */
   public static final int BYTES = 9;
 
-  private GossipRefusal() {}
+  private GossipRefusalReply() {}
 
   /** The bytes for a reason; null when it is not one that the sender's settings can cause. */
   public static byte @Nullable [] encode(Kind reason) {

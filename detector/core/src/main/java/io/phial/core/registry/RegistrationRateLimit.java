@@ -14,7 +14,7 @@ import java.util.Map;
  * #SHARES}, is for those that have taken less than as much within the last second: so a storm of
  * one tenant does not keep the others out. Pure and not thread-safe.
  */
-public final class TenantRateLimit {
+public final class RegistrationRateLimit {
   /** So many tenants can have storms at a time, less one, and others still get in. */
   private static final int SHARES = 10;
 
@@ -41,7 +41,7 @@ public final class TenantRateLimit {
       int perSecondMax, int tenantPerSecondMax, int tenantsMax, int retryMillisMax) {}
 
   /** Begins with full buckets. */
-  public TenantRateLimit(Limits limits, long nowNanos) {
+  public RegistrationRateLimit(Limits limits, long nowNanos) {
     this.limits = limits;
     this.all = new Bucket(limits.perSecondMax(), nowNanos);
     this.shorterRow = new Bucket(limits.perSecondMax(), nowNanos);

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class MemberAddressResolverTest {
+class HazelcastSeedResolverTest {
   @Test
   void shouldTellEachAddressOnceInTheOrderOfTheSettings() {
-    MemberAddressResolver names =
-        new MemberAddressResolver(
+    HazelcastSeedResolver names =
+        new HazelcastSeedResolver(
             List.of("127.0.0.9:5701", "[::1]:5702", "127.0.0.1:1", "127.0.0.9:5701"), any -> true);
     assertThat(names.addresses().stream().map(a -> a.getAddress().getHostAddress()))
         .containsExactly("127.0.0.9", "0:0:0:0:0:0:0:1", "127.0.0.1");
@@ -18,8 +18,8 @@ class MemberAddressResolverTest {
 
   @Test
   void shouldTakeANameThatNobodyHasYetForNobody() {
-    MemberAddressResolver names =
-        new MemberAddressResolver(List.of("nobody.invalid:5701", "127.0.0.1:5701"), any -> true);
+    HazelcastSeedResolver names =
+        new HazelcastSeedResolver(List.of("nobody.invalid:5701", "127.0.0.1:5701"), any -> true);
     assertThat(names.addresses()).hasSize(1);
     assertThat(names.holdsNames()).isTrue();
     assertThat(names.discoverNodes()).hasSize(1);

@@ -8,11 +8,11 @@ import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.Transport;
 import org.junit.jupiter.api.Test;
 
-class BeatBatchTest {
+class ShardBeatBatchTest {
   private static final long SECOND = 1_000_000_000L;
 
   private final Shard shard = new Shard(ShardOptions.defaults(), (row, change) -> {}, 0);
-  private final BeatBatch run = new BeatBatch();
+  private final ShardBeatBatch run = new ShardBeatBatch();
 
   private int register(int session) {
     return shard.register(
@@ -41,12 +41,12 @@ class BeatBatchTest {
 
   @Test
   void shouldBeFullAtItsBound() {
-    for (int i = 0; i < BeatBatch.BEATS_MAX; i++) {
+    for (int i = 0; i < ShardBeatBatch.BEATS_MAX; i++) {
       assertThat(run.isFull()).isFalse();
       run.add(i + 1, 0);
     }
     assertThat(run.isFull()).isTrue();
-    assertThat(run.take(shard, 0)).isEqualTo(BeatBatch.BEATS_MAX);
+    assertThat(run.take(shard, 0)).isEqualTo(ShardBeatBatch.BEATS_MAX);
     assertThat(run.isFull()).isFalse();
   }
 }

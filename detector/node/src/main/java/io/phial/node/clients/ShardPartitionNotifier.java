@@ -12,7 +12,7 @@ import java.util.Map;
  * Tells the shards when clients may have gone out of sight together with a node. The rule is {@link
  * PartitionTracker}'s. Runs on the gossip loop.
  */
-final class PartitionNotifier {
+final class ShardPartitionNotifier {
   /** What a node that was cut off needs to join the store, take its slots up and pass beats on. */
   private static final Duration SETTLE = Duration.ofSeconds(15);
 
@@ -20,7 +20,7 @@ final class PartitionNotifier {
   private final ClientShards clients;
   private final PartitionTracker partitions = new PartitionTracker();
 
-  PartitionNotifier(String selfId, ClientShards clients) {
+  ShardPartitionNotifier(String selfId, ClientShards clients) {
     this.selfId = selfId;
     this.clients = clients;
   }

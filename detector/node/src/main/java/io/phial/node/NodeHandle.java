@@ -11,7 +11,7 @@ import io.vertx.core.Promise;
  * <p>{@link #start} and {@link #stop} are called once each, from a plain thread; {@code stop} may
  * come while {@code start} is under way or after it failed.
  */
-public interface NodeLifecycle {
+public interface NodeHandle {
   /** Opens the sockets and joins; completes when the node is ready. */
   Future<Void> start();
 

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param profile its number
  * @param zone failure domain that it names; may be empty
  */
-record ConnectNegotiation(
+record ConnectOutcome(
     String id, boolean isObserver, SessionParameters terms, int profile, String zone) {
   private static final int VERSION_5 = 5;
   private static final long SECOND = 1_000_000_000L;
@@ -49,7 +49,7 @@ record ConnectNegotiation(
   record Outcome(
       MqttConnectReturnCode code,
       MqttProperties properties,
-      @Nullable ConnectNegotiation negotiation) {}
+      @Nullable ConnectOutcome negotiation) {}
 
   /** Judges a CONNECT. */
   static Outcome of(
@@ -128,8 +128,8 @@ record ConnectNegotiation(
       told.add(new IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER_AVAILABLE, 0));
       told.add(new IntegerProperty(MqttProperties.SHARED_SUBSCRIPTION_AVAILABLE, 0));
     }
-    ConnectNegotiation negotiation =
-        new ConnectNegotiation(
+    ConnectOutcome negotiation =
+        new ConnectOutcome(
             id,
             observer,
             new SessionParameters(

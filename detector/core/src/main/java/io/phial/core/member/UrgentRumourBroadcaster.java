@@ -15,7 +15,7 @@ import java.util.random.RandomGenerator;
  * What the budget does not allow now waits for the next tick and goes with the rest in one frame;
  * beats carry it too.
  */
-final class RumourBroadcaster {
+final class UrgentRumourBroadcaster {
   /** Up to this many nodes besides itself the author tells each one. */
   static final int DIRECT_MAX = 16;
 
@@ -32,7 +32,7 @@ final class RumourBroadcaster {
   private long ringVersion = -1;
   private final TokenBucket allowance;
 
-  RumourBroadcaster(
+  UrgentRumourBroadcaster(
       MemberOptions options, Roster roster, GossipSender gossipSender, RandomGenerator random) {
     this.roster = roster;
     this.gossipSender = gossipSender;

@@ -7,9 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-class SubjectEstimateTest {
+class SingleSubjectPhiTest {
   private static final long INTERVAL = 250 * MILLI;
-  private final SubjectEstimate estimate = new SubjectEstimate(PhiOptions.defaults(), INTERVAL, 7);
+  private final SingleSubjectPhi estimate =
+      new SingleSubjectPhi(PhiOptions.defaults(), INTERVAL, 7);
 
   private long beats(long from, int sequence, int count) {
     long now = from;

@@ -8,20 +8,21 @@ import java.util.Arrays;
 import java.util.PriorityQueue;
 import org.junit.jupiter.api.Test;
 
-class TenantRateLimitTest {
+class RegistrationRateLimitTest {
   private static final int TENANTS_MAX = 64;
   private static final int RETRY_MILLIS_MAX = 60_000;
 
-  private static TenantRateLimit admission(
+  private static RegistrationRateLimit admission(
       int perSecondMax, int tenantPerSecondMax, long nowNanos) {
-    return new TenantRateLimit(
-        new TenantRateLimit.Limits(perSecondMax, tenantPerSecondMax, TENANTS_MAX, RETRY_MILLIS_MAX),
+    return new RegistrationRateLimit(
+        new RegistrationRateLimit.Limits(
+            perSecondMax, tenantPerSecondMax, TENANTS_MAX, RETRY_MILLIS_MAX),
         nowNanos);
   }
 
   @Test
   void shouldLetACrowdInWithinTheTimeThatTheLimitNeeds() {
-    TenantRateLimit admission = admission(2_000, 2_000, -5);
+    RegistrationRateLimit admission = admission(2_000, 2_000, -5);
     PriorityQueue<Long> comes = new PriorityQueue<>();
     for (int i = 0; i < 30_000; i++) {
       comes.add(i * SECOND / 30_000);
@@ -49,7 +50,7 @@ class TenantRateLimitTest {
 
   @Test
   void shouldSpreadACrowdThatIsLongerThanTheLongestWait() {
-    TenantRateLimit admission = admission(1_000, 1_000, 0);
+    RegistrationRateLimit admission = admission(1_000, 1_000, 0);
     PriorityQueue<Long> comes = new PriorityQueue<>();
     for (int i = 0; i < 200_000; i++) {
       comes.add(i * SECOND / 200_000);
@@ -73,7 +74,7 @@ class TenantRateLimitTest {
 
   @Test
   void shouldNotLetOneTenantCrowdTheOthersOut() {
-    TenantRateLimit admission = admission(1_000, 100, 0);
+    RegistrationRateLimit admission = admission(1_000, 100, 0);
     int greedy = 0;
     for (int i = 0; i < 5_000; i++) {
       greedy += admission.retryAfterMillis("greedy/" + i, 1) == 0 ? 1 : 0;
@@ -86,7 +87,7 @@ class TenantRateLimitTest {
 
   @Test
   void shouldLetOthersInDuringTheStormOfATenantWithoutALimit() {
-    TenantRateLimit admission = admission(1_000, 20_000, 0);
+    RegistrationRateLimit admission = admission(1_000, 20_000, 0);
     int greedy = 0;
     int sentAway = 0;
     for (int milli = 0; milli < 10_000; milli++) {
@@ -103,7 +104,7 @@ class TenantRateLimitTest {
 
   @Test
   void shouldSendNobodyAwayForLongerThanTheLimitAndKeepFewTenants() {
-    TenantRateLimit admission = admission(1, 1, 0);
+    RegistrationRateLimit admission = admission(1, 1, 0);
     int longest = 0;
     for (int i = 0; i < 3 * TENANTS_MAX; i++) {
       longest = Math.max(longest, admission.retryAfterMillis("t" + i + "/c", 1));
@@ -113,7 +114,7 @@ class TenantRateLimitTest {
 
   @Test
   void shouldCountTheTenantsThatItForgetsTooEarly() {
-    TenantRateLimit admission = admission(1_000, 10, 0);
+    RegistrationRateLimit admission = admission(1_000, 10, 0);
     for (int i = 0; i < TENANTS_MAX; i++) {
       admission.retryAfterMillis("t" + i + "/c", 1);
     }

@@ -8,7 +8,7 @@ package io.phial.core.phi;
  * which silence that is so is kept at hand, so that neither looks at the state of the model; that
  * is brought up to date when it is needed.
  */
-public final class SubjectEstimate {
+public final class SingleSubjectPhi {
   private static final long NO_SEQUENCE = Long.MIN_VALUE;
 
   private final CohortStatistics cohort;
@@ -34,7 +34,7 @@ public final class SubjectEstimate {
    * @param options settings of the model
    * @param intervalNanos the agreed time between beats
    */
-  public SubjectEstimate(PhiOptions options, long intervalNanos, long nowNanos) {
+  public SingleSubjectPhi(PhiOptions options, long intervalNanos, long nowNanos) {
     cohort = new CohortStatistics(options);
     model = new CalibratedModel(options, cohort);
     deviationNanosMin = options.deviationNanosMin();

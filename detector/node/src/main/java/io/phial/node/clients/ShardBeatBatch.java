@@ -7,7 +7,7 @@ import io.phial.core.registry.Shard;
  * wait for its record; taken together, all records are fetched at the same time. Belongs to the
  * thread of its shard.
  */
-final class BeatBatch {
+final class ShardBeatBatch {
   /** Beats taken together at most. */
   static final int BEATS_MAX = 64;
 
