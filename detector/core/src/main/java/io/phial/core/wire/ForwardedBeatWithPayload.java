@@ -37,6 +37,6 @@ public record ForwardedBeatWithPayload(String sender, int session, char sequence
 
   @Override
   public String toString() {
-    return "ForwardedWord[sender=" + sender + ", bytes=" + payload.length + "]";
+    return "ForwardedBeatWithPayload[sender=" + sender + ", bytes=" + payload.length + "]";
   }
 }

@@ -97,6 +97,6 @@ public final class SessionMasterSecret {
   /** Tells nothing: secrets do not belong into logs. */
   @Override
   public String toString() {
-    return "ClientSecret[hidden]";
+    return "SessionMasterSecret[hidden]";
   }
 }

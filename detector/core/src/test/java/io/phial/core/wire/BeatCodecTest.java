@@ -148,7 +148,7 @@ class BeatCodecTest {
   @Test
   void shouldHideSecrets() {
     assertThat(KEY.toString()).isEqualTo("SessionKey[hidden]");
-    assertThat(SECRET.toString()).isEqualTo("ClientSecret[hidden]");
+    assertThat(SECRET.toString()).isEqualTo("SessionMasterSecret[hidden]");
   }
 
   private static BeatCodec.Kind kind(byte[] data) {

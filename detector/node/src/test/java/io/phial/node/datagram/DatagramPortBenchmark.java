@@ -41,7 +41,7 @@ class DatagramPortBenchmark {
     FULL_BATCHES(100_000, false),
     BUSY(100_000, false),
     BUSY_ANSWERED(100_000, true),
-    /** Below the rate at which KernelPort rests between reads. */
+    /** Below the rate at which NativeDatagramPort rests between reads. */
     CALM_ANSWERED(10_000, true);
 
     final long gapNanos;
@@ -80,7 +80,8 @@ class DatagramPortBenchmark {
     Await.completed(channel.close());
     assertThat(receiver.failures).isZero();
     System.out.printf(
-        "%s: KernelPort %s, ChannelPort %s%n", load, summary(kernelNanos), summary(channelNanos));
+        "%s: NativeDatagramPort %s, NettyDatagramPort %s%n",
+        load, summary(kernelNanos), summary(channelNanos));
   }
 
   private static String summary(long[] nanos) {
