@@ -47,7 +47,7 @@ class LoggingTest {
     String text = logged(LogFormat.TEXT, LogLevel.INFO, () -> TransitionLogger.log(EVENT));
 
     assertThat(text)
-        .matches("[0-9-]{10}T[0-9:.]{12}Z INFO  TransitionLog [^\n]*\n")
+        .matches("[0-9-]{10}T[0-9:.]{12}Z INFO  TransitionLogger [^\n]*\n")
         .endsWith(
             " client verdict id=\"a=1\" from=ALIVE to=DEAD"
                 + " reason=\"silent for \\\"9\\\" s\\u000aforged\" phi=8.123 incarnation=7\n");
