@@ -20,17 +20,24 @@ final class StaleVerdictRepair {
   /** Slots and records need a few seconds to return to their owners. */
   private static final int SETTLE_TICKS = 5;
 
+  /** The node that did not hear the client may answer for it a while longer, so ask repeatedly. */
+  private static final int CONFIRMATIONS = 6;
+
+  private static final int RETRY_TICKS = 10;
   private static final int LOOKUPS_PER_TICK = 500;
   private static final int PAGE = 1_024;
   private static final String ALIVE = "ALIVE";
+
+  private record Lookup(VerdictEvent last, long dueTick, int confirmations) {}
 
   private final EventJournal journal;
   private final int clientsMax;
   private final Function<String, Future<StatusFeed.Present>> lookup;
   private final Consumer<VerdictEvent> readers;
   private final Counter overflows;
-  private final Map<String, VerdictEvent> unconfirmed = new LinkedHashMap<>();
+  private final Map<String, Lookup> unconfirmed = new LinkedHashMap<>();
   private long position;
+  private long ticks;
   private int wholeTicks;
   private Future<Void> round = Future.succeededFuture();
 
@@ -60,28 +67,35 @@ final class StaleVerdictRepair {
    * @param isWhole whether this node reaches all nodes of the shared view
    */
   void tick(boolean isWhole) {
+    ticks++;
     readJournal();
     wholeTicks = isWhole ? Math.min(SETTLE_TICKS, wholeTicks + 1) : 0;
     if (unconfirmed.isEmpty() || wholeTicks < SETTLE_TICKS || !round.isComplete()) {
       return;
     }
+    List<Lookup> due =
+        unconfirmed.values().stream()
+            .takeWhile(next -> next.dueTick() <= ticks)
+            .limit(LOOKUPS_PER_TICK)
+            .toList();
     // One after the other, so that the API's questions still find room on the bus.
-    for (VerdictEvent last : unconfirmed.values().stream().limit(LOOKUPS_PER_TICK).toList()) {
-      round = round.transform(before -> check(last));
+    for (Lookup next : due) {
+      round = round.transform(before -> check(next));
     }
   }
 
-  private Future<Void> check(VerdictEvent last) {
+  private Future<Void> check(Lookup asked) {
     return lookup
-        .apply(last.id())
+        .apply(asked.last().id())
         .otherwise(new StatusFeed.Present(List.of(), false))
-        .andThen(answer -> onAnswer(last, answer.result()))
+        .andThen(answer -> onAnswer(asked, answer.result()))
         .mapEmpty();
   }
 
-  private void onAnswer(VerdictEvent last, StatusFeed.Present answer) {
+  private void onAnswer(Lookup asked, StatusFeed.Present answer) {
+    VerdictEvent last = asked.last();
     readJournal();
-    if (!unconfirmed.remove(last.id(), last)) {
+    if (!unconfirmed.remove(last.id(), asked)) {
       return; // a newer event came meanwhile
     }
     String verdict = answer.statuses().isEmpty() ? "" : answer.statuses().get(0).verdict();
@@ -96,8 +110,12 @@ final class StaleVerdictRepair {
               "its beats arrive; the last verdict came from a node that did not get them",
               answer.statuses().get(0).phi(),
               last.incarnation()));
-    } else if (!answer.isWhole() || verdict.equals(VerdictEvent.UNKNOWN)) {
-      unconfirmed.put(last.id(), last);
+      return;
+    }
+    boolean isSure = answer.isWhole() && !verdict.equals(VerdictEvent.UNKNOWN);
+    int confirmations = asked.confirmations() + (isSure ? 1 : 0);
+    if (confirmations < CONFIRMATIONS) {
+      unconfirmed.put(last.id(), new Lookup(last, ticks + RETRY_TICKS, confirmations));
     }
   }
 
@@ -121,7 +139,7 @@ final class StaleVerdictRepair {
       return;
     }
     if (unconfirmed.size() < clientsMax) {
-      unconfirmed.put(event.id(), event);
+      unconfirmed.put(event.id(), new Lookup(event, ticks, 0));
     } else {
       overflows.increment();
     }

@@ -38,7 +38,9 @@ class StaleVerdictRepairTest {
   void shouldLeaveAConfirmedDeathToItsJudge() {
     tell("a", "DEAD", true);
     answer = Future.succeededFuture(present("DEAD"));
-    tenTicks(true);
+    for (int i = 0; i < 6; i++) {
+      tenTicks(true);
+    }
     answer = Future.succeededFuture(present("ALIVE"));
     tenTicks(true);
     assertThat(corrections).isEmpty();
@@ -48,6 +50,8 @@ class StaleVerdictRepairTest {
   void shouldAskAgainUntilSomebodyKnows() {
     tell("a", "SUSPECT", true);
     answer = Future.failedFuture("busy");
+    tenTicks(true);
+    answer = Future.succeededFuture(present("DEAD"));
     tenTicks(true);
     answer = Future.succeededFuture(present("UNKNOWN"));
     tenTicks(true);
