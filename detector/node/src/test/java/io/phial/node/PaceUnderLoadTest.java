@@ -75,7 +75,7 @@ class PaceUnderLoadTest {
       assertThat(interval("follower")).isEqualTo(250);
       try (UdpClients crowd = new UdpClients()) {
         // Enough beats to keep the node busier than it wants to be.
-        crowd.connect(node, 4_000, "crowd-", Duration.ofMillis(100));
+        crowd.connect(node, 2_000, "crowd-", Duration.ofMillis(50));
         until("a longer interval: " + follower.output(), () -> interval("follower") >= 500);
       }
       assertThat(interval("keeper")).isEqualTo(1_000);
