@@ -236,7 +236,7 @@ final class Ingresses {
     return new TcpIngressOptions(
         plain.host(),
         plain.port(),
-        config.tcp().connectionsMax(),
+        config.clients().connectionsMax(),
         plain.idleMillisMax(),
         config.tcp().firstBeatTimeout().toMillis(),
         plain.errorsMax(),
@@ -260,7 +260,7 @@ final class Ingresses {
     return new WebSocketIngressOptions(
         bind,
         ws.port(),
-        ws.connectionsMax(),
+        config.clients().connectionsMax(),
         ws.interval().toNanos(),
         payloadBytesMax(),
         BEAT_GAP_NANOS);
@@ -270,7 +270,7 @@ final class Ingresses {
     return new MqttIngressOptions(
         bind,
         m.port(),
-        m.connectionsMax(),
+        config.clients().connectionsMax(),
         (int) m.keepAliveMax().toSeconds(),
         m.messageBytesMax(),
         payloadBytesMax(),

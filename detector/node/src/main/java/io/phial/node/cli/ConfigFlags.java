@@ -2,6 +2,7 @@ package io.phial.node.cli;
 
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.Setting;
 import io.phial.node.config.Settings;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -35,7 +36,7 @@ final class ConfigFlags {
     }
   }
 
-  private OptionSpec flag(io.phial.node.config.Setting<?> setting) {
+  private OptionSpec flag(Setting<?> setting) {
     String value = setting.defaultText();
     boolean isSwitch = value.equals("true") || value.equals("false");
     ISetter store =

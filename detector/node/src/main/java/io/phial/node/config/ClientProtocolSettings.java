@@ -21,12 +21,12 @@ public record ClientProtocolSettings(
   /**
    * The latest payload of each client.
    *
-   * @param bytesMax longer ones are refused; 0 refuses all
+   * @param bytesMax longer ones are refused; at least 256
    */
   public record Payloads(int bytesMax) {
     /** Clients whose payload is kept; beyond this the oldest is forgotten. */
     public int clientsMax() {
-      return DerivedLimits.byHeap(100_000);
+      return DerivedLimits.byHeap(100_000 * DerivedLimits.PAYLOAD_BYTES / bytesMax);
     }
   }
 
@@ -46,11 +46,6 @@ public record ClientProtocolSettings(
    * @param tlsPort the same inside TLS
    */
   public record WebSocket(int port, int tlsPort) {
-    /** Connections beyond this are refused. */
-    public int connectionsMax() {
-      return DerivedLimits.byHeap(100_000);
-    }
-
     /** Time between pings to clients that declare no interval. */
     public Duration interval() {
       return Duration.ofSeconds(15);
@@ -64,11 +59,6 @@ public record ClientProtocolSettings(
    * @param tlsPort the same inside TLS
    */
   public record Mqtt(int port, int tlsPort) {
-    /** Connections beyond this are refused. */
-    public int connectionsMax() {
-      return DerivedLimits.byHeap(100_000);
-    }
-
     /** Longest keep alive of an MQTT 5 client. */
     public Duration keepAliveMax() {
       return Duration.ofMinutes(5);

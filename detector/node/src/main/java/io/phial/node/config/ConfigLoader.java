@@ -124,6 +124,10 @@ public final class ConfigLoader {
       }
     } else if (option.isPresent()) {
       put(option.get().name(), text, "environment " + name);
+    } else if (name.startsWith("PHIAL_PROFILES_")) {
+      problems.add(
+          name
+              + " is not a setting; check its spelling, and list a new profile in profiles.custom");
     } else if (!FOREIGN_VARIABLE.matcher(name).matches()) {
       problems.add(name + " is not a setting" + Settings.advice(name, Setting::environmentName));
     }

@@ -362,8 +362,10 @@ final class ConfigRules {
 
   private NodeConfig.Clients clients() {
     List<Secret> secrets = secrets();
+    int connections = of(Settings.CLIENTS_CONNECTIONS_MAX);
     return new NodeConfig.Clients(
         of(Settings.CLIENTS_MAX),
+        connections > 0 ? connections : DerivedLimits.byHeap(100_000),
         of(Settings.CLIENTS_SUSPECT_PHI),
         of(Settings.CLIENTS_DEAD_PHI),
         of(Settings.CLIENTS_GRACE_INTERVALS),

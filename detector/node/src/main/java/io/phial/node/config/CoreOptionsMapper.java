@@ -5,6 +5,7 @@ import io.phial.core.registry.ShardOptions;
 
 /** Settings as the core takes them; the only place that knows both. */
 public final class CoreOptionsMapper {
+  private static final double UNREACHABLE_PHI_MIN = 5;
   private static final long TICK_NANOS = 10_000_000;
   private static final long STALL_NANOS = 250_000_000;
   private static final long UNDECLARED_INTERVAL_NANOS = 30_000_000_000L;
@@ -42,7 +43,7 @@ public final class CoreOptionsMapper {
         members.interval().toNanos(),
         members.observers(),
         members.suspectPhi(),
-        2 * members.suspectPhi(),
+        Math.max(UNREACHABLE_PHI_MIN, 2 * members.suspectPhi()),
         members.stability().toNanos());
   }
 }

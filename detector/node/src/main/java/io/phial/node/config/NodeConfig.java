@@ -124,11 +124,6 @@ public record NodeConfig(
    *     none
    */
   public record Tcp(int port, int tlsPort) {
-    /** Connections beyond this are refused. */
-    public int connectionsMax() {
-      return DerivedLimits.byHeap(100_000);
-    }
-
     /** A connection without a heartbeat is closed after this time. */
     public Duration firstBeatTimeout() {
       return Duration.ofSeconds(60);
@@ -202,6 +197,7 @@ public record NodeConfig(
    * How clients are judged.
    *
    * @param max clients that this node holds at most; registrations beyond are refused
+   * @param connectionsMax for each of TCP, WebSocket and MQTT
    * @param suspectPhi threshold of SUSPECT
    * @param deadPhi threshold of DEAD, at least {@code suspectPhi}
    * @param graceIntervals DEAD by silence never before this many intervals
@@ -222,6 +218,7 @@ public record NodeConfig(
    */
   public record Clients(
       int max,
+      int connectionsMax,
       double suspectPhi,
       double deadPhi,
       double graceIntervals,

@@ -185,7 +185,8 @@ public final class Settings {
       option("member.suspect-phi", ValueTypes.decimal(0.5, 16), "2.5")
           .help(
               "Phi at which an observer suspects a node. UNREACHABLE needs a combined phi "
-                  + "of twice this. Higher: fewer false alarms. Lower: faster detection.");
+                  + "of twice this, at least 5. Higher: fewer false alarms. "
+                  + "Lower: faster detection.");
   static final Setting<Duration> MEMBER_STABILITY =
       option("member.stability", ValueTypes.duration("100ms", "1h"), "3s")
           .help(
@@ -197,6 +198,12 @@ public final class Settings {
           .help(
               "Most clients on this node. Higher: room for more, at 64 bytes plus the name "
                   + "each. Lower: a flood cannot exhaust the heap.");
+  static final Setting<Integer> CLIENTS_CONNECTIONS_MAX =
+      option("clients.connections-max", ValueTypes.integer(0, 1_000_000), "0")
+          .help(
+              "Most connections for each of TCP, WebSocket and MQTT; 0 for 100,000 per GiB of "
+                  + "heap. Higher: room for more, at 2 KB each or 30 KB with TLS. "
+                  + "Lower: a flood cannot exhaust the heap.");
   static final Setting<Double> CLIENTS_SUSPECT_PHI =
       option("clients.suspect-phi", ValueTypes.decimal(1, 16), "4")
           .help(

@@ -487,4 +487,11 @@ class ConfigLoaderTest {
             () -> ConfigLoader.load(null, Map.of(), Map.of("profiles.iot.suspect-phi", "0")))
         .hasMessageContaining("profiles.iot.suspect-phi must be 1 to 16, was 0");
   }
+
+  @Test
+  void shouldNotSuggestAnotherProfileForAnUnlistedOne() {
+    assertThatThrownBy(
+            () -> ConfigLoader.load(null, Map.of("PHIAL_PROFILES_FOO_DEAD_PHI", "9"), Map.of()))
+        .hasMessageContaining("profiles.custom");
+  }
 }

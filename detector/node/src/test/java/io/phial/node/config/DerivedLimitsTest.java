@@ -1,0 +1,31 @@
+package io.phial.node.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class DerivedLimitsTest {
+  @Test
+  void shouldNotCallNodesUnreachableSoonerWhenTheyAreSuspectedSooner() throws Exception {
+    assertThat(CoreOptionsMapper.member(with("member.suspect-phi", "1").members()).unreachablePhi())
+        .isEqualTo(5);
+  }
+
+  @Test
+  void shouldKeepFewerPayloadsWhenTheyMayBeLonger() throws Exception {
+    int usual = with("node.id", "n1").protocols().payloads().clientsMax();
+    assertThat(with("profiles.iot.payload-bytes-max", "4096").protocols().payloads().clientsMax())
+        .isEqualTo(usual / 16);
+  }
+
+  @Test
+  void shouldLetOperatorsLimitConnections() throws Exception {
+    assertThat(with("clients.connections-max", "7").clients().connectionsMax()).isEqualTo(7);
+    assertThat(with("node.id", "n1").clients().connectionsMax()).isGreaterThanOrEqualTo(100_000);
+  }
+
+  private static NodeConfig with(String name, String value) throws ConfigException {
+    return ConfigLoader.load(null, Map.of(), Map.of(name, value)).config();
+  }
+}
