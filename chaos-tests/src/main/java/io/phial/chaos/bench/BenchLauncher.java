@@ -37,7 +37,7 @@ public final class BenchLauncher {
     return cluster.startChild(name, command(HEAP_MEGABYTES, ports, args), lines);
   }
 
-  /** The command line. A datagram client takes about a kilobyte of heap. */
+  /** The command line. A datagram client takes about 1.5 kB of heap. */
   public static List<String> command(int heapMegabytes, List<Endpoint> ports, List<String> args) {
     List<String> all = new ArrayList<>(List.of("bench", "--nodes"));
     all.add(ports.stream().map(Endpoint::toString).collect(Collectors.joining(",")));

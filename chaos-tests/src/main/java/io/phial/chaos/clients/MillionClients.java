@@ -39,7 +39,7 @@ final class MillionClients {
 
   private static final int CLIENTS = 1_000_000;
   private static final int STARTS_PER_SECOND = 8_000;
-  private static final int LOAD_MEGABYTES = 2_048;
+  private static final int LOAD_MEGABYTES = 3_072;
   private static final Duration COME_LIMIT = Duration.ofMinutes(8);
   private static final Duration WATCHED = Duration.ofMinutes(10);
   private static final ObjectMapper JSON = new ObjectMapper();
