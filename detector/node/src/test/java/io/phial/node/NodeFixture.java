@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -104,22 +105,21 @@ public final class NodeFixture {
   private static int freePorts(int count) {
     while (true) {
       int first = freePort();
-      if (IntStream.range(first + 1, first + count).allMatch(p -> p <= 65_535 && isFree(p))) {
+      if (IntStream.range(first + 1, first + count).allMatch(NodeFixture::isFree)) {
         return first;
       }
     }
   }
 
-  /** A port that is free for datagrams and connections. */
+  /**
+   * A port that is free for datagrams and connections. It lies below those that the system gives to
+   * outgoing connections, which could take it before the node binds.
+   */
   public static int freePort() {
-    InetAddress loopback = InetAddress.getLoopbackAddress();
     while (true) {
-      try (ServerSocket stream = new ServerSocket(0, 1, loopback);
-          DatagramSocket datagram =
-              new DatagramSocket(new InetSocketAddress(loopback, stream.getLocalPort()))) {
-        return datagram.getLocalPort();
-      } catch (IOException e) {
-        // Taken for the other one of the two; the next is as good.
+      int port = ThreadLocalRandom.current().nextInt(10_000, 20_000);
+      if (isFree(port)) {
+        return port;
       }
     }
   }
