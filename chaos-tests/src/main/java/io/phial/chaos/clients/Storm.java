@@ -168,6 +168,7 @@ final class Storm {
     double beats = othersAfter.path("beats").asDouble() - othersBefore.path("beats").asDouble();
     sheet.put(StormClaims.ANSWERED, 100 * (1 - lost / beats));
     sheet.put(StormClaims.OVERFLOWED, sum(cluster, OVERFLOW) - overflowed);
+    noteOverflows(sheet, cluster);
     sheet.note("datagrams dropped by the kernel: " + (unread(cluster) - unread));
     sheet.put(StormClaims.DEAD, sum(cluster, TOLD_DEAD) - dead);
     long alive = cluster.nodes().get(0).api().count("ALIVE").orElse(0);
@@ -187,6 +188,15 @@ final class Storm {
       try (Stream<String> lines = Files.lines(cluster.logs().resolve(node.id() + ".log"))) {
         lines.filter(LOGGED_DEAD.asMatchPredicate()).limit(5).forEach(sheet::note);
       }
+    }
+  }
+
+  private static void noteOverflows(Sheet sheet, DemoCluster cluster)
+      throws IOException, InterruptedException {
+    for (DemoNode node : cluster.nodes().subList(0, LOST)) {
+      Scrape.of(node.ports().url()).samples().entrySet().stream()
+          .filter(sample -> sample.getValue() > 0 && OVERFLOW.matcher(sample.getKey()).find())
+          .forEach(sample -> sheet.note(node.id() + ": " + sample));
     }
   }
 

@@ -54,7 +54,7 @@ final class Ingresses {
   private static final int OTHERS_MAX = 8;
 
   /** For each registration that is being decided, so many may wait. */
-  private static final int WAITING_PER_PENDING = 4;
+  private static final int WAITING_PER_PENDING = 8;
 
   private final NodeConfig config;
   private final ClientProtocolSettings protocols;

@@ -139,7 +139,7 @@ public record NodeConfig(
   public record Udp(int port, int registrationsPerSecondMax) {
     /** Registrations that may wait at one event loop. */
     public int registrationsWaitingMax() {
-      return 16_384;
+      return 32_768;
     }
 
     /** Size of the kernel buffer of each event loop. */
