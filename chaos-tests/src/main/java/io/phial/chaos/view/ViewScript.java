@@ -298,6 +298,9 @@ final class ViewScript {
                   .peek(line -> sheet.note(file.getFileName() + ": " + line))
                   // The workers of the clustered event bus wait for Hazelcast while it hangs.
                   .filter(line -> !line.contains("vert.x-worker-thread"))
+                  // SIGSTOP in the middle of a task yields one warning for the whole pause. A real
+                  // block still counts: Vert.x reports it every second, from 2 s on.
+                  .filter(line -> !line.matches(".*blocked for \\d{5,} ms.*"))
                   .count();
         }
       }
