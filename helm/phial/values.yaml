@@ -18,7 +18,7 @@ clusterName: phial
 clusterDomain: cluster.local
 
 node:
-  # Any setting of docs/configuration.md by its name, for example member.stability: 5s. The chart refuses unknown names, the node
+  # Any setting of docs/reference/settings.md by its name, for example member.stability: 5s. The chart refuses unknown names, the node
   # itself what is out of bounds.
   config: {}
   # Failure domain of all nodes; leave it empty and spread the pods by topologySpread instead.

@@ -27,7 +27,7 @@ final class PodScript {
   /** The watched program. */
   private static final String WEB = "shop/web/web-0";
 
-  /** As docs/kubernetes.md has it. */
+  /** As docs/guides/kubernetes.md has it. */
   private static final long FRESH_MILLIS = 250;
 
   private final PodCluster pods;

@@ -6,7 +6,7 @@ import io.phial.chaos.input.MalformedStream.Ending;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Malformed input for the ports of clients. The formats are in {@code docs/protocol.md}. */
+/** Malformed input for the ports of clients. The formats are in {@code docs/reference/protocol.md}. */
 public final class ClientInput {
   /** Larger than any datagram that loopback carries whole would be refused by the kernel. */
   private static final int DATAGRAM_BYTES_MAX = 60_000;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Inputs are frames, probe results, lost connections and ticks, each with the time of a
  * monotonic clock; outputs go to the {@link MembershipActions}. The same inputs give the same
- * outputs. {@code docs/membership.md} tells the whole story.
+ * outputs. {@code docs/how-it-works/membership.md} tells the whole story.
  */
 public final class Membership {
   private static final int GREETINGS_MAX = 16;

@@ -117,7 +117,7 @@ public record PerformanceForecast(
 
   /**
    * In what share of gaps so many missing beats reach phi. Where the threshold lies between the
-   * level of these and that of one more, a draw decides (docs/algorithm.md, plateaus).
+   * level of these and that of one more, a draw decides (docs/how-it-works/phi.md, plateaus).
    */
   private static double enough(double phi, int beats, double loss) {
     double threshold = Math.pow(10, -phi) / Math.pow(loss, beats);

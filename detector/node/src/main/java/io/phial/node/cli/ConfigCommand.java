@@ -33,7 +33,7 @@ final class ConfigCommand implements Callable<Integer> {
   @Option(
       names = "--update-reference",
       paramLabel = "FILE",
-      description = "Only regenerate the tables in FILE, which is docs/configuration.md.")
+      description = "Only regenerate the tables in FILE, which is docs/reference/settings.md.")
   private @Nullable Path reference;
 
   @Spec private CommandSpec spec;

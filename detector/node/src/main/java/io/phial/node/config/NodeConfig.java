@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of one node, all within their bounds. Immutable. {@code docs/configuration.md} gives
+ * The settings of one node, all within their bounds. Immutable. {@code docs/reference/settings.md} gives
  * both directions of each trade-off. A fixed or derived limit is a method, unless it depends on
  * another group or tests vary it.
  */

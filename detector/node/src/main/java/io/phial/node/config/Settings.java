@@ -9,7 +9,7 @@ import java.util.function.Function;
 
 /**
  * Declares every setting of a node, once. Its flag, environment name, validation, help and row in
- * {@code docs/configuration.md} all come from here. Profile fields are in {@link ProfileSettings}.
+ * {@code docs/reference/settings.md} all come from here. Profile fields are in {@link ProfileSettings}.
  */
 public final class Settings {
   /** What the environment names of all options begin with. */
@@ -333,7 +333,7 @@ public final class Settings {
         .filter(name -> EditDistance.distance(name, unknown) <= TYPOS_MAX)
         .min(Comparator.comparingInt(name -> EditDistance.distance(name, unknown)))
         .map(name -> "; did you mean " + name + "?")
-        .orElse("; docs/configuration.md lists the settings, CHANGELOG.md the removed ones");
+        .orElse("; docs/reference/settings.md lists the settings, CHANGELOG.md the removed ones");
   }
 
   private static <T> Setting<T> option(String name, ValueType<T> kind, String defaultText) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Python client printed in docs/protocol.md runs as it stands there. */
+/** The Python client printed in docs/reference/protocol.md runs as it stands there. */
 @Timeout(60)
 class PythonClientTest {
   @TempDir Path directory;
@@ -25,7 +25,7 @@ class PythonClientTest {
   @Test
   void shouldRunTheClientOfTheDocument() throws Exception {
     assumeTrue(isPythonThere(), "no python3 on the path");
-    String document = Files.readString(Path.of("..", "..", "docs", "protocol.md"));
+    String document = Files.readString(Path.of("..", "..", "docs", "reference", "protocol.md"));
     String code = document.split("```python\n", -1)[1].split("```", -1)[0];
     Path script = Files.writeString(directory.resolve("client.py"), code);
     Vertx vertx = Vertx.vertx();

@@ -66,7 +66,7 @@ class MainTest {
         "node --gossip-port|--gossip-port",
         "node --gossip-port 70000|gossip.port must be 1 to 65535, was 70000",
         "node --gossip-port x|gossip.port must be 1 to 65535, was x",
-        "node --set nope=1|unknown option nope; docs/configuration.md lists the settings",
+        "node --set nope=1|unknown option nope; docs/reference/settings.md lists the settings",
         "node --set joim=a|unknown option joim; did you mean join?",
         "node --clients-max 0|clients.max must be 1 to 50000000, was 0",
         "node --view redis|cluster.view must be auto, hazelcast or embedded, was redis",

@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Sessions over the life of a client that does as docs/protocol.md says. */
+/** Sessions over the life of a client that does as docs/reference/protocol.md says. */
 class SessionsTest {
   private static final String ID = "device";
 

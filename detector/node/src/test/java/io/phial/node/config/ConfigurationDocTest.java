@@ -8,13 +8,13 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 class ConfigurationDocTest {
-  private static final Path DOCUMENT = Path.of("../../docs/configuration.md");
+  private static final Path DOCUMENT = Path.of("../../docs/reference/settings.md");
 
   @Test
   void shouldMatchTheDeclarations() throws IOException {
     String page = Files.readString(DOCUMENT);
     assertThat(page)
-        .as("run: phial config --update-reference docs/configuration.md")
+        .as("run: phial config --update-reference docs/reference/settings.md")
         .isEqualTo(SettingsReference.update(page));
   }
 

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves MQTT 3.1.1 and 5 (OASIS, 2014 and 2019); {@code docs/protocol.md} tells which part of it.
+ * Serves MQTT 3.1.1 and 5 (OASIS, 2014 and 2019); {@code docs/reference/protocol.md} tells which part of it.
  * One event loop serves all connections. This is no broker: clients cannot send messages to each
  * other. They beat, and may read what the cluster says about clients.
  *

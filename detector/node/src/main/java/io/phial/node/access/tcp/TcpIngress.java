@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes beats over plain TCP; {@code docs/protocol.md} has the format. One event loop serves all
+ * Takes beats over plain TCP; {@code docs/reference/protocol.md} has the format. One event loop serves all
  * connections of an ingress.
  *
  * <p>What a client sends can change nothing but its own record and the counters; whatever goes

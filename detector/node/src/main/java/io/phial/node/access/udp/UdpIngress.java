@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Takes beats as datagrams; {@code docs/protocol.md} has the format. Where the platform lets
+ * Takes beats as datagrams; {@code docs/reference/protocol.md} has the format. Where the platform lets
  * several sockets share a port, every event loop has its own; else there is one.
  *
  * <p>Keeps nothing per client: keys and cookies follow from the secret. Nothing is answered to what

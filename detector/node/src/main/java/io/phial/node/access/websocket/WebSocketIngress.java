@@ -39,7 +39,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes beats over WebSocket (RFC 6455); {@code docs/protocol.md} has the rules. One event loop
+ * Takes beats over WebSocket (RFC 6455); {@code docs/reference/protocol.md} has the rules. One event loop
  * serves all connections. Plain {@code GET /} answers with an example page.
  *
  * <p>The node pings each client once per interval and answers pings; either is a beat, and so is
