@@ -1,0 +1,60 @@
+package io.phial.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks the form of the documentation. */
+class PagesTest {
+  private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#]*)(?:#([^)]+))?\\)");
+
+  static List<Path> pages() throws IOException {
+    try (Stream<Path> files = Files.walk(Path.of("../docs"))) {
+      return files.filter(file -> file.toString().endsWith(".md")).toList();
+    }
+  }
+
+  @Test
+  void shouldKeepTheReadmeShort() throws IOException {
+    assertThat(Files.readAllLines(Path.of("../README.md"))).hasSizeLessThanOrEqualTo(120);
+  }
+
+  @ParameterizedTest
+  @MethodSource("pages")
+  void shouldSayWhomThePageIsFor(Path page) throws IOException {
+    assertThat(Files.readAllLines(page).get(2)).as(page.toString()).startsWith("For ");
+  }
+
+  @ParameterizedTest
+  @MethodSource("pages")
+  @ValueSource(strings = {"../README.md", "../CONTRIBUTING.md", "../helm/README.md"})
+  void shouldHaveNoBrokenLink(Path page) throws IOException {
+    Matcher link = LINK.matcher(Files.readString(page));
+    while (link.find()) {
+      Path target = link.group(1).isEmpty() ? page : page.resolveSibling(link.group(1));
+      assertThat(target).as("link in " + page).exists();
+      if (link.group(2) != null) {
+        assertThat(anchors(target)).as("link in " + page).contains(link.group(2));
+      }
+    }
+  }
+
+  private static List<String> anchors(Path page) throws IOException {
+    return Files.readAllLines(page).stream()
+        .filter(line -> line.startsWith("#"))
+        .map(line -> line.replaceAll("[^\\w -]", "").strip().replace(' ', '-'))
+        .map(anchor -> anchor.toLowerCase(Locale.ROOT))
+        .toList();
+  }
+}
