@@ -104,7 +104,7 @@ final class RoughPath {
     int told = 0;
     for (int i = 0; i < CLIENTS; i++) {
       String row = Stage.row(cluster.nodes().get(0), PREFIX + i);
-      told += row.contains("% of beats lost") ? 1 : 0;
+      told += row.contains("% beat loss") ? 1 : 0;
       if (i < 3) {
         sheet.note(row);
       }

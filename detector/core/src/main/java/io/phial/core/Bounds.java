@@ -1,6 +1,8 @@
 package io.phial.core;
 
-/** Checks arguments and reports all violations in the same words. */
+/**
+ * Checks arguments and reports violations in a consistent format.
+ */
 public final class Bounds {
   private Bounds() {}
 

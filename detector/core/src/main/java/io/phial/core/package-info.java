@@ -1,3 +1,5 @@
-/** The algorithms of Phial: no sockets, no threads, no clock, no randomness of their own. */
+/**
+ * Phial's algorithms. They use no sockets or threads; callers supply time and randomness.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.core;

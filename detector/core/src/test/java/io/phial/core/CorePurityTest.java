@@ -14,7 +14,9 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** The core is pure: no clock, sockets, threads or randomness of its own, and layers one way. */
+/**
+ * Checks that the core has no clock, sockets, threads, randomness or upward dependencies.
+ */
 class CorePurityTest {
   private static final JavaClasses CORE =
       new ClassFileImporter()

@@ -1,3 +1,5 @@
-/** Tests that hold for the whole core. */
+/**
+ * Tests of rules that apply to the whole core.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.core;

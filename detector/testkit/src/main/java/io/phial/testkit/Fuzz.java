@@ -7,34 +7,41 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Feeds decoders with what others might send: random bytes, and valid messages that were cut,
- * changed, prolonged or mixed. The same seed makes the same bytes.
+ * Fuzzes decoders with random bytes and with truncated, mutated, extended or spliced valid messages. The same seed produces the same bytes.
  */
 public final class Fuzz {
-  /** What a decoder may allocate beside a multiple of what it reads. */
+  /**
+   * A decoder's fixed allocation allowance, on top of a multiple of its input size.
+   */
   private static final long SPARE_BYTES = 512 << 10;
 
   private static final int SHARE = 200;
   private static final int RANDOM_BYTES_MAX = 300;
 
-  // What a length or a count says when it wants to do harm.
+  // Boundary values for length and count fields.
   private static final byte[] EXTREMES = {-1, 127, -128, 0, 1};
 
   private final SplittableRandom random;
 
-  /** Reads bytes; what it returns does not matter. */
+  /**
+   * The decoder under test.
+   */
   @FunctionalInterface
   public interface Decoder {
     /** Reads the bytes. */
     void decode(byte[] bytes) throws Exception;
   }
 
-  /** A source of bytes that follows from the seed. */
+  /**
+   * Creates a deterministic fuzzer.
+   */
   public Fuzz(long seed) {
     random = new SplittableRandom(seed);
   }
 
-  /** One of many harmful inputs; mostly a changed one of the valid messages. */
+  /**
+   * Returns the next input, usually a mutation of one of the valid messages.
+   */
   public byte[] bytes(List<byte[]> valid) {
     if (random.nextInt(10) == 0) {
       return random(RANDOM_BYTES_MAX);
@@ -92,11 +99,9 @@ public final class Fuzz {
   }
 
   /**
-   * Has a decoder read bytes.
-   *
-   * @param declared what it may throw
-   * @throws AssertionError when it throws anything else, or allocates far more than it read: then
-   *     it believed a length before it looked
+   * Runs a decoder on one input.
+   * @param declared the exception types it may throw
+   * @throws AssertionError if it throws anything else or allocates far more than the input size, which indicates an unchecked length field
    */
   public static void check(byte[] bytes, Decoder decoder, Class<?>... declared) {
     long bytesMax = SPARE_BYTES + (long) SHARE * bytes.length;
@@ -116,7 +121,7 @@ public final class Fuzz {
       decoder.decode(bytes);
     } catch (Exception | OutOfMemoryError | StackOverflowError e) {
       if (Arrays.stream(declared).noneMatch(type -> type.isInstance(e))) {
-        throw new AssertionError("for " + Arrays.toString(bytes) + " it threw " + e, e);
+        throw new AssertionError("input " + Arrays.toString(bytes) + " caused " + e, e);
       }
     }
     return threads.getCurrentThreadAllocatedBytes() - before;

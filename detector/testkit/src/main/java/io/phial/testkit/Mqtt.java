@@ -3,18 +3,28 @@ package io.phial.testkit;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** MQTT packets byte by byte, so that they can be wrong in any place. */
+/**
+ * Builds raw MQTT packets, so that tests can corrupt any byte.
+ */
 public final class Mqtt {
-  /** What a CONNECT of version 3.1.1 calls itself. */
+  /**
+   * The protocol level of MQTT 3.1.1.
+   */
   public static final int V311 = 4;
 
-  /** What a CONNECT of version 5 calls itself. */
+  /**
+   * The protocol level of MQTT 5.
+   */
   public static final int V5 = 5;
 
-  /** Flag of a CONNECT: nothing is left of an earlier session. */
+  /**
+   * The CONNECT flag for a clean session.
+   */
   public static final int CLEAN = 2;
 
-  /** Flag of a CONNECT: a last will follows. */
+  /**
+   * The CONNECT flag for a last will.
+   */
   public static final int WILL = 4;
 
   private static final int BODY_BYTES_MAX = 127;
@@ -24,8 +34,7 @@ public final class Mqtt {
   private Mqtt() {}
 
   /**
-   * A packet.
-   *
+   * Builds a packet.
    * @param header its first byte
    * @param parts what follows the length, at most {@value #BODY_BYTES_MAX} bytes
    */
@@ -45,22 +54,30 @@ public final class Mqtt {
     return packet(0x10, string(protocol), head, none, string(id), will);
   }
 
-  /** Properties that say nothing, where the version has them. */
+  /**
+   * Returns an empty property list for MQTT 5, and no bytes otherwise.
+   */
   public static byte[] properties(int version) {
     return new byte[version == V5 ? 1 : 0];
   }
 
-  /** The number of a packet, below 256. */
+  /**
+   * Encodes a packet identifier below 256.
+   */
   public static byte[] number(int id) {
     return new byte[] {0, (byte) id};
   }
 
-  /** A text of at most {@value #BODY_BYTES_MAX} characters with its length. */
+  /**
+   * Encodes a length-prefixed string of at most {@value #BODY_BYTES_MAX} characters.
+   */
   public static byte[] string(String text) {
     return joined(number(text.length()), text.getBytes(StandardCharsets.ISO_8859_1));
   }
 
-  /** One after the other. */
+  /**
+   * Concatenates the parts.
+   */
   public static byte[] joined(byte[]... parts) {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     for (byte[] part : parts) {

@@ -9,11 +9,7 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /**
- * Gives every property without a seed of its own one that follows from its name, so that the same
- * sources give the same result on every machine.
- *
- * <p>With {@code -Dphial.property.seed=N} it follows from N too, for a hunt over many seeds; with
- * {@code random} jqwik draws it. A seed that found something becomes an example of its own.
+ * Derives a seed from the name of each property that has none, so results are reproducible on every machine. <p>Use {@code -Dphial.property.seed=N} to try other seeds, or {@code random} to let jqwik choose. When a seed finds a bug, add it as an example test.
  */
 public final class PropertySeeds implements AroundPropertyHook {
   /** The system property that this hook reads. */

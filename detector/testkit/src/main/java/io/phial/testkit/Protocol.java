@@ -4,29 +4,34 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The protocols of clients that have connections, each with conversations that go wrong somewhere.
- * Whoever comes to life in them has an id that begins with {@value #ID_PREFIX}.
+ * Generates malformed input for each connection-based client protocol. The client ids in that input start with {@value #ID_PREFIX}.
  */
 public enum Protocol {
   /** Plain lines. */
   TCP,
-  /** Frames behind a handshake. */
+  /**
+   * Frames after a handshake.
+   */
   WEBSOCKET,
   /** Versions 3.1.1 and 5. */
   MQTT,
-  /** Requests, and now and then the beginning of HTTP/2. */
+  /**
+   * Requests and an occasional HTTP/2 preface.
+   */
   HTTP,
-  /** Calls of the health service. */
+  /**
+   * Health service calls.
+   */
   GRPC;
 
-  /** How the ids begin that are said here. */
+  /**
+   * The prefix of the generated client ids.
+   */
   public static final String ID_PREFIX = "fuzz-";
 
   /**
-   * All that is said on one connection. Half of the time behind a valid beginning, else a changed
-   * beginning, too.
-   *
-   * @param seed the same one makes the same bytes
+   * Returns everything to send on one connection. The greeting, if any, is valid for half of the seeds.
+   * @param seed the same seed produces the same bytes
    */
   public byte[][] said(long seed) {
     return switch (this) {

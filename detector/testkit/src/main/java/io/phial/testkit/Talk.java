@@ -6,9 +6,13 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
-/** One connection to this machine on which everything is said at once. */
+/**
+ * Sends bytes to a local port and reads the whole response.
+ */
 public final class Talk {
-  /** More of an answer is not read: {@value}. */
+  /**
+   * The maximum number of response bytes to read: {@value}.
+   */
   public static final int ANSWER_BYTES_MAX = 1 << 20;
 
   private static final int TIMEOUT_MILLIS = 20_000;
@@ -16,11 +20,9 @@ public final class Talk {
   private Talk() {}
 
   /**
-   * Says it all, then ends the sending direction and reads until the other side has ended, too.
-   *
-   * @return the answer, each byte one character; empty when the connection was reset: what was said
-   *     was not worth reading to its end
-   * @throws SocketTimeoutException when the other side says nothing for 20 s and does not end
+   * Sends all bytes, half-closes the connection and reads until the peer closes it.
+   * @return the response with one character per byte; empty if the peer reset the connection
+   * @throws SocketTimeoutException if the peer neither sends nor closes for 20 s
    */
   public static String over(int port, byte[]... said) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
@@ -40,7 +42,9 @@ public final class Talk {
     }
   }
 
-  /** True when an answer shows what is for the log: an exception, or lines of a stack trace. */
+  /**
+   * Returns whether a response leaks an exception or a stack trace.
+   */
   public static boolean isTrace(String answer) {
     return answer.contains("Exception") || answer.contains("\tat ");
   }

@@ -1,87 +1,95 @@
 package io.phial.core.phi;
 
 /**
- * A model of when the beats of a client arrive. The state of one client lives in {@link #WORDS}
- * longs of the caller, so that a million clients are a flat array; what clients share lives in the
- * model. Not thread-safe: one writer. No method allocates but {@link #exported}.
- *
- * <p>Times are nanoseconds of any monotonic clock, compared by subtraction. For every state:
- *
- * <ol>
- *   <li>{@link #phi} is finite, never negative, never NaN, and does not fall while silence lasts;
- *   <li>{@link #deadlineNanos} is the first instant at which {@link #phi} reaches the threshold.
- * </ol>
+ * Models the arrival times of a client's beats. The caller stores each client's state in {@link #WORDS} longs, so a million clients fit in a flat array. The model holds the statistics that clients share. Not thread-safe. Only {@link #exported} allocates. <p>Times are nanoseconds on any monotonic clock, compared by subtraction. For every state: <ol> <li>{@link #phi} is finite, never negative, never NaN, and never decreases during a silence; <li>{@link #deadlineNanos} is the first instant at which {@link #phi} reaches the threshold. </ol>
  */
 public interface ArrivalModel {
   /** Longs of state per client. */
   int WORDS = 4;
 
-  /** Bytes of an exported estimate at most. */
+  /**
+   * Maximum size of an exported estimate in bytes.
+   */
   int EXPORT_BYTES_MAX = 40;
 
-  /** Longest and shortest interval that a model takes; others are brought into the range. */
+  /**
+   * Maximum interval. Longer intervals are clamped.
+   */
   long INTERVAL_NANOS_MAX = 7L * 86_400_000_000_000L;
 
-  /** Shortest interval that a model takes. */
+  /**
+   * Minimum interval. Shorter intervals are clamped.
+   */
   long INTERVAL_NANOS_MIN = 1_000_000L;
 
   /**
-   * Starts a fresh estimate as if a beat had just come. The first arrival after it only sets the
-   * schedule, for its phase is arbitrary.
+   * Starts a new estimate as if a beat had just arrived. The next arrival only sets the schedule, because its phase is arbitrary.
    */
   void start(long[] state, int at, long intervalNanos, long nowNanos);
 
-  /** Takes an announced change of interval: the schedule is set anew, the relative jitter kept. */
+  /**
+   * Applies an announced interval change. Resets the schedule and keeps the relative jitter.
+   */
   void changeInterval(long[] state, int at, long intervalNanos, long nowNanos);
 
   /**
-   * Takes an arrival.
-   *
-   * @param beats how far the client's counter went since the last arrival; 0 when unknown: the gap
-   *     rounded to intervals
-   * @param learn false when the client was suspected: the client's own estimate then learns
-   *     nothing, and what it shares with others only when the silence ended soon after
+   * Records an arrival.
+   * @param beats how far the sequence number advanced; if 0 (unknown), the model rounds the gap to whole intervals
+   * @param learn false if the client was suspected. Its own estimate then ignores the gap, and the shared statistics count it in full only if the silence ended soon afterwards
    */
   void onArrival(long[] state, int at, long nowNanos, int beats, boolean learn);
 
-  /** Takes an arrival that teaches nothing: only the schedule moves (queued during a stall). */
+  /**
+   * Advances the schedule without learning from the beat, which was queued during a stall.
+   */
   void onQueued(long[] state, int at, long nowNanos, int beats);
 
-  /** Suspicion now: -log10 of the probability that a living client is silent this long. */
+  /**
+   * Returns -log10 of the probability that a live client stays silent this long.
+   */
   double phi(long[] state, int at, long nowNanos);
 
   /** The first instant at which phi reaches the threshold, if no beat comes. */
   long deadlineNanos(long[] state, int at, double threshold);
 
   /**
-   * Moves the schedule to a later time: a silence begins anew then. Who stood still itself rather
-   * stops its clock for as long, so that a silence under way goes on as it was.
+   * Moves the schedule later, which restarts the silence. A caller that stalled should pause its own clock instead, so that the current silence continues unchanged.
    */
   void shift(long[] state, int at, long laterNanos);
 
-  /** Due times passed since the last arrival. */
+  /**
+   * Returns how many beats have been due since the last arrival.
+   */
   double beatsMissed(long[] state, int at, long nowNanos);
 
-  /** The client's decayed share of lost beats, 0 to 1. */
+  /**
+   * Returns the moving average of the client's loss rate, 0 to 1.
+   */
   double lossRate(long[] state, int at);
 
-  /** When the last beat came. */
+  /**
+   * Returns the arrival time of the last beat.
+   */
   long lastArrivalNanos(long[] state, int at);
 
-  /** The interval in force. */
+  /**
+   * Returns the current interval.
+   */
   long intervalNanos(long[] state, int at);
 
-  /** True when the interval in force is what the beats tell, against what was agreed. */
+  /**
+   * Returns whether an observed interval has replaced the agreed one.
+   */
   boolean isFoundOut(long[] state, int at);
 
-  /** What was learned of the client, without any clock reading; {@link #EXPORT_BYTES_MAX} bytes. */
+  /**
+   * Exports the estimate without timestamps, in at most {@link #EXPORT_BYTES_MAX} bytes.
+   */
   byte[] exported(long[] state, int at);
 
   /**
-   * Starts from an exported estimate as if a beat had just come.
-   *
-   * @return false when the bytes are of another model or version or malformed: the state is then
-   *     unchanged
+   * Restores an exported estimate as if a beat had just arrived.
+   * @return false, leaving the state unchanged, if the bytes are malformed or from another model or version
    */
   boolean restore(long[] state, int at, byte[] exported, long nowNanos);
 }

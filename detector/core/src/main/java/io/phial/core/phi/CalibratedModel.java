@@ -1,28 +1,29 @@
 package io.phial.core.phi;
 
 /**
- * The calibrated model: at threshold phi one living beat in 10^phi is mistaken.
+ * An arrival model calibrated so that threshold phi causes one false suspicion per 10^phi beats.
  *
- * <p>Silence is cut into windows of one interval around the due times. With E the next due time, D
- * the interval and s the client's deviation, an instant t lies in window k = round((t - E) / D) at
- * z = (t - E - kD) / s. The probability that a living client is silent at t is
+ * <p>The model divides a silence into windows of one interval, centred on the due times. Let E be
+ * the next due time, D the interval and s the client's deviation. An instant t lies in window k =
+ * round((t - E) / D) at z = (t - E - kD) / s. The probability that a live client is still silent at
+ * t is
  *
  * <pre>  P = R(k) * (r + (1 - r) * S*(z)),   r = R(k+1) / R(k)</pre>
  *
- * where R is the survival of loss runs and S* the survival of lateness of the client's classes in
- * its cohort, S* brought to 1 at the window's start and to 0 at its end. So P is continuous and
- * falls, and the same cut that counts an arrival prices a silence. Phi is -log10 P but where P
- * stands still, see {@link PhiBetweenBeats}. A beat takes no logarithm, a suspicion one, a deadline
- * at most one exponential.
+ * R and S* are the survival functions of loss runs and of lateness for the client's classes in its
+ * cohort. S* is rescaled to fall from 1 to 0 across the window, so P is continuous and never rises.
+ * Learning and evaluation use the same windows. Phi is -log10 P, except on plateaus (see {@link
+ * PhiBetweenBeats}). A beat needs no logarithm, phi needs one, and a deadline needs at most one
+ * exponential.
  */
 public final class CalibratedModel implements ArrivalModel {
   private static final double LN10 = Math.log(10);
-  // Above this 10^-phi has no normal double.
+  // Keeps 10^-phi within the range of normal doubles.
   private static final double PHI_PLAIN_MAX = 290;
   private static final double FIRST_DEVIATION = 0.1;
   private static final double OUTAGE_PHI = 2.5;
   private static final float Z_EARLY = (float) LatenessBins.Z_MIN;
-  // 73 years: no deadline lies further off, whatever threshold and interval.
+  // Caps deadlines at 73 years, for any threshold and interval.
   private static final long SILENCE_NANOS_MAX = Long.MAX_VALUE / 4;
 
   private final PhiOptions options;
@@ -65,10 +66,8 @@ public final class CalibratedModel implements ArrivalModel {
   }
 
   /**
-   * Takes the next beat of a client at rest, if it is one that only has to be noted: what {@link
-   * #onArrival} would do, in a fraction of its time. Most beats of most clients are such.
-   *
-   * @return false when nothing was done, and {@link #onArrival} has to do it
+   * Fast path of {@link #onArrival} for a client at rest, where only the arrival time changes. Most beats take this path.
+   * @return false if nothing changed and the caller must use {@link #onArrival}
    */
   public boolean onArrivalAtRest(long[] state, int at, long nowNanos) {
     long interval = state[at + 1];
@@ -81,16 +80,14 @@ public final class CalibratedModel implements ArrivalModel {
   }
 
   /**
-   * True for a client at rest: all beats near their time and none lost for long. A beat less than
-   * the floor of the deviation from its time leaves its state as it is but for the last arrival.
+   * A client is at rest when its beats have long been punctual and none was lost. A beat within the minimum deviation of its due time then changes only the last arrival time.
    */
   private boolean isAtRest(long[] state, int at) {
     return state[at + 2] == timingAtRest && state[at + 3] == EstimateLayout.WITHOUT_LOSS;
   }
 
   /**
-   * How far past its due time the next beat of a client may come so that {@link #onArrivalAtRest}
-   * takes it, while its state and its cohort stay as they are; {@link Long#MIN_VALUE} for never.
+   * Returns how late the next beat may be and still qualify for {@link #onArrivalAtRest}, or {@link Long#MIN_VALUE} if it cannot. Valid until the state or the cohort changes.
    */
   long restNanos(long[] state, int at) {
     return isAtRest(state, at) ? cohort.restNanos(state[at + 1]) : Long.MIN_VALUE;
@@ -123,7 +120,7 @@ public final class CalibratedModel implements ArrivalModel {
     if (EstimateLayout.isUnphased(state, at)) {
       EstimateLayout.unphased(state, at, false);
       if (nowNanos - EstimateLayout.last(state, at) < 0) {
-        // It had announced to be quiet for longer.
+        // The beat arrived before the end of an announced silence.
         EstimateLayout.last(state, at, nowNanos);
       }
       schedule.anchor(state, at, nowNanos, 0);
@@ -135,7 +132,7 @@ public final class CalibratedModel implements ArrivalModel {
     if (IntervalChangeDetector.isFoundOut(state, at, nowNanos, beats, window, phi)) {
       schedule.follow(state, at, nowNanos);
     } else if (nowNanos - EstimateLayout.last(state, at) < EstimateUpdater.BURST * interval) {
-      // Beats of one queue drained at once are one event, and their first has told it.
+      // A burst from a draining queue is one event, already counted with its first beat.
       onQueued(state, at, nowNanos, beats);
     } else if (!learn) {
       learnMistake(state, at, nowNanos, window);
@@ -160,10 +157,7 @@ public final class CalibratedModel implements ArrivalModel {
   }
 
   /**
-   * A gap that ended under suspicion. If it ended soon after, it was a mistake, and the cohort
-   * learns it in full: without these it would take ever shorter silences for the longest there are.
-   * If it went on for long it was an outage. One teaches nothing; where they are common they count
-   * as having reached that far.
+   * Handles a gap that ended while the client was suspected. If it ended soon, it was a false suspicion and the cohort counts it in full. Otherwise the estimated tail would keep shrinking. A much longer gap is an outage. Rare outages are ignored, and frequent ones count as censored observations.
    */
   private void learnMistake(long[] state, int at, long nowNanos, long window) {
     long interval = EstimateLayout.interval(state, at);
@@ -181,7 +175,9 @@ public final class CalibratedModel implements ArrivalModel {
     cohort.outage(cohort.runs(state[at + 3]), lateness, reached, nowNanos);
   }
 
-  /** True when phi is 0 because no beat is told from another so early, whatever the cohort. */
+  /**
+   * Returns whether the next beat is so far from due that phi is 0 in any cohort.
+   */
   public static boolean isEarly(long[] state, int at, long nowNanos) {
     long silence = nowNanos - state[at];
     long timing = state[at + 2];
@@ -190,8 +186,7 @@ public final class CalibratedModel implements ArrivalModel {
   }
 
   /**
-   * A silence up to which {@link #isEarly} holds while interval and timing stay as they are. It is
-   * a deviation shorter than the longest one, which is more than floats can round off.
+   * Returns a silence up to which {@link #isEarly} holds, until the interval or timing changes. Leaves a margin of one deviation for float rounding.
    */
   static long earlyNanos(long[] state, int at) {
     long timing = state[at + 2];
@@ -228,14 +223,16 @@ public final class CalibratedModel implements ArrivalModel {
     return plateau.phi(state, at, window, step + (1 - step) * share);
   }
 
-  /** In the first window, which starts at the last beat: no run of losses yet. */
+  /**
+   * Computes phi in the first window, which starts at the last beat and has no lost beats.
+   */
   private double phiAroundDue(long[] state, int at, long interval, long past, float deviation) {
     LatenessSurvival lateness = cohort.lateness((float) interval, deviation);
     double perDeviation = 1.0 / deviation;
     double start = lateness.at(-(interval + base(state, at)) * perDeviation);
     double end = lateness.at((interval - (interval >>> 1)) * perDeviation);
     double survival = lateness.at(past * perDeviation);
-    // 1 - P; it is small most of the time, and then its logarithm is short.
+    // 1 - P is usually small, so a short series gives the logarithm.
     double gone = (start - survival) / (start - end);
     double step = cohort.runs(state[at + 3]).first();
     double dead = (1 - step) * gone;
@@ -265,7 +262,9 @@ public final class CalibratedModel implements ArrivalModel {
     return EstimateLayout.last(state, at) + Math.max(0, silence);
   }
 
-  /** Where in its window the share of S* is left, from the due time. */
+  /**
+   * Returns the offset from the window's due time at which S* falls to {@code share}.
+   */
   private long lateNanos(long[] state, int at, long window, double share) {
     long interval = EstimateLayout.interval(state, at);
     float deviation = EstimateLayout.deviation(state, at);
@@ -279,7 +278,9 @@ public final class CalibratedModel implements ArrivalModel {
     return (long) Math.ceil(Math.min(late, (double) (interval - half)));
   }
 
-  /** 10^-phi; the last one is kept, for most questions are about the same threshold. */
+  /**
+   * Returns 10^-phi. Caches the last result, because most calls use the same threshold.
+   */
   private double survival(double phi) {
     if (phi != lastThreshold) {
       lastThreshold = phi;
@@ -288,7 +289,9 @@ public final class CalibratedModel implements ArrivalModel {
     return lastSurvival;
   }
 
-  /** How far the due time of the next beat is past, in nanoseconds; negative before it. */
+  /**
+   * Returns how overdue the next beat is, in nanoseconds; negative if it is not due yet.
+   */
   private static long pastDue(long[] state, int at, long nowNanos) {
     long silence = Math.max(0, nowNanos - EstimateLayout.last(state, at));
     return silence - EstimateLayout.interval(state, at) - base(state, at);

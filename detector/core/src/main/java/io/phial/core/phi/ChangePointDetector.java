@@ -3,14 +3,7 @@ package io.phial.core.phi;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out when what a cohort learned no longer holds: a network that changed for many at once.
- *
- * <p>A cumulative sum (Page 1954) over the beats of the cohort: a beat later than all but one in a
- * hundred of its class, or after a missing one, counts 1, one later than all but one in two
- * thousand 2.5; every beat takes off half as much again as such beats are expected, and 0.05. When
- * the sum passes {@value #ALARM}, the classes concerned forget all but as many beats as the rise
- * took, and take the surprising ones to heart. With the right tables an alarm comes less than once
- * in 10^10 beats; after a shift of the whole cohort in some seven late ones.
+ * Detects when a cohort's statistics no longer hold because the network changed for many clients. <p>Uses a cumulative sum (Page 1954) over the cohort's beats. A beat adds 1 if it follows a lost beat or is among the latest 1 in 100 of its class, and 2.5 if it is among the latest 1 in 2000. Every beat subtracts 1.5 times the expected share of such outliers, plus 0.05. When the sum exceeds {@value #ALARM}, the affected classes scale their history down to the number of beats in the rise and count the outliers again. <p>With accurate tables, false alarms occur less than once in 10^10 beats. A shift of the whole cohort is detected after about seven late beats.
  */
 final class ChangePointDetector {
   private static final int ALARM = 15;
@@ -31,13 +24,17 @@ final class ChangePointDetector {
   private long beats;
   private long alarms;
 
-  /** So many beats that are neither late nor come after a missing one. */
+  /**
+   * Counts beats that were on time and did not follow a lost beat.
+   */
   void usual(LossRunSurvival run, LatenessSurvival late, int number) {
     owed += number * (late.alarmShare() + run.first());
     unseen += number;
   }
 
-  /** Usual beats only take off, so they may be taken off together. */
+  /**
+   * Applies the usual beats in one batch, which is safe because they only lower the sum.
+   */
   private void settle() {
     sum -= EXCESS * owed + SLACK * unseen;
     beats += unseen;
@@ -76,7 +73,9 @@ final class ChangePointDetector {
     }
   }
 
-  /** Makes the classes concerned forget, and learn what surprised. */
+  /**
+   * Scales down the history of the affected classes and counts the outliers again.
+   */
   void forget() {
     alarms++;
     double most = Math.max(BEATS_KEPT_MIN, (double) beats);

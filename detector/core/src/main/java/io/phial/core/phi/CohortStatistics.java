@@ -3,25 +3,21 @@ package io.phial.core.phi;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients of a kind share: how often beats go missing in a row, and how late the others are.
- * Not thread-safe: one writer.
- *
- * <p>Each is kept apart for eight classes, by what the client's own estimate says: runs by its
- * share of lost beats, lateness by its deviation against its interval. So a client is priced by
- * what happened to clients whose estimate looked as its does, whatever the worth of that estimate;
- * a mixed fleet is not priced by its worst members. Classes lean on the whole cohort while they are
- * young. A table is made when its class is first used, and its cost is bounded: rebuilt when it
- * grew by a sixteenth.
+ * Statistics that similar clients share: how many beats are lost in a row, and how late the rest arrive. Not thread-safe. <p>Each statistic has eight classes. A client's loss rate selects its class for loss runs. The ratio of its deviation to its interval selects its class for lateness. Phi therefore reflects what happened to clients with a similar estimate, even if that estimate is inaccurate, and the worst clients of a mixed fleet do not dominate. Classes with little data fall back on the whole cohort. A table is created on first use and rebuilt each time it grows by a sixteenth.
  */
 public final class CohortStatistics {
   private static final int SPREAD_CLASSES = 8;
 
-  /** The class of a loss share by its length in bits: octaves from 1/32 up, coarser below. */
+  /**
+   * Maps the bit length of a loss rate to its class: octaves from 1/32 up, coarser below.
+   */
   private static final byte[] LOSS_CLASS = {
     0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1, 2, 2, 3, 3, 4, 5, 6, 7, 7
   };
 
-  /** What a client of a class loses, before the class has data. */
+  /**
+   * The prior loss rate of each class.
+   */
   private static final double[] LOSS = {2e-4, 1e-3, 4e-3, 0.015, 0.045, 0.09, 0.18, 0.35};
 
   private static final int LOSS_CLASSES = LOSS.length;
@@ -46,11 +42,11 @@ public final class CohortStatistics {
   private final LossRunSurvival allRuns = new LossRunSurvival(new TableRebuildPolicy(1));
   private final double[] latenessPrior = new double[LatenessBins.BINS];
   private final ChangePointDetector changePoints = new ChangePointDetector();
-  // Of the usual beats of settled classes: how many stand between two that are counted, how many of
-  // these are still to come, and how many have been told to the surprise.
+  // Settled classes sample their usual beats. "sample" is the distance between two counted beats,
+  // "left" is how many remain, and "told" is how many the change point detector has seen.
   private int left = 1;
-  // The interval of the client at rest that was seen last, and how far past their due time the
-  // beats of such are usual.
+  // The interval of the most recent client at rest, and the lateness up to which its beats are
+  // usual.
   private long restIntervalNanos;
   private long restNanos = Long.MIN_VALUE;
   private int told;
@@ -61,7 +57,9 @@ public final class CohortStatistics {
   private boolean pooled;
   private long pooledNanos;
 
-  /** Creates a cohort that knows only its priors. */
+  /**
+   * Creates a cohort that starts from its priors.
+   */
   public CohortStatistics(PhiOptions options) {
     this.options = options;
     this.deviationNanosMin = options.deviationNanosMin();
@@ -73,13 +71,17 @@ public final class CohortStatistics {
     return LOSS_CLASS[Integer.SIZE - Integer.numberOfLeadingZeros(bits)];
   }
 
-  /** Octaves of interval over deviation, 0 for the widest spread, read off the floats' bits. */
+  /**
+   * Approximates log2(interval / deviation) from the float bits. Class 0 has the most jitter.
+   */
   private static int spreadClass(float intervalNanos, float deviation) {
     int bits = Float.floatToRawIntBits(intervalNanos) - Float.floatToRawIntBits(deviation);
     return Math.max(0, Math.min(SPREAD_CLASSES - 1, (bits >> 23) - 1));
   }
 
-  /** The runs of clients with such a word of counts. */
+  /**
+   * Returns the loss run table for a client's packed counts.
+   */
   LossRunSurvival runs(long counts) {
     int c = lossClass(counts);
     LossRunSurvival table = runs[c];
@@ -93,7 +95,9 @@ public final class CohortStatistics {
     return table;
   }
 
-  /** The lateness of clients with such a deviation. */
+  /**
+   * Returns the lateness table for a client's interval and deviation.
+   */
   LatenessSurvival lateness(float intervalNanos, float deviation) {
     int c = spreadClass(intervalNanos, deviation);
     LatenessSurvival table = lateness[c];
@@ -112,8 +116,7 @@ public final class CohortStatistics {
   }
 
   /**
-   * True when a beat of a client at rest, so many nanoseconds from its due time, is one of those
-   * for which the next counted one stands; it then is taken.
+   * Skips a beat of a client at rest if the next sampled beat can represent it. Returns whether the beat was skipped.
    */
   boolean isSkipped(long intervalNanos, long lateNanos) {
     if (intervalNanos != restIntervalNanos
@@ -127,29 +130,34 @@ public final class CohortStatistics {
   }
 
   /**
-   * How far past their due time beats of clients at rest with this interval are skipped; {@link
-   * Long#MIN_VALUE} when they are not.
+   * Returns the lateness up to which beats of clients at rest with this interval are skipped, or {@link Long#MIN_VALUE} if none are.
    */
   long restNanos(long intervalNanos) {
     return intervalNanos == restIntervalNanos ? restNanos : Long.MIN_VALUE;
   }
 
-  /** How many usual beats there are until the next counted one, that one included; 1 or more. */
+  /**
+   * Returns the number of usual beats up to and including the next sample; at least 1.
+   */
   int left() {
     return left;
   }
 
-  /** So many of them are left: the others were skipped without a call of {@link #isSkipped}. */
+  /**
+   * Updates {@link #left()} after the caller skipped beats without calling {@link #isSkipped}.
+   */
   void left(int beats) {
     left = beats;
   }
 
-  /** A client with this interval is at rest, and its beats are priced by these tables. */
+  /**
+   * Records that a client with this interval and these tables is at rest.
+   */
   void rests(LossRunSurvival run, LatenessSurvival late, long intervalNanos) {
     boolean isLong = intervalNanos >= 4 * deviationNanosMin;
     boolean calm = isLong && run.isCalm() && late.isCalm();
     restIntervalNanos = intervalNanos;
-    // Before the tables are settled no beat comes soon enough.
+    // Skip no beats until the tables have settled.
     restNanos = calm ? (long) (Math.min(1, late.alarmAt()) * deviationNanosMin) : Long.MIN_VALUE;
   }
 
@@ -177,8 +185,7 @@ public final class CohortStatistics {
   }
 
   /**
-   * One usual beat stands for the 1 to 128 since the last one that was counted. The distances
-   * follow multiples of the golden ratio, so that no rhythm of the clients' can hide from them.
+   * Chooses the distance to the next sample, 1 to 128 beats. Distances follow multiples of the golden ratio to avoid aliasing with periodic client behaviour.
    */
   private void nextSample() {
     told = 0;
@@ -210,8 +217,7 @@ public final class CohortStatistics {
   }
 
   /**
-   * An outage that went past a run of missing beats. It counts only as far as outages are common:
-   * by the ten-second periods that had one, so that one cut of all clients is one.
+   * Counts an outage longer than {@code missing} beats, weighted by how frequent outages are. Frequency is measured in ten-second periods, so a partition that hits all clients counts once.
    */
   void outage(LossRunSurvival run, LatenessSurvival late, long missing, long nowNanos) {
     double weight = Math.min(1, (outagePeriods - OUTAGES_RARE) / (OUTAGES_COMMON - OUTAGES_RARE));
@@ -236,7 +242,7 @@ public final class CohortStatistics {
     if (!pooled || nowNanos - pooledNanos >= POOL_NANOS) {
       pooled = true;
       pooledNanos = nowNanos;
-      // A memory of some ten minutes, as the tables' own.
+      // Decays over about ten minutes, like the tables.
       outagePeriods *= OUTAGE_KEEP;
       pool();
     }
@@ -312,7 +318,9 @@ public final class CohortStatistics {
     }
   }
 
-  /** How often the cohort found its past contradicted and forgot most of it. */
+  /**
+   * Returns how often the cohort detected a change and discarded most of its history.
+   */
   public long alarms() {
     return changePoints.alarms();
   }

@@ -3,8 +3,7 @@ package io.phial.core.phi;
 import java.nio.ByteBuffer;
 
 /**
- * An estimate as bytes: a version, then three words without any clock reading, 25 bytes. What it
- * says of a silence is the same after reading it as before writing it, to the last bit.
+ * Encodes an estimate in 25 bytes: a version and three longs, without timestamps. A decoded estimate yields exactly the same phi as the original.
  */
 final class EstimateCodec {
   private static final byte VERSION = 2;
@@ -12,7 +11,9 @@ final class EstimateCodec {
 
   private EstimateCodec() {}
 
-  /** The estimate, without what belongs to the present run of gaps. */
+  /**
+   * Encodes the estimate without the transient state of the current run of gaps.
+   */
   static byte[] written(long[] state, int at) {
     long[] copy = new long[ArrivalModel.WORDS];
     System.arraycopy(state, at, copy, 0, ArrivalModel.WORDS);
@@ -26,7 +27,9 @@ final class EstimateCodec {
     return buffer.putLong(copy[1]).putLong(copy[2]).putLong(copy[3]).array();
   }
 
-  /** Reads an estimate as if a beat had come now; false, and no change, when it is malformed. */
+  /**
+   * Decodes an estimate as if a beat had just arrived. Returns false and changes nothing if it is malformed.
+   */
   static boolean read(byte[] bytes, long[] state, int at, long nowNanos) {
     if (bytes.length != BYTES || bytes[0] != VERSION) {
       return false;
@@ -36,7 +39,7 @@ final class EstimateCodec {
     if (!isSound(read)) {
       return false;
     }
-    // The phase of the next beat is that of another clock: it only sets the schedule.
+    // The phase is unknown on this clock, so the next beat only sets the schedule.
     EstimateLayout.unphased(read, 0, true);
     System.arraycopy(read, 0, state, at, ArrivalModel.WORDS);
     return true;

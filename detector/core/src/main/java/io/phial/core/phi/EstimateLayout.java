@@ -1,14 +1,7 @@
 package io.phial.core.phi;
 
 /**
- * Layout of one client's estimate in four longs.
- *
- * <p>Word 0: last arrival, ns. Word 1: interval, ns (50 bits); the gap that may tell of another
- * interval (14 bits of a float). Word 2: lead (high float, ns: how far the mean offset lies behind
- * the last one) and deviation (low float, ns). Word 3: loss share (22 bits), share of gaps with a
- * missing beat (22 bits), count of learned gaps (8 bits, saturating), and the marks: gaps in a row
- * that tell of another interval (4 bits), beats that may be held back in a queue (6 bits), the
- * interval was found out (1 bit), the phase is not known yet (1 bit).
+ * Packs one client's estimate into four longs. <ul> <li>Word 0: last arrival in ns. <li>Word 1: interval in ns (50 bits) and the candidate for a new interval (14 bits of a float). <li>Word 2: lead (high float: mean offset minus last offset) and deviation (low float), in ns. <li>Word 3: loss rate (22 bits), share of gaps with a lost beat (22), number of learned gaps (8, saturating) and the marks. </ul> <p>The marks are: consecutive gaps that match the candidate (4 bits), beats that may be queued (6), interval change detected (1) and phase unknown (1).
  */
 final class EstimateLayout {
   static final int COUNT_MAX = 255;
@@ -29,10 +22,14 @@ final class EstimateLayout {
   private static final long INTERVAL = (1L << INTERVAL_BITS) - 1;
   private static final int GAP_SHIFT = 17;
 
-  /** Any of these bits set: the next arrival is not a usual one. */
+  /**
+   * If any of these bits is set, the next arrival takes the slow path.
+   */
   static final long MARKS = UNPHASED | FOUND_OUT | TELLING | HELD;
 
-  /** Counts of a client that has lost nothing for long, without marks. */
+  /**
+   * The packed counts of a client with no recent loss and no marks.
+   */
   static final long WITHOUT_LOSS = (long) COUNT_MAX << COUNT_AT;
 
   private EstimateLayout() {}
@@ -53,12 +50,16 @@ final class EstimateLayout {
     return word & INTERVAL;
   }
 
-  /** Sets the interval and forgets the telling gap. */
+  /**
+   * Sets the interval and clears the candidate interval.
+   */
   static void interval(long[] s, int at, long nanos) {
     s[at + 1] = nanos;
   }
 
-  /** The gap that may tell of another interval, ns, to within 1.6 %. */
+  /**
+   * Returns the candidate for a new interval in ns, accurate to 1.6 %.
+   */
   static double tellingGap(long[] s, int at) {
     return Float.intBitsToFloat((int) (s[at + 1] >>> INTERVAL_BITS) << GAP_SHIFT);
   }
@@ -76,7 +77,9 @@ final class EstimateLayout {
     return Float.intBitsToFloat((int) s[at + 2]);
   }
 
-  /** The lead out of the word of timing. */
+  /**
+   * Extracts the lead from the timing word.
+   */
   static float lead(long word) {
     return Float.intBitsToFloat((int) (word >>> 32));
   }
@@ -91,7 +94,9 @@ final class EstimateLayout {
     return Float.intBitsToFloat((int) word);
   }
 
-  /** The word of timing. */
+  /**
+   * Packs the timing word.
+   */
   static long timing(float lead, float deviation) {
     return (long) Float.floatToRawIntBits(lead) << 32
         | (Float.floatToRawIntBits(deviation) & 0xFFFF_FFFFL);
@@ -130,8 +135,7 @@ final class EstimateLayout {
   }
 
   /**
-   * The word of counts after a gap of one interval without loss: the share of gaps loses a 512th
-   * and that of lost beats a 1024th, both a little more, so that they come to zero.
+   * Updates the packed counts for a gap without loss. The share of lossy gaps decays by 1/512 and the loss rate by 1/1024. Both decrements are rounded up so that the values reach zero.
    */
   static long withoutLoss(long word) {
     long loss = word & SHARE_MAX;
@@ -142,12 +146,13 @@ final class EstimateLayout {
     return word - less + ((1 - full) << COUNT_AT);
   }
 
-  /** The lower of both shares, in bits. */
+  /**
+   * Returns the lower of the two shares as a fixed-point value.
+   */
   static int lowerShareBits(long word) {
     return Math.min((int) word & SHARE_MAX, gapsWithLossBits(word));
   }
 
-  /** The marks alone. */
   static long marks(long[] s, int at) {
     return s[at + 3] & MARKS;
   }
@@ -156,7 +161,9 @@ final class EstimateLayout {
     s[at + 3] = (s[at + 3] & ~MARKS) | marks;
   }
 
-  /** True until the first arrival has set the schedule: the phase of that one is arbitrary. */
+  /**
+   * True until the first arrival, whose phase is arbitrary, has set the schedule.
+   */
   static boolean isUnphased(long[] s, int at) {
     return (s[at + 3] & UNPHASED) != 0;
   }
@@ -165,7 +172,9 @@ final class EstimateLayout {
     s[at + 3] = value ? s[at + 3] | UNPHASED : s[at + 3] & ~UNPHASED;
   }
 
-  /** True when the interval was found out against what the client declared. */
+  /**
+   * True if an observed interval has replaced the declared one.
+   */
   static boolean isFoundOut(long[] s, int at) {
     return (s[at + 3] & FOUND_OUT) != 0;
   }

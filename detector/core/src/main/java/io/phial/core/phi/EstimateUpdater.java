@@ -1,40 +1,43 @@
 package io.phial.core.phi;
 
 /**
- * How one client's schedule, deviation and loss follow its arrivals.
- *
- * <p>Sources: due times from a schedule of offsets, Chen, Toueg, Aguilera 2002 (NFD-E); the base
- * max(mean offset, last offset), Tomsic et al. 2015 (2W-FD). The lead is the mean offset less the
- * last one; a beat that comes e after the mean leaves a lead of -(1-a)e for decay a. That is all
- * the schedule needs: no absolute offset is stored, so none can overflow or drift.
+ * Updates a client's schedule, deviation and loss rate on each arrival. <p>Due times come from a schedule of offsets (Chen, Toueg, Aguilera 2002, NFD-E). The base is max(mean offset, last offset) (Tomsic et al. 2015, 2W-FD). The lead is the mean offset minus the last offset. With decay a, a beat that arrives e after the mean leaves a lead of -(1-a)e. Only the lead is stored, so there is no absolute offset that could overflow or drift.
  */
 final class EstimateUpdater {
-  /** A gap shorter than this share of an interval is part of a queue that drains. */
+  /**
+   * A gap shorter than this fraction of the interval comes from a draining queue.
+   */
   static final double BURST = 0.25;
 
-  /** No gap counts as more than this, and a suspected one that goes on for longer is an outage. */
+  /**
+   * Caps the effect of one gap, in intervals. A suspicion that lasts longer is an outage.
+   */
   static final int OUTAGE_INTERVALS = 3;
 
   private static final double TIMING_DECAY = 1 / 32.0;
   /*
-   * The lower of the two shares makes the class. In that of gaps a burst of any length counts once,
-   * and that of lost beats is slow to believe in a change: so a few bursts do not make it another.
+   * The lower of the two rates selects the loss class. The gap rate counts a burst of any length
+   * once, and the loss rate changes slowly, so a few bursts do not change the class.
    */
   private static final double GAPS_DECAY = 1 / 512.0;
   private static final double LOSS_DECAY = 1 / 1024.0;
   private static final double LEAD_MAX = 0.75;
   /*
-   * The deviation follows a rise faster than a fall, and no single residual counts as more than
-   * so many deviations: after a shift it doubles with each beat, while one straggler moves it
-   * little. What it is worth is learned by the class, so no factor has to be right.
+   * The deviation rises faster than it falls, and each residual is capped at RESIDUAL_MAX
+   * deviations. After a shift it doubles with each beat, while a single outlier has a limited
+   * effect. The exact factors do not matter, because the class statistics calibrate the result.
    */
   private static final double RISE_DECAY = 1 / 8.0;
   private static final double RESIDUAL_MAX = 12;
 
-  /** 1/(n + 2): the decay of the first beats; 0 when there were enough of them. */
+  /**
+   * The decay during warm-up, 1/(n + 2); 0 afterwards.
+   */
   private static final float[] FIRST_DECAY = firstDecay();
 
-  /** From this many beats on the shares of loss decay as they do for good. */
+  /**
+   * After this many beats, the loss rates use their steady-state decay.
+   */
   private static final int LOSS_SETTLED = EstimateLayout.COUNT_MAX;
 
   private final boolean anchored;
@@ -55,18 +58,17 @@ final class EstimateUpdater {
     return decay;
   }
 
-  /** Brings a deviation into its bounds: the floor, and half an interval. */
+  /**
+   * Clamps a deviation between the minimum and half an interval.
+   */
   double bounded(double deviation, long interval) {
     double half = interval / 2.0;
     return Math.min(half, Math.max(deviation, deviationMin));
   }
 
   /**
-   * A single beat and no marks: what {@link #learn} does, for the one case that most beats are. In
-   * floats, with branches only where they nearly always go the same way: what a beat costs is the
-   * chain from its record's last state to its next.
-   *
-   * @param late time since the last arrival, less an interval
+   * Fast path of {@link #learn} for a single beat without marks. Uses floats and only predictable branches, because the dependency chain from the old state to the new one dominates the cost.
+   * @param late time since the last arrival, minus one interval
    * @param past time since the due time
    * @param half half an interval
    */
@@ -85,7 +87,7 @@ final class EstimateUpdater {
       size = (float) RESIDUAL_MAX * deviation;
     }
     float off = size - deviation;
-    // Half the sum of both decays, and half their difference by the sign: which is a coin toss.
+    // Selects the rising or falling decay without a branch, because the sign is unpredictable.
     float change = 0.5f * (rise + decay) * off + 0.5f * (rise - decay) * Math.abs(off);
     float newDeviation = deviation + change;
     float floor = deviationFloor < half ? deviationFloor : half;
@@ -96,7 +98,7 @@ final class EstimateUpdater {
     }
     float newLead = anchored ? lead + decay * error : (decay - 1) * error;
     if (newDeviation == deviationFloor && Math.abs(error) <= floor && 2 * floor <= half) {
-      // Nothing is told apart below the floor: such a client is at rest.
+      // Differences below the minimum deviation do not matter: the client is at rest.
       newLead = 0;
     } else if (newLead > (float) LEAD_MAX * newDeviation) {
       newLead = (float) LEAD_MAX * newDeviation;
@@ -110,7 +112,9 @@ final class EstimateUpdater {
     }
   }
 
-  /** A gap that ended in the given window. */
+  /**
+   * Learns from a gap that ended in the given window.
+   */
   void learn(long[] state, int at, long nowNanos, long window, int beats) {
     long interval = EstimateLayout.interval(state, at);
     double lead = EstimateLayout.lead(state, at);
@@ -155,7 +159,9 @@ final class EstimateUpdater {
     EstimateLayout.marks(state, at, marks);
   }
 
-  /** An arrival that teaches nothing: only the schedule moves. */
+  /**
+   * Advances the schedule without learning from the arrival.
+   */
   void queued(long[] state, int at, long nowNanos, int beats) {
     double lead = EstimateLayout.lead(state, at);
     if (anchored) {
@@ -169,7 +175,9 @@ final class EstimateUpdater {
     anchor(state, at, nowNanos, beats > 0 && Math.abs(kept) <= interval / 2.0 ? kept : 0);
   }
 
-  /** The last arrival is now, and the mean offset lies so far behind it. */
+  /**
+   * Sets the last arrival to now, with the given lead.
+   */
   void anchor(long[] state, int at, long nowNanos, double lead) {
     if (nowNanos - EstimateLayout.last(state, at) > 0) {
       EstimateLayout.last(state, at, nowNanos);
@@ -178,7 +186,9 @@ final class EstimateUpdater {
     EstimateLayout.timing(state, at, Math.min(lead, LEAD_MAX * deviation), deviation);
   }
 
-  /** Another interval was found out; the network, and so the deviation, is the same. */
+  /**
+   * Adopts a detected interval. Keeps the deviation, because the network has not changed.
+   */
   void follow(long[] state, int at, long nowNanos) {
     long interval = EstimateLayout.interval(state, at);
     double deviation = bounded(EstimateLayout.deviation(state, at), interval);

@@ -1,20 +1,7 @@
 package io.phial.core.phi;
 
 /**
- * Finds out when a client beats at another interval than it said.
- *
- * <p>Gaps in a row that agree with each other within a quarter and not with the interval tell it:
- * three when it became slower, four when faster. What could also be something else does not count:
- *
- * <ul>
- *   <li>lost beats: with a counter, the gap is divided by how far it went; without one, the gaps
- *       must be unlikely together for runs of lost beats. Sixteen are so at any loss: however many
- *       beats get lost, no more than a quarter of the gaps miss exactly one, and 4^-16 is 2 10^-10;
- *   <li>a queue that drains: beats that were held back before are due, and gaps of a few
- *       milliseconds are no interval;
- *   <li>jitter: the gap must be off by a quarter interval and four deviations. Without a counter
- *       the first one must be: the deviation then grows by the very gaps that tell.
- * </ul>
+ * Detects that a client beats at a different interval than it declared. <p>Detection needs consecutive gaps that are within 25 % of each other but differ from the interval: three longer gaps or four shorter ones. The detector rules out other explanations: <ul> <li>Loss. With sequence numbers, the gap is divided by the number of beats sent. Without them, the gaps together must be too unlikely to be loss. Sixteen always suffice: at any loss rate, at most a quarter of the gaps miss exactly one beat, and 4^-16 is 2e-10. <li>A draining queue. Delayed beats are expected to catch up, and gaps of a few milliseconds are ignored. <li>Jitter. A gap must be off by a quarter interval and by four deviations. Without sequence numbers, only the first gap must pass the deviation test, because these gaps inflate the deviation. </ul>
  */
 final class IntervalChangeDetector {
   private static final int SLOWER_GAPS = 3;
@@ -32,11 +19,10 @@ final class IntervalChangeDetector {
   private IntervalChangeDetector() {}
 
   /**
-   * Takes the gap that ends now; returns true when it made the interval another one.
-   *
-   * @param beats how far the counter went, 0 when unknown
+   * Processes the gap that ends now and returns whether the interval changed.
+   * @param beats how far the sequence number advanced, 0 if unknown
    * @param window due times that passed without a beat
-   * @param phi -log10 of the chance that so many beats were lost
+   * @param phi -log10 of the probability of losing that many beats
    */
   static boolean isFoundOut(
       long[] state, int at, long nowNanos, int beats, long window, double phi) {
@@ -67,13 +53,17 @@ final class IntervalChangeDetector {
     return false;
   }
 
-  /** How many gaps with so many beats missing in each cannot be loss. */
+  /**
+   * Returns how many consecutive gaps with this phi rule out loss.
+   */
   private static int needed(double phi) {
     double needed = Math.ceil(PHI_TOGETHER / Math.max(phi, 1e-9));
     return (int) Math.max(SLOWER_GAPS, Math.min(GAPS_MAX, needed));
   }
 
-  /** True when the gap is about as long as those before it that tell of another interval. */
+  /**
+   * True if the gap is close to the candidate interval.
+   */
   private static boolean agrees(long[] state, int at, double gap) {
     double before = EstimateLayout.tellingGap(state, at);
     return EstimateLayout.telling(state, at) > 0 && Math.abs(gap - before) <= AGREE * before;
@@ -93,7 +83,7 @@ final class IntervalChangeDetector {
       EstimateLayout.telling(state, at, count + 1);
       return false;
     }
-    // What is kept of the gaps before is good to 1.6 %; gaps that differ by more are averaged.
+    // The stored mean is only accurate to 1.6 %, so prefer the exact gap if the two are that close.
     double found = Math.abs(gap - mean) <= COARSE * mean ? gap : mean;
     EstimateLayout.interval(state, at, bounded(found));
     EstimateLayout.marks(state, at, 0);

@@ -1,9 +1,7 @@
 package io.phial.core.phi;
 
 /**
- * The bins of lateness z: eight to an octave of |z| + 1, so even around 0 and log-spaced away from
- * it. The bin of a value is read off the bits of a float; edges are exact floats, so rounding never
- * puts a value below the bin that it is in.
+ * Histogram bins for the lateness z. There are eight per octave of |z| + 1, so they are linear near 0 and logarithmic further out. The bin index comes from the bits of a float. Edges are exact floats, so rounding never moves a value to a lower bin.
  */
 final class LatenessBins {
   private static final int PART_BITS = 3;
@@ -21,7 +19,9 @@ final class LatenessBins {
 
   static final int BINS = ZERO + (OCTAVES_ABOVE << PART_BITS);
 
-  /** Nothing is told apart below this: 7 deviations before the due time. */
+  /**
+   * The lower end of the histogram: 7 deviations before the due time.
+   */
   static final double Z_MIN = 1 - (1 << OCTAVES_BELOW);
 
   private static final double[] EDGE = edges();
@@ -37,12 +37,16 @@ final class LatenessBins {
     return edge;
   }
 
-  /** The bin of z; the first and the last take what lies beyond. */
+  /**
+   * Returns the bin of z, clamped to the first and last bin.
+   */
   static int bin(double z) {
     return bin((float) z);
   }
 
-  /** As {@link #bin(double)}; takes no branch on the sign, which is a coin toss for each beat. */
+  /**
+   * Like {@link #bin(double)}. Avoids branching on the sign, which is unpredictable.
+   */
   static int bin(float z) {
     int bits = Float.floatToRawIntBits(z + 0f);
     float size = Float.intBitsToFloat(bits & Integer.MAX_VALUE);
@@ -52,13 +56,15 @@ final class LatenessBins {
     return Math.max(0, Math.min(bin, BINS - 1));
   }
 
-  /** Where a bin starts. */
+  /**
+   * Returns the lower edge of a bin.
+   */
   static double edge(int bin) {
     return EDGE[bin];
   }
 
   /**
-   * How far z is away from 0, in an encoding of which {@link #steps} and {@link #part} make use.
+   * Encodes |z| for {@link #steps} and {@link #part}.
    */
   static long away(double z) {
     return Double.doubleToRawLongBits(Math.abs(z) + 1);
@@ -69,7 +75,9 @@ final class LatenessBins {
     return (int) (away >>> FINE_SHIFT) - FINE_ONE;
   }
 
-  /** Where in its bin z lies, counted from 0: 0 to 1. */
+  /**
+   * Returns the position of z in its bin, 0 to 1, measured from the edge nearer to zero.
+   */
   static double part(long away) {
     return (away & FINE) * PER_FINE;
   }

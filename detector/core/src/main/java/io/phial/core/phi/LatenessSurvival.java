@@ -1,13 +1,7 @@
 package io.phial.core.phi;
 
 /**
- * How late beats are, in units of their client's own deviation: the survival S(z) of one class of
- * clients.
- *
- * <p>A product-limit estimate over the bins of {@link LatenessBins}. A prior speaks before the
- * data: half a normal curve, half what the cohort's other classes saw. Where few data are left the
- * hazards are drawn towards a Pareto tail with Hill's estimate of its exponent (Hill 1975). S is
- * linear in z inside a bin, so both directions are closed forms without a logarithm.
+ * The survival function S(z) of lateness for one class of clients, with z in units of each client's deviation. <p>This is a product-limit estimate over {@link LatenessBins}. The prior is half a normal distribution and half the cohort's pooled data. Where data is sparse, the hazards shrink towards a Pareto tail whose exponent comes from Hill's estimator (Hill 1975). S is linear within a bin, so neither S nor its inverse needs a logarithm.
  */
 final class LatenessSurvival {
   private static final int BINS = LatenessBins.BINS;
@@ -15,14 +9,16 @@ final class LatenessSurvival {
   private static final double TAIL_SHARE = 0.03;
   private static final double TAIL_COUNT = 10;
   private static final double TAIL_WEIGHT = 4;
-  // A Pareto exponent of 4 before there are data: heavier than any sound LAN.
+  // The prior Pareto exponent. 4 gives a heavier tail than any healthy LAN has.
   private static final double EXPONENT_PRIOR = 4;
   private static final double ALARM_SHARE = 0.01;
   private static final double FAR_SHARE = 5e-4;
   private static final double HAZARD_MIN = 1e-5;
   private static final double HAZARD_MAX = 0.99;
 
-  /** The width of a bin in log(|z| + 1), which is where a Pareto tail has one hazard. */
+  /**
+   * Bin widths in log(|z| + 1), the scale on which a Pareto tail has a constant hazard.
+   */
   private static final double[] LOG_WIDTH = logWidth();
 
   private static final double[] NORMAL = normal();
@@ -65,36 +61,48 @@ final class LatenessSurvival {
     return mass;
   }
 
-  /** The mass of the normal prior per bin, 1 in sum. */
+  /**
+   * Returns a bin's probability under the normal prior.
+   */
   static double normal(int bin) {
     return NORMAL[bin];
   }
 
-  /** A beat that came this late. */
+  /**
+   * Counts a beat with lateness z.
+   */
   void arrived(double z) {
     seen[LatenessBins.bin(z)]++;
     freshness.counted(1);
     settle();
   }
 
-  /** True when a beat is not so late that the cohort would be surprised. */
+  /**
+   * True if the lateness is below the outlier threshold.
+   */
   boolean isUsual(float z) {
     return z < alarmAtZ;
   }
 
-  /** True when a sample of the usual beats will do. */
+  /**
+   * True if there is enough data to count only a sample of the usual beats.
+   */
   boolean isCalm() {
     return calm;
   }
 
-  /** So many beats that are as {@link #isUsual} as this; true when {@link #settle} is due. */
+  /**
+   * Counts usual beats with lateness z. Returns whether {@link #settle} is due.
+   */
   boolean usual(float z, int beats) {
     seen[LatenessBins.bin(z)] += beats;
     usual += beats;
     return usual >= usualMax;
   }
 
-  /** Counts the usual beats towards the next rebuilding. */
+  /**
+   * Counts the usual beats towards the next rebuild.
+   */
   void settle() {
     freshness.counted(usual);
     usual = 0;

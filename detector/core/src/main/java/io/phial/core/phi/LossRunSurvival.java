@@ -1,13 +1,7 @@
 package io.phial.core.phi;
 
 /**
- * How often m or more beats in a row go missing: the survival R(m) of the loss runs of one class of
- * clients.
- *
- * <p>A product-limit estimate (Kaplan and Meier 1958): R(m) is the product of the steps r(j), the
- * shares of runs that, having reached j-1, reached j. Every step is drawn to a prior where there
- * are few data; beyond the table the tail is geometric. Kept as phi, -log10 R(m), so that nothing
- * underflows.
+ * The survival function R(m) of loss runs for one class of clients: the probability of losing m or more beats in a row. <p>This is a product-limit estimate (Kaplan and Meier 1958). R(m) is the product of the steps r(j), the fraction of runs that continue from j-1 to j. Steps with little data shrink towards a prior. Beyond the table, the tail is geometric. Values are stored as -log10 R(m) to avoid underflow.
  */
 final class LossRunSurvival {
   /** Steps in the table. */
@@ -18,10 +12,7 @@ final class LossRunSurvival {
   private static final double TAIL_WEIGHT = 4;
 
   /**
-   * The first step is taken this many standard deviations above its estimate. It is what silences
-   * are priced by in a quiet network, where few losses are seen: five in 75 000 beats may as well
-   * be one in 10 000. Who trusts too low a share suspects everybody at once when the network
-   * changes.
+   * Safety margin on the first step, in standard deviations. On a good network this step determines phi but rests on few losses: five in 75,000 beats is also consistent with one in 10,000. An underestimate would make all clients suspect together when the network changes.
    */
   private static final double FIRST_DEVIATIONS = 1.2;
 
@@ -36,7 +27,7 @@ final class LossRunSurvival {
   private final double[] reached = new double[STEPS + 2];
   private final TableRebuildPolicy freshness;
 
-  // Usual beats since the last look: no beat missing. Kept apart, so that a beat counts one int.
+  // Usual beats since the last settle(). A separate counter costs only one int addition per beat.
   private int usual;
   private int usualMax;
   private boolean calm;
@@ -45,18 +36,24 @@ final class LossRunSurvival {
     this.freshness = freshness;
   }
 
-  /** True when a sample of the usual beats will do. */
+  /**
+   * True if there is enough data to count only a sample of the usual beats.
+   */
   boolean isCalm() {
     return calm;
   }
 
-  /** So many beats with none missing before them; true when {@link #settle} is due. */
+  /**
+   * Counts beats that followed no loss. Returns whether {@link #settle} is due.
+   */
   boolean usual(int beats) {
     usual += beats;
     return usual >= usualMax;
   }
 
-  /** Enters the usual beats into the counts. */
+  /**
+   * Adds the pending usual beats to the counts.
+   */
   void settle() {
     ended[0] += usual;
     freshness.counted(usual);
@@ -65,7 +62,6 @@ final class LossRunSurvival {
     calm = freshness.isCalm();
   }
 
-  /** Adds the counts of another. */
   void addCounts(LossRunSurvival other) {
     other.settle();
     for (int j = 0; j <= STEPS; j++) {
@@ -74,20 +70,23 @@ final class LossRunSurvival {
     }
   }
 
-  /** Forgets all counts. */
   void clear() {
     java.util.Arrays.fill(ended, 0);
     java.util.Arrays.fill(censored, 0);
   }
 
-  /** A run of exactly this many missing beats (0 is the usual case). */
+  /**
+   * Counts a run of exactly this many lost beats, usually 0.
+   */
   void ended(long run) {
     ended[(int) Math.min(run, STEPS)]++;
     freshness.counted(1);
     settle();
   }
 
-  /** A run known to have reached this many, and not looked at further. */
+  /**
+   * Counts a censored run of at least this many lost beats.
+   */
   void reached(long run, double weight) {
     censored[(int) Math.min(run, STEPS)] += weight;
     freshness.counted(1);
@@ -116,7 +115,9 @@ final class LossRunSurvival {
     step[STEPS] = clamp(tail);
   }
 
-  /** Rebuilds the table from the counts; later steps are drawn to those of all classes. */
+  /**
+   * Rebuilds the table, using the pooled classes as the prior for all steps after the first.
+   */
   void refresh(double firstPrior, LossRunSurvival pool) {
     tailStep(0);
     for (int j = 0; j < STEPS; j++) {

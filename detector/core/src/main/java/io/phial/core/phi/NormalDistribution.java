@@ -1,6 +1,8 @@
 package io.phial.core.phi;
 
-/** The normal distribution's upper tail, sound however far out. */
+/**
+ * The upper tail of the normal distribution, numerically stable for extreme values.
+ */
 public final class NormalDistribution {
   private static final double LOG_SQRT_2PI = 0.5 * Math.log(2 * Math.PI);
 

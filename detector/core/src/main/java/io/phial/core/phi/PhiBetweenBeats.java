@@ -1,20 +1,7 @@
 package io.phial.core.phi;
 
 /**
- * What phi is where P stands still: between the time by which a due beat has come, if it comes at
- * all, and the next due time.
- *
- * <p>There P stays at R(j), the share of runs of j missing beats. A threshold between two such
- * levels is first met shortly before the next beat is due: a whole interval later, with hardly a
- * mistake less. Statistics knows this of tests over a few discrete outcomes, and reaches the exact
- * size by a draw (randomised tests; Lehmann, Romano 2005, 3.2). So every gap has a level of its
- * own, drawn evenly between R(j) and R(j + 1). A threshold p is then reached at the start of the
- * plateau in so many gaps, and at the start of the next one in the others, that the share of
- * mistakes is p. No fixed deadline detects sooner on average with as few.
- *
- * <p>Phi stays continuous: it goes to the level and from it while P falls by the last {@value
- * #MARGIN} of a level. Where beats are so late that there is no plateau, where its level is not
- * known well, or where the next one is not far below, P is taken as it is.
+ * Computes phi on the plateaus of P. A plateau starts when a due beat is almost certainly lost and ends at the next due time. <p>On a plateau, P stays at R(j), the probability of j lost beats in a row. A threshold between two such levels would only be reached shortly before the next beat is due. That costs a whole interval and avoids almost no false suspicions. Statistical tests with discrete outcomes solve the same problem by randomisation (Lehmann, Romano 2005, 3.2). Each gap therefore gets its own level, drawn uniformly between R(j) and R(j + 1). Some gaps reach a threshold p at the start of this plateau and the rest at the start of the next, so the false suspicion rate is p. No fixed deadline with that rate detects sooner on average. <p>Phi stays continuous: it moves to and from the drawn level while P is within a fraction {@value #MARGIN} of a plateau. P is used unchanged if jitter leaves no plateau, the level is uncertain, or the next level is close.
  */
 final class PhiBetweenBeats {
   private static final double MARGIN = 0.05;
@@ -22,7 +9,7 @@ final class PhiBetweenBeats {
   private static final double MIDDLE = 1 + MARGIN / 2;
   private static final double STEP_MAX = 0.5;
   private static final double STEP_BEFORE_MAX = 0.9;
-  // A next level further down than this is drawn for no more.
+  // Limits how far below R(j) the drawn level can be.
   private static final double BOTTOM_MIN = 0.01;
   private static final double QUARTER = 0.25;
 
@@ -38,7 +25,9 @@ final class PhiBetweenBeats {
     this.cohort = cohort;
   }
 
-  /** Phi where P is so many times R(window), from R(window + 1) to R(window). */
+  /**
+   * Returns phi for P = left * R(window), where P is between R(window + 1) and R(window).
+   */
   double phi(long[] state, int at, long window, double left) {
     LossRunSurvival runs = cohort.runs(state[at + 3]);
     double step = runs.step(window);
@@ -60,8 +49,7 @@ final class PhiBetweenBeats {
   }
 
   /**
-   * The inverse of {@link #phi}: finds where P is when phi is -log10 of so many times R(window).
-   * The answer is in {@link #window} and {@link #left}, for a deadline must not allocate.
+   * Inverts {@link #phi}: finds P for phi = -log10(left * R(window)). Stores the result in {@link #window} and {@link #left} to avoid allocating.
    */
   void find(long[] state, int at, long window, double left) {
     this.window = window;
@@ -91,14 +79,18 @@ final class PhiBetweenBeats {
     return TOP * Math.max(BOTTOM_MIN, runs.step(j));
   }
 
-  /** The level of a gap; the same for all questions about it, for it is drawn by its start. */
+  /**
+   * Derives a gap's level from a hash of its start time, so repeated calls agree.
+   */
   private static double level(long lastNanos, double bottom) {
     long hash = lastNanos * 0x9E37_79B9_7F4A_7C15L;
     hash = (hash ^ hash >>> 32) * 0xD6E8_FEB8_6659_FD93L;
     return bottom + (hash >>> 11) * 0x1p-53 * (TOP - bottom);
   }
 
-  /** True when beats come so much in time that P stands still after j missing ones. */
+  /**
+   * True if beats are punctual enough for P to have a plateau after j lost beats.
+   */
   private boolean isFlat(long[] state, int at, LossRunSurvival runs, long j) {
     if (j == 0 || !runs.isKnown(j) || runs.step(j) > STEP_MAX) {
       return false;

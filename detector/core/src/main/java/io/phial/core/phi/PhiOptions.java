@@ -3,24 +3,13 @@ package io.phial.core.phi;
 import static io.phial.core.Bounds.check;
 
 /**
- * Settings of the calibrated arrival model; one object serves a whole cohort.
- *
- * @param anchored true when the sender restarts its timer with every beat (TCP, MQTT: the next beat
- *     is due one interval after the last arrival); false when it follows a fixed schedule (the next
- *     beat is due one interval after the last was <em>due</em>). Wrong either way costs a little
- *     detection time, never calibration
- * @param deviationNanosMin floor of a client's deviation. Lower detects sooner on a quiet network;
- *     higher forgives scheduling noise before the cohort has learned it. Rule of thumb: the worst
- *     scheduling delay of an idle machine, some 5 to 20 ms
- * @param learnPhi a gap that passed this phi is a mistake if it ends soon, and an outage, which
- *     teaches nothing, if it does not. Set it to the threshold of suspicion
- * @param memoryBeats how many beats each class of a cohort remembers, at least; a busy one
- *     remembers ten minutes. More resolves higher thresholds (phi needs some 10^phi beats), less
- *     follows slow change sooner; sudden change of many clients at once is found out whatever the
- *     memory
- * @param lossPrior share of gaps with a missing beat assumed before there is data
- * @param continuationPrior chance that a further beat is missing after a missing one, assumed
- *     before there is data
+ * Settings of the calibrated arrival model, shared by a cohort.
+ * @param anchored true if the next beat is due one interval after the last arrival (TCP, MQTT); false if the sender follows a fixed schedule. The wrong choice slows detection slightly but does not affect calibration
+ * @param deviationNanosMin minimum deviation of a client. Lower values detect sooner on a quiet network. Higher values tolerate scheduling noise that the cohort has not learned yet. Use the worst scheduling delay of an idle machine, about 5 to 20 ms
+ * @param learnPhi a gap that exceeds this phi counts as a false suspicion if it ends soon, and as an outage otherwise. Set it to the SUSPECT threshold
+ * @param memoryBeats minimum history of each class, in beats; a busy class keeps ten minutes. A threshold needs about 10^phi beats of history. A shorter history follows gradual change sooner. A sudden change for many clients is detected regardless
+ * @param lossPrior prior probability that a gap contains a lost beat
+ * @param continuationPrior prior probability that a lost beat is followed by another
  */
 public record PhiOptions(
     boolean anchored,
@@ -30,7 +19,9 @@ public record PhiOptions(
     double lossPrior,
     double continuationPrior) {
 
-  /** Checks every bound. */
+  /**
+   * Validates the values.
+   */
   public PhiOptions {
     check(deviationNanosMin >= 1_000, "deviationNanosMin", "1000 or more", deviationNanosMin);
     check(learnPhi >= 0.5 && learnPhi <= 16, "learnPhi", "0.5 to 16", learnPhi);
@@ -49,13 +40,17 @@ public record PhiOptions(
     return new PhiOptions(false, 10_000_000, 3, 1_000_000, 0.005, 0.15);
   }
 
-  /** The same with another anchoring. */
+  /**
+   * Returns a copy with the given {@code anchored}.
+   */
   public PhiOptions withAnchored(boolean value) {
     return new PhiOptions(
         value, deviationNanosMin, learnPhi, memoryBeats, lossPrior, continuationPrior);
   }
 
-  /** The same with another threshold of learning. */
+  /**
+   * Returns a copy with the given {@code learnPhi}.
+   */
   public PhiOptions withLearnPhi(double value) {
     return new PhiOptions(
         anchored, deviationNanosMin, value, memoryBeats, lossPrior, continuationPrior);

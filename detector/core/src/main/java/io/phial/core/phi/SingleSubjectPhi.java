@@ -1,12 +1,7 @@
 package io.phial.core.phi;
 
 /**
- * The suspicion of one subject with a cohort of its own: for the few subjects (nodes) that need no
- * flat table. Not thread-safe.
- *
- * <p>Most beats only have to be noted, and most questions come before anything could be late. Up to
- * which silence that is so is kept at hand, so that neither looks at the state of the model; that
- * is brought up to date when it is needed.
+ * Tracks phi for a single subject with its own cohort. Used for nodes, which are too few to need a flat table. Not thread-safe. <p>Most beats change only the arrival time, and most queries come before a beat could be late. This class caches the bounds of both fast paths and updates the model's state lazily.
  */
 public final class SingleSubjectPhi {
   private static final long NO_SEQUENCE = Long.MIN_VALUE;
@@ -16,14 +11,14 @@ public final class SingleSubjectPhi {
   private final long deviationNanosMin;
   private final long[] state = new long[ArrivalModel.WORDS];
   private long sequence = NO_SEQUENCE;
-  // The estimate's own time stands still while the observer does: so a silence goes on as it was,
-  // with the level of its plateaus, which is drawn from its start.
+  // The estimate's clock pauses while the observer stalls. A silence therefore keeps its start
+  // time, which determines its plateau levels.
   private long stalledNanos;
   private long lastNanos;
   // Phi is 0 up to this silence.
   private long earlyNanos;
-  // A beat after a silence between these only has to be noted, but for the one with this number,
-  // which the cohort counts.
+  // A beat whose gap is within these bounds takes the fast path, unless it is the cohort's next
+  // sample (countedSequence).
   private long restFromNanos;
   private long restUntilNanos;
   private long countedSequence;
@@ -42,14 +37,18 @@ public final class SingleSubjectPhi {
     changed();
   }
 
-  /** The state and the cohort, with all beats that were only noted. */
+  /**
+   * Applies the fast-path beats to the state and the cohort, and returns the state.
+   */
   private long[] upToDate() {
     EstimateLayout.last(state, 0, lastNanos - stalledNanos);
     cohort.left((int) (countedSequence - sequence));
     return state;
   }
 
-  /** The model changed the state: what is kept at hand follows from it. */
+  /**
+   * Recomputes the cached bounds after the model changed the state.
+   */
   private void changed() {
     long interval = model.intervalNanos(state, 0);
     lastNanos = model.lastArrivalNanos(state, 0) + stalledNanos;
@@ -60,10 +59,9 @@ public final class SingleSubjectPhi {
   }
 
   /**
-   * Takes a beat. One with the same or an older sequence number changes nothing.
-   *
+   * Records a beat. Ignores duplicate and older sequence numbers.
    * @param sequence the sender's counter of beats to this observer
-   * @param learn false when the subject was suspected as the beat came
+   * @param learn false if the subject was suspected when the beat arrived
    */
   public void onBeat(long sequence, long nowNanos, boolean learn) {
     long silence = nowNanos - lastNanos;
@@ -91,7 +89,9 @@ public final class SingleSubjectPhi {
     changed();
   }
 
-  /** Takes a beat that waited while the observer itself stood still: only the schedule moves. */
+  /**
+   * Records a beat that was queued while the observer stalled. Only advances the schedule.
+   */
   public void onQueuedBeat(long sequence, long nowNanos) {
     if (this.sequence == NO_SEQUENCE || sequence - this.sequence > 0) {
       upToDate();
@@ -101,7 +101,9 @@ public final class SingleSubjectPhi {
     }
   }
 
-  /** Suspicion now; finite, 0 or more. */
+  /**
+   * Returns the current phi, which is finite and not negative.
+   */
   public double phi(long nowNanos) {
     return nowNanos - lastNanos <= earlyNanos
         ? 0
@@ -113,31 +115,38 @@ public final class SingleSubjectPhi {
     return model.deadlineNanos(upToDate(), 0, threshold) + stalledNanos;
   }
 
-  /** When the last beat came; the start before the first. */
+  /**
+   * Returns the arrival time of the last beat, or the start time if there was none.
+   */
   public long lastArrivalNanos() {
     return lastNanos;
   }
 
-  /** Due times passed since the last beat. */
+  /**
+   * Returns how many beats have been due since the last arrival.
+   */
   public double beatsMissed(long nowNanos) {
     return model.beatsMissed(upToDate(), 0, nowNanos - stalledNanos);
   }
 
-  /** Decayed share of lost beats, 0 to 1. */
+  /**
+   * Returns the moving average of the loss rate, 0 to 1.
+   */
   public double lossRate() {
     return model.lossRate(state, 0);
   }
 
   /**
-   * The observer itself stood still for this long: the whole schedule moves, and phi goes on from
-   * where it was.
+   * Shifts the schedule by the length of an observer stall, so phi resumes where it was.
    */
   public void shift(long stallNanos) {
     stalledNanos += stallNanos;
     lastNanos += stallNanos;
   }
 
-  /** A new incarnation: a fresh estimate; what the cohort knows of the path is kept. */
+  /**
+   * Resets the estimate for a new incarnation. Keeps the cohort's network statistics.
+   */
   public void restart(long intervalNanos, long nowNanos) {
     upToDate();
     sequence = NO_SEQUENCE;

@@ -1,9 +1,7 @@
 package io.phial.core.phi;
 
 /**
- * When a table is to be rebuilt, and how much of it is to be forgotten then. It is rebuilt when it
- * grew by a sixteenth since the last time, and sooner when what came was unusual: a new class is
- * quick to learn, and an old one costs next to nothing per beat.
+ * Decides when to rebuild a table and how much to decay its counts. A table is rebuilt after growing by a sixteenth, or sooner after outliers. A new class therefore learns quickly, and an established one costs almost nothing per beat.
  */
 final class TableRebuildPolicy {
   private static final double GROWTH = 1 / 16.0;
@@ -11,7 +9,9 @@ final class TableRebuildPolicy {
   private static final int RARE = 64;
   private static final double CALM = 16_384;
 
-  /** What a table of a busy cohort remembers at least, whatever its count of beats. */
+  /**
+   * The minimum time span of a busy table's history.
+   */
   private static final double MEMORY_NANOS = 600e9;
 
   private final double memoryBeats;
@@ -30,17 +30,23 @@ final class TableRebuildPolicy {
     pending += beats;
   }
 
-  /** So many more make it stale; at least 1. */
+  /**
+   * Returns the number of beats until the table is stale; at least 1.
+   */
   int left() {
     return Math.max(1, pendingMax - pending - urgent);
   }
 
-  /** What was counted is rare: it weighs like many usual beats towards the next rebuilding. */
+  /**
+   * Brings the next rebuild forward after an outlier.
+   */
   void hurry() {
     urgent += RARE;
   }
 
-  /** True when single beats no longer matter: a sample of the usual ones is as good as all. */
+  /**
+   * True if there is enough data to count only a sample of the usual beats.
+   */
   boolean isCalm() {
     return held >= CALM && pendingMax > 0;
   }
@@ -49,12 +55,16 @@ final class TableRebuildPolicy {
     return pending + urgent >= pendingMax;
   }
 
-  /** Has the table rebuilt at the next occasion. */
+  /**
+   * Marks the table as stale.
+   */
   void spoil() {
     pendingMax = 0;
   }
 
-  /** Starts a new period; returns by what the counts are to be multiplied. */
+  /**
+   * Starts a new period and returns the decay factor for the counts.
+   */
   double renew(long nowNanos) {
     double share = pending / memoryBeats;
     if (refreshed) {
@@ -73,7 +83,9 @@ final class TableRebuildPolicy {
     return factor;
   }
 
-  /** Forgets all but so many beats; returns by what the counts are to be multiplied. */
+  /**
+   * Shrinks the history to at most this many beats and returns the decay factor.
+   */
   double forget(double beats) {
     return renewed(Math.min(1, beats / Math.max(1, held + pending)));
   }

@@ -10,35 +10,37 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which node owns which slot: weighted rendezvous hashing with bounded load. A pure function: the
- * same nodes and the same previous view give the same view on every machine.
+ * Assigns slots to nodes by weighted rendezvous hashing with bounded load. The same nodes and previous view produce the same view on every machine.
  */
 /*
- * Every node draws a number for every slot, an exponential variate with its capacity as the rate;
- * the smallest draw wins, so a node wins in proportion to its capacity (Schindelhauer and
- * Schomaker, SPAA 2005). A draw depends on nothing but the node and the slot. Hence, when a node
- * goes only its slots move, and when one comes (or changes its capacity) only slots that it wins or
- * loses move. We use this for stability: a slot stays with its previous owner unless a changed node
- * draws better, or the owner itself changed.
+ * Every node draws an exponential variate for every slot, with its capacity as the rate. The
+ * smallest draw wins, so nodes win in proportion to their capacity (Schindelhauer and Schomaker,
+ * SPAA 2005). A draw depends only on the node and the slot. When a node joins, leaves or changes
+ * capacity, only the slots it wins or loses move. A slot keeps its owner unless that owner changed
+ * or a changed node has a better draw.
  *
- * Bounded load (Mirrokni, Thorup, Zadimoghaddam, SODA 2018): nobody holds more than 1.25 times its
- * share. An overfull node gives up the slots that it draws worst, each to the best node with room.
- * Room always suffices, because the bounds add up to 1.25 times all slots. With few nodes the bound
- * never bites: at 3 nodes the share is 1365 with a deviation of 30.
+ * Bounded load (Mirrokni, Thorup, Zadimoghaddam, SODA 2018): no node owns more than 1.25 times its
+ * share. A node over the bound gives its worst-drawn slots to the best nodes with room. There is
+ * always room, because the bounds add up to 1.25 times all slots. Small clusters do not reach the
+ * bound: with 3 nodes the share is 1365 and the standard deviation is 30.
  *
- * Zones: the slots of a node that went or gives up go to nodes of other zones while these have room,
- * because a zone often fails one node after the other, and its clients should be taken over once.
- * A node without a zone is inherited by all. Otherwise zones play no part, so that every node keeps
- * its share and a node that comes moves no slot but its own.
+ * Zones: a departing node's slots go to other zones as long as those have room. A zone often fails
+ * node by node, and its clients should be taken over only once. Any node may inherit from a node
+ * without a zone. Zones have no other effect, so every node keeps its share and a join moves only
+ * the new node's slots.
  *
- * StrictMath keeps the logarithm the same on every JVM. Cost: 4096 draws per node, about 1 ms for
- * 10 nodes; keep it off event loops for hundreds.
+ * StrictMath gives the same logarithm on every JVM. The cost is 4096 draws per node, about 1 ms for
+ * 10 nodes. With hundreds of nodes, do not run this on an event loop.
  */
 public final class Placement {
-  /** No cluster is larger. */
+  /**
+   * Maximum cluster size.
+   */
   public static final int NODES_MAX = 1024;
 
-  /** How much more than its share a node may own. */
+  /**
+   * The most slots a node may own, as a multiple of its fair share.
+   */
   public static final double LOAD_MAX = 1.25;
 
   private final List<NodeInfo> nodes;
@@ -61,16 +63,11 @@ public final class Placement {
   }
 
   /**
-   * Computes the owners of all slots.
-   *
-   * <p>Slots of a node that went are inherited by nodes of other zones than its own while these
-   * have room.
-   *
+   * Computes the owners of all slots. <p>A departed node's slots go to nodes in other zones as long as those have room.
    * @param nodes the nodes that take part, in any order
-   * @param previous the view in force, or null for the first one
+   * @param previous the current view, or null if there is none
    * @return a view with the epoch after the previous one (1 for the first)
-   * @throws IllegalArgumentException when there are no nodes, more than {@value #NODES_MAX}, two
-   *     with one id, or a capacity outside of 1 to 1000
+   * @throws IllegalArgumentException when there are no nodes, more than {@value #NODES_MAX}, two with one id, or a capacity outside of 1 to 1000
    */
   public static View compute(List<NodeInfo> nodes, @Nullable View previous) {
     List<NodeInfo> sorted = nodes.stream().sorted(Comparator.comparing(NodeInfo::id)).toList();
@@ -82,15 +79,11 @@ public final class Placement {
   }
 
   /**
-   * A node that is about to leave gives slots up, those first that it draws worst. Each goes to the
-   * heir that draws it best and has room, one of another zone before one of its own, so that
-   * nothing moves any more when the node is gone. No slot of another node moves.
-   *
-   * @param previous the view in force
-   * @param nodeId who gives; must be in the view
-   * @param keep how many slots it keeps, 0 to {@value Slots#COUNT}; nothing moves when it has no
-   *     more than that
-   * @param heirs nodes of the view that may take them; others in it are passed over
+   * Moves slots away from a node that is about to leave, starting with its worst draws. Each slot goes to the heir with the best draw that has room, preferably in another zone. It therefore does not move again when the node leaves. Other nodes keep their slots.
+   * @param previous the current view
+   * @param nodeId the leaving node; must be in the view
+   * @param keep maximum number of slots it keeps, 0 to {@value Slots#COUNT}
+   * @param heirs nodes that may receive slots; ids outside the view are ignored
    * @return a view of the same nodes with the next epoch
    * @throws IllegalArgumentException when the node is not in the view or there is no heir
    */
@@ -98,7 +91,7 @@ public final class Placement {
     int giver = indexOf(previous.nodes(), nodeId);
     if (giver < 0 || keep < 0 || keep > Slots.COUNT) {
       throw new IllegalArgumentException(
-          "node must be in the view and keep 0 to 4096, was " + nodeId + " " + keep);
+          "node must be in the view and keep must be 0 to 4096, was " + nodeId + " " + keep);
     }
     Placement placement = new Placement(previous.nodes());
     placement.take(previous);
@@ -116,7 +109,9 @@ public final class Placement {
     }
   }
 
-  /** The bounds as they are without the giver and all who do not inherit. */
+  /**
+   * Recomputes the load bounds as if the cluster consisted of the heirs only.
+   */
   private void boundHeirs(int giver, int keep, Set<String> heirs) {
     long capacity = 0;
     for (int n = 0; n < bounds.length; n++) {
@@ -152,7 +147,7 @@ public final class Placement {
         throw new IllegalArgumentException("capacity must be 1 to 1000, was " + node.capacity());
       }
       if (n > 0 && sorted.get(n - 1).id().equals(node.id())) {
-        throw new IllegalArgumentException("node ids must differ, was twice " + node.id());
+        throw new IllegalArgumentException("duplicate node id " + node.id());
       }
     }
   }
@@ -186,7 +181,7 @@ public final class Placement {
       owners[slot] = (short) owner;
       loads[owner]++;
     }
-    // Last, when it is known who has room.
+    // Assign orphaned slots last, once it is clear which nodes have room.
     orphans.stream().forEach(slot -> inherit(slot, previous));
   }
 
@@ -196,7 +191,9 @@ public final class Placement {
     loads[heir]++;
   }
 
-  /** For each node of the previous view its index now, or -1. */
+  /**
+   * Maps each node of the previous view to its new index, or -1.
+   */
   private int[] heirs(@Nullable View previous) {
     if (previous == null) {
       return new int[0];
@@ -208,7 +205,9 @@ public final class Placement {
     return heirs;
   }
 
-  /** True for nodes that are new or have another capacity than before. */
+  /**
+   * Marks the nodes that are new or whose capacity changed.
+   */
   private boolean[] changed(@Nullable View previous) {
     boolean[] changed = new boolean[nodes.size()];
     for (int n = 0; n < changed.length; n++) {
@@ -255,7 +254,9 @@ public final class Placement {
     }
   }
 
-  /** The best node of another zone with room, or else the best of all with room. */
+  /**
+   * Returns the best node with room, preferring nodes outside the avoided zone.
+   */
   private int bestWithRoom(int slot, String avoidedZone) {
     int best = -1;
     int elsewhere = -1;

@@ -6,8 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes and slot owners under one epoch. Immutable by contract: nobody writes to the array.
- *
+ * The nodes and slot owners of one epoch. Callers must not modify the array.
  * @param epoch grows by one with every change
  * @param nodes the nodes that take part, sorted by id
  * @param owners for each of the 4096 slots the index into {@code nodes} of its owner
@@ -18,7 +17,9 @@ public record View(long epoch, List<NodeInfo> nodes, short[] owners) {
     return nodes.get(owners[slot]);
   }
 
-  /** The same nodes and owners under another epoch. */
+  /**
+   * Returns a copy with the given epoch.
+   */
   public View withEpoch(long other) {
     return new View(other, nodes, owners);
   }

@@ -16,7 +16,9 @@ import java.util.List;
  * and thread-safe.
  */
 public final class ViewCodec {
-  /** No encoded view is longer. */
+  /**
+   * Maximum size of an encoded view.
+   */
   public static final int BYTES_MAX =
       1 + 8 + 2 + Placement.NODES_MAX * NodeInfoCodec.BYTES_MAX + 2 * Slots.COUNT;
 
@@ -26,8 +28,7 @@ public final class ViewCodec {
   private ViewCodec() {}
 
   /**
-   * The bytes of a view.
-   *
+   * Encodes a view.
    * @throws IllegalArgumentException when the view is out of bounds
    */
   public static byte[] encode(View view) {
@@ -59,10 +60,8 @@ public final class ViewCodec {
   }
 
   /**
-   * Reads a view back.
-   *
-   * @throws MalformedFrameException when the bytes are not a view; of kind UNKNOWN when a newer
-   *     version wrote them
+   * Decodes a view.
+   * @throws MalformedFrameException when the bytes are not a view; of kind UNKNOWN when a newer version wrote them
    */
   public static View decode(byte[] bytes) throws MalformedFrameException {
     if (bytes.length < HEADER_BYTES || bytes.length > BYTES_MAX) {

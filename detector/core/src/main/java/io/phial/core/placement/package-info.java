@@ -1,3 +1,5 @@
-/** Which node owns which slot of clients, as a pure function of the roster. */
+/**
+ * Assigns slots to nodes as a pure function of the roster.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.core.placement;

@@ -4,19 +4,22 @@ import io.phial.core.phi.ArrivalModel;
 import io.phial.core.phi.CalibratedModel;
 
 /**
- * What a beat does to its record. The usual one (of a client that is ALIVE, with a declared
- * interval) reads and writes one cache line, that of the record, and the tables of its cohort.
+ * Applies beats to client records. A typical beat, from an ALIVE client with a declared interval, touches only the client's record and its cohort's tables.
  */
 final class BeatHandler {
-  /** A client cannot announce a longer quiet than this, in nanoseconds. */
+  /**
+   * The longest silence a client can announce, in nanoseconds.
+   */
   static final long QUIET_NANOS_MAX = ArrivalModel.INTERVAL_NANOS_MAX;
 
-  /** The last counter of a client whose last counter is not known. */
+  /**
+   * Stored when a client's last sequence number is unknown.
+   */
   static final int UNKNOWN = 0;
 
   private static final int SEQUENCE_MASK = 0xFFFF;
-  // Clients get another session long before their counter ends. One that hears no answers may live
-  // all the same and count on from 0: so near the end, and only there, a lower number is newer.
+  // Clients normally get a new session long before the sequence number wraps. A live client that
+  // receives no replies wraps to 0, so a lower number counts as newer within this distance.
   private static final int NEAR = 1 << 12;
   private static final long SEQUENCE_STEP = 1L << RowStorage.SEQUENCE_SHIFT;
   private static final long SEQUENCED = (long) RowFlags.SEQUENCED << RowStorage.FLAGS_SHIFT;
@@ -40,8 +43,7 @@ final class BeatHandler {
   }
 
   /**
-   * Takes a beat; false when it was a repeat, or its client has left.
-   *
+   * Records a beat. Returns false if it is a duplicate or the client has left.
    * @throws IllegalArgumentException when the row is not in use; nothing changed
    */
   boolean onBeat(int row, int sequence, long nowNanos) {
@@ -51,7 +53,7 @@ final class BeatHandler {
         return true;
       }
     } catch (ArrayIndexOutOfBoundsException e) {
-      // The machine looks at the bounds of arrays anyway; looking twice would cost each beat.
+      // Rely on the JVM's bounds check; an extra check would slow down every beat.
       records.check(row);
       throw e;
     }
@@ -60,9 +62,7 @@ final class BeatHandler {
   }
 
   /**
-   * Takes the next beat of a client that is well and at rest, which most are: a beat must cost
-   * little more than the look at its record. False when nothing was done, and {@link #onAnyBeat}
-   * has to do it; so for a row that is not in use.
+   * Fast path for an ALIVE client at rest, which costs little more than reading its record. Returns false without changes if the beat needs {@link #onAnyBeat} or the row is not in use.
    */
   private boolean onBeatAtRest(int row, int sequence) {
     long[] page = records.page(row);
@@ -80,15 +80,16 @@ final class BeatHandler {
     return true;
   }
 
-  /** True for the number after the last one, but where the numbers begin anew. */
+  /**
+   * True for the next sequence number, except at wraparound or the start of a session.
+   */
   private static boolean isNext(long counters, int sequence) {
     long next = (counters >>> RowStorage.SEQUENCE_SHIFT & SEQUENCE_MASK) + 1;
     return sequence == next && (counters & SEQUENCED) != 0;
   }
 
   /**
-   * As {@link Shard#onKeepAlive}. A burst of packets would else be taken for a faster pace, and the
-   * rest after it, which the keep alive allows, for the death of the client.
+   * Implements {@link Shard#onKeepAlive}. As ordinary beats, a burst of packets would look like a shorter interval, and the permitted pause after it would look like a failure.
    */
   void onKeepAlive(int row, long nowNanos) {
     clock.input(nowNanos);
@@ -134,14 +135,15 @@ final class BeatHandler {
   }
 
   /**
-   * True for what a client that left sends first in a session that it was given since. Of the
-   * session before there may still be stragglers.
+   * True for a LEFT client's first beat in a new session. Beats from its old session may just be delayed.
    */
   private static boolean isBack(int flags, int sequence) {
     return sequence >= 0 && (flags & RowFlags.SEQUENCED) == 0;
   }
 
-  /** The estimate takes a beat; an interval that it finds shorter makes the verdict due sooner. */
+  /**
+   * Updates the estimate and reschedules the deadline if the interval got shorter.
+   */
   private void learn(int row, ArrivalModel model, int beats, boolean learn) {
     long[] page = records.page(row);
     int at = records.at(row);
@@ -152,19 +154,25 @@ final class BeatHandler {
     }
   }
 
-  /** True for a counter that is no newer than the client's last one; counts it. */
+  /**
+   * Detects and counts a sequence number that is not newer than the client's last one.
+   */
   boolean isRepeat(int row, int sequence) {
     boolean repeat = ahead(records.page(row)[records.at(row) + RowStorage.COUNTERS], sequence) < 0;
     repeated += repeat ? 1 : 0;
     return repeat;
   }
 
-  /** Beats, goodbyes and announcements whose counter was no newer than the last one. */
+  /**
+   * Returns how many beats, goodbyes and announcements had a stale sequence number.
+   */
   long repeated() {
     return repeated;
   }
 
-  /** As {@link Shard#isLost}. */
+  /**
+   * Implements {@link Shard#isLost}.
+   */
   boolean isLost(int row, int sequence) {
     if (sequence + NEAR > records.sequence(row)) {
       return false;
@@ -173,7 +181,9 @@ final class BeatHandler {
     return verdict != Verdict.ALIVE && verdict != Verdict.LEFT;
   }
 
-  /** How far the counter went: 0 when unknown, -1 for a repeat or an older beat. */
+  /**
+   * Returns how far the sequence number advanced: 0 if unknown, -1 if duplicate or older.
+   */
   private static int ahead(long counters, int sequence) {
     int last = (int) (counters >>> RowStorage.SEQUENCE_SHIFT) & SEQUENCE_MASK;
     if (sequence < 0 || (counters & SEQUENCED) == 0 || last == UNKNOWN) {
@@ -187,7 +197,9 @@ final class BeatHandler {
     return ahead < 1 << 15 ? ahead : 0;
   }
 
-  /** One beat more, with this sequence number. */
+  /**
+   * Increments the beat count and stores the sequence number.
+   */
   private static long counted(long counters, int sequence) {
     long beats = (counters & RowStorage.BEATS_MAX) < RowStorage.BEATS_MAX ? 1 : 0;
     if (sequence < 0) {
@@ -211,7 +223,9 @@ final class BeatHandler {
     }
   }
 
-  /** It was not due yet, by its own word or by the spread of a takeover: it beats from now on. */
+  /**
+   * Restarts the schedule when a beat arrives during an announced silence or a takeover delay.
+   */
   private void awake(int row) {
     judge.expect(row, judge.intervalNanos(row));
   }
@@ -257,7 +271,9 @@ final class BeatHandler {
     }
   }
 
-  /** What every sign of life does: the verdict is ALIVE from here on. */
+  /**
+   * Marks the client ALIVE after any sign of life.
+   */
   void heard(int row, Evidence evidence, ClientReasonText.Numbers before) {
     Verdict verdict = judge.verdict(row);
     clients.set(row, RowFlags.CLOSED, false);
@@ -274,11 +290,10 @@ final class BeatHandler {
   }
 
   /**
-   * Takes an announcement, which counts as a beat.
-   *
+   * Applies an announcement, which counts as a beat.
    * @param intervalNanos the interval from now on, or 0 to keep it
-   * @param quietNanos silence from now on that is nobody's fault, 0 or more
-   * @return false when it was a repeat, or its client has left
+   * @param quietNanos length of the announced silence, 0 or more
+   * @return false if it is a duplicate or the client has left
    */
   boolean onAnnounced(int row, int sequence, long intervalNanos, long quietNanos) {
     long[] page = records.page(row);

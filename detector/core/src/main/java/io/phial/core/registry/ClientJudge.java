@@ -3,14 +3,17 @@ package io.phial.core.registry;
 import io.phial.core.phi.ArrivalModel;
 
 /**
- * Gives the verdicts of a shard: when each is due, which may follow which, and why. All times but
- * the instant of a published change are the shard's own ({@link PauseAwareClock}).
+ * Decides a shard's verdicts: their deadlines, allowed transitions and reasons. All times use the shard's {@link PauseAwareClock}, except the timestamp of a published change.
  */
 final class ClientJudge {
-  /** While verdicts are held back, rows that are due are looked at again this often. */
+  /**
+   * Ticks between rechecks of a due row while verdicts are suspended.
+   */
   private static final int HELD_TICKS = 16;
 
-  /** A crowd that lost its connections together has this many times the grace of one client. */
+  /**
+   * Multiplies the reconnect grace period when many clients disconnect together.
+   */
   private static final int CROWD_GRACES = 4;
 
   private final ShardOptions options;
@@ -97,12 +100,16 @@ final class ClientJudge {
     impaired = value;
   }
 
-  /** A row came into use with the verdict of its flags, or what it declares has changed. */
+  /**
+   * Counts a row after it was added or its spec changed.
+   */
   void added(int row) {
     count(row, 1);
   }
 
-  /** A row goes out of use, or what it declares will change. */
+  /**
+   * Removes a row from the counts before it is removed or its spec changes.
+   */
   void removed(int row) {
     count(row, -1);
   }
@@ -153,7 +160,9 @@ final class ClientJudge {
     return retired.oldest();
   }
 
-  /** A row taken over comes in with the verdict that it had. */
+  /**
+   * Gives a row its previous verdict after a takeover.
+   */
   void restored(int row, Verdict verdict, Evidence evidence, long localNanos) {
     become(row, verdict, evidence);
     clients.set(row, RowFlags.UNHEARD, true);
@@ -169,7 +178,9 @@ final class ClientJudge {
     wheel.schedule(row);
   }
 
-  /** A wheel entry fired and its deadline has passed; returns true when the row is to be freed. */
+  /**
+   * Handles an expired deadline. Returns true if the caller should free the row.
+   */
   boolean onDue(int row, long localNanos, long nowNanos) {
     Verdict verdict = verdict(row);
     if (isRetired(verdict)) {
@@ -196,7 +207,9 @@ final class ClientJudge {
     return false;
   }
 
-  /** How long a verdict has to wait because the way to the client may only just be open again. */
+  /**
+   * Returns how long to delay a verdict because a partition may only just have healed.
+   */
   private long unsettledNanos(int row, long localNanos) {
     long last = lastArrivalNanos(row);
     boolean unseen = clients.is(row, RowFlags.UNHEARD) || sight.isUnseen(last);
@@ -227,7 +240,9 @@ final class ClientJudge {
         RowFlags.cohort(records.flags(row)), zone, clients.zones().name(zone));
   }
 
-  /** True when the silence of a client may be the silence of the way that its beats took. */
+  /**
+   * True if a partition or takeover could explain the client's silence.
+   */
   boolean isOutOfSight(int row) {
     return clients.is(row, RowFlags.UNHEARD) || sight.isOutOfSight(lastArrivalNanos(row));
   }
@@ -257,7 +272,7 @@ final class ClientJudge {
     boolean anonymous = clients.is(row, RowFlags.ANONYMOUS);
     long last = lastArrivalNanos(row);
     if (!anonymous && verdict == Verdict.ALIVE && last - localNanos > 0) {
-      // It announced a silence: that its connection ends in it is part of what it said.
+      // A client may disconnect during a silence that it announced.
       return;
     }
     clients.set(row, RowFlags.CLOSED, true);
@@ -272,7 +287,7 @@ final class ClientJudge {
       Verdict to = anonymous ? Verdict.DEAD : Verdict.SUSPECT;
       change(row, to, Evidence.CONNECTION_CLOSED, reason, localNanos, nowNanos);
     } else {
-      // Already suspected for its silence: the nearer of the two ends counts.
+      // The client is already SUSPECT, so use the earlier of the two deadlines.
       long grace = localNanos + options.reconnectGraceNanos();
       long silence = dueNanos(row, Verdict.SUSPECT);
       records.deadline(row, grace - silence < 0 ? grace : silence);
@@ -293,7 +308,8 @@ final class ClientJudge {
     boolean unheard = clients.is(row, RowFlags.UNHEARD);
     boolean unseen = unheard || sight.isUnseen(model.lastArrivalNanos(page, at));
     if (unseen) {
-      // Whoever judged it or passed its beats on is gone: it has first to find out, then to come.
+      // The node that judged the client or forwarded its beats is gone. Allow time to notice the
+      // failure and to reconnect.
       grace += options.reconnectGraceNanos();
       last = sight.countsFrom(last);
     }
@@ -306,8 +322,7 @@ final class ClientJudge {
   }
 
   /**
-   * A beat sent while this shard stood still may have found a full socket. The next one then comes
-   * up to one interval later than the shard's own time expects it.
+   * Allows for a beat dropped by a full socket buffer while this shard stalled. The next beat then arrives up to one interval later than the shard's clock expects.
    */
   private long lostNanos(long lastNanos, long intervalNanos) {
     return Math.max(0, Math.min(clock.resumedNanos() - lastNanos, intervalNanos));
@@ -324,9 +339,7 @@ final class ClientJudge {
   }
 
   /**
-   * Enters a row into the wheel. A client that beats is looked at once in an interval at least: its
-   * next beats may make the verdict due sooner than this one says, but none sooner than an interval
-   * after it came.
+   * Schedules a row in the timing wheel. An ALIVE client is checked at least once per interval, because later beats can move its deadline earlier. No deadline comes sooner than one interval after a beat.
    */
   private void schedule(int row, Verdict verdict, long dueNanos) {
     long deadline = dueNanos;
@@ -339,9 +352,8 @@ final class ClientJudge {
   }
 
   /**
-   * Performs every change of verdict.
-   *
-   * @throws IllegalStateException when the new verdict may not follow the old one; nothing changed
+   * Changes a verdict and publishes the change.
+   * @throws IllegalStateException if the transition is not allowed; the verdict is unchanged
    */
   void change(
       int row, Verdict to, Evidence evidence, String reason, long localNanos, long nowNanos) {
@@ -399,7 +411,9 @@ final class ClientJudge {
         : ClientReasonText.Origin.LEARNED;
   }
 
-  /** The sentence that explains the verdict as of now. */
+  /**
+   * Returns the reason for the current verdict.
+   */
   String explain(int row, ClientReasonText.Numbers numbers) {
     int flags = records.flags(row);
     return switch (RowFlags.verdict(flags)) {

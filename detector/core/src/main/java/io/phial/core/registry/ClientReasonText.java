@@ -2,18 +2,19 @@ package io.phial.core.registry;
 
 import java.util.Locale;
 
-/** Builds the sentence that explains a verdict. Pure. */
+/**
+ * Builds the human-readable reasons for verdicts.
+ */
 final class ClientReasonText {
   private static final double SECOND = 1e9;
 
   /**
-   * The numbers of one client at one moment.
-   *
+   * A client's measurements at one moment.
    * @param silenceNanos time since its last beat
-   * @param quietNanos time for which it announced to be quiet yet
-   * @param intervalNanos the interval in force
+   * @param quietNanos remaining announced silence
+   * @param intervalNanos the current interval
    * @param origin where the interval comes from
-   * @param beatsMissed due times passed
+   * @param beatsMissed beats that were due but did not arrive
    * @param lossRate share of lost beats
    * @param phi suspicion
    */
@@ -30,9 +31,13 @@ final class ClientReasonText {
   enum Origin {
     /** Declared by the client, or chosen for it. */
     AGREED("a "),
-    /** Found out from its beats. */
+    /**
+     * Learned from the client's beats.
+     */
     LEARNED("a learned "),
-    /** Nothing is known yet. */
+    /**
+     * A default, used until enough beats have arrived.
+     */
     ASSUMED("an assumed ");
 
     private final String article;
@@ -53,7 +58,7 @@ final class ClientReasonText {
   }
 
   static String quiet(Numbers n) {
-    return "announced to be quiet for another "
+    return "announced silence ends in "
         + seconds(n.quietNanos)
         + " s; then expected at "
         + article(n)
@@ -67,21 +72,21 @@ final class ClientReasonText {
   }
 
   static String back(Numbers n, Verdict from) {
-    return "beats again after "
+    return "beats resumed after "
         + seconds(n.silenceNanos)
-        + " s as "
+        + " s of silence (was "
         + from
-        + " at "
+        + ") at "
         + article(n)
         + " interval";
   }
 
   static String heardAfterTakeover(Numbers n) {
-    return "first beat heard here after the takeover, at " + article(n) + " interval";
+    return "first beat received after the takeover, at " + article(n) + " interval";
   }
 
   static String unheard(Numbers n) {
-    return "taken over and not heard here yet; expected at " + article(n) + " interval";
+    return "no beat received since the takeover; expected at " + article(n) + " interval";
   }
 
   static String closedSince(Numbers n) {
@@ -99,7 +104,7 @@ final class ClientReasonText {
   }
 
   static String notBack(Numbers n) {
-    return "connection closed without a goodbye and not back since; silent for "
+    return "connection closed without a goodbye and the client has not reconnected; silent for "
         + seconds(n.silenceNanos)
         + " s at "
         + tail(n);
@@ -110,19 +115,19 @@ final class ClientReasonText {
   }
 
   static String gone(String how) {
-    return "its process is gone, says who beats for it" + (how.isEmpty() ? "" : ": " + how);
+    return "its agent reports that the process is gone" + (how.isEmpty() ? "" : ": " + how);
   }
 
   static String outOfSight() {
-    return "; out of sight: not heard here since a node went out of reach";
+    return "; possible partition: no beat received since a node became unreachable";
   }
 
   static String takeover(String home, Verdict verdict) {
     return "taken over from node "
         + home
-        + ", which last held it to be "
+        + ", where it was "
         + verdict
-        + "; full grace from now";
+        + "; the grace period starts now";
   }
 
   private static String tail(Numbers n) {
@@ -147,7 +152,9 @@ final class ClientReasonText {
     return String.format(Locale.ROOT, "%." + digits + "f", value);
   }
 
-  /** Up to three digits after the point, without idle zeros. */
+  /**
+   * Formats with up to three decimals and no trailing zeros.
+   */
   static String number(double value) {
     String text = number(value, 3);
     int end = text.length();

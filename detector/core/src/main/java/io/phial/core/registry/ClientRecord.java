@@ -1,15 +1,13 @@
 package io.phial.core.registry;
 
 /**
- * What the cluster keeps of a client so that another node can take it over. Written on change of
- * state, never per beat.
- *
+ * The stored state that lets another node take over a client. Written on state changes, never per beat.
  * @param spec what the client declared
  * @param home the id of the node that judges it
  * @param verdict the last published verdict
- * @param lastSeenEpochMillis wall clock of the last beat known when this was written
+ * @param lastSeenEpochMillis time of the last beat before this record was written
  * @param estimator the exported arrival estimate, at most 40 bytes; empty when there is none
- * @param quietUntilEpochMillis wall clock until which it announced to be quiet; 0 when it did not
+ * @param quietUntilEpochMillis end of the announced silence, or 0 if there is none
  */
 public record ClientRecord(
     ClientSpec spec,
@@ -18,7 +16,9 @@ public record ClientRecord(
     long lastSeenEpochMillis,
     byte[] estimator,
     long quietUntilEpochMillis) {
-  /** A record of a client that announced no quiet. */
+  /**
+   * Creates a record without an announced silence.
+   */
   public ClientRecord(
       ClientSpec spec, String home, Verdict verdict, long lastSeenEpochMillis, byte[] estimator) {
     this(spec, home, verdict, lastSeenEpochMillis, estimator, 0);

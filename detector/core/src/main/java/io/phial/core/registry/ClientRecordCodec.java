@@ -6,15 +6,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * {@link ClientRecord} to bytes and back. Big-endian: version (1), flags (1: anonymous, 2: terms
- * follow), transport (1), verdict (1), profile (1), session (4), incarnation (8), interval (8),
- * last seen (8), quiet until (8), perhaps the terms of its interval: marks (1), declared ms (4),
- * NAT limit in s (2); then id, home, zone and estimator, each after its length (1). Enums go by
- * fixed codes, so that their order in the source is free. A reader refuses versions it does not
- * know.
+ * Encodes and decodes a {@link ClientRecord}. <p>Layout, big-endian, sizes in bytes: version (1), flags (1; value 1 = anonymous, 2 = has interval preferences), transport (1), verdict (1), profile (1), session (4), incarnation (8), interval (8), last seen (8), quiet until (8). The optional interval preferences follow: flags (1), declared interval in ms (4), NAT timeout in s (2). Id, home, zone and estimator come last, each prefixed with its length (1). <p>Enums use fixed codes, so their constants can be reordered. The decoder rejects unknown versions.
  */
 public final class ClientRecordCodec {
-  /** Length of an encoded record at most. */
+  /**
+   * Maximum size of an encoded record.
+   */
   public static final int BYTES_MAX =
       41
           + 7
@@ -81,14 +78,13 @@ public final class ClientRecordCodec {
 
   /**
    * Decodes a record.
-   *
-   * @throws MalformedRecordException when the bytes are no record of a known version
+   * @throws MalformedRecordException if the bytes are malformed or the version is unknown
    */
   public static ClientRecord decode(byte[] bytes) throws MalformedRecordException {
     try {
       return read(ByteBuffer.wrap(bytes));
     } catch (BufferUnderflowException e) {
-      throw malformed("cut short at " + bytes.length + " bytes");
+      throw malformed("truncated at " + bytes.length + " bytes");
     } catch (IllegalArgumentException e) {
       throw malformed(String.valueOf(e.getMessage()));
     }
@@ -117,7 +113,7 @@ public final class ClientRecordCodec {
     String zone = new String(part(in, ClientSpec.ZONE_CHARS_MAX), StandardCharsets.ISO_8859_1);
     byte[] estimator = part(in, ArrivalModel.EXPORT_BYTES_MAX);
     if (in.hasRemaining()) {
-      throw malformed(in.remaining() + " bytes too many");
+      throw malformed(in.remaining() + " trailing bytes");
     }
     ClientSpec spec =
         new ClientSpec(
@@ -138,7 +134,7 @@ public final class ClientRecordCodec {
   private static IntervalPreferences terms(ByteBuffer in) throws MalformedRecordException {
     int marks = in.get();
     if (!IntervalPreferences.isMarks(marks)) {
-      throw malformed("no terms " + marks);
+      throw malformed("invalid interval flags " + marks);
     }
     return IntervalPreferences.of(marks, in.getInt(), in.getShort() & 0xFFFF);
   }
@@ -164,13 +160,13 @@ public final class ClientRecordCodec {
     return switch (code) {
       case 1 -> Transport.UDP;
       case 2 -> Transport.TCP;
-      default -> throw malformed("no transport " + code);
+      default -> throw malformed("unknown transport " + code);
     };
   }
 
   private static Verdict verdict(int code) throws MalformedRecordException {
     if (code < 0 || code >= EnumCodes.VERDICT_COUNT) {
-      throw malformed("no verdict " + code);
+      throw malformed("unknown verdict " + code);
     }
     return EnumCodes.verdict(code);
   }

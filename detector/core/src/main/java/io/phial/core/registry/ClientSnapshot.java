@@ -1,18 +1,17 @@
 package io.phial.core.registry;
 
 /**
- * One client as seen at one moment.
- *
- * @param spec what it declared; the interval is the one in force (learned ones included)
+ * A client's state at one moment.
+ * @param spec the client's spec with the current interval, which may be a learned one
  * @param verdict the current verdict
  * @param phi suspicion now, finite, 0 or more
- * @param silenceNanos time since its last beat, own stalls not counted
+ * @param silenceNanos time since its last beat, excluding shard stalls
  * @param beats beats counted since registration
- * @param lossRate its decayed share of lost beats, 0 to 1
+ * @param lossRate moving average of its loss rate, 0 to 1
  * @param suspectInNanos time until it is suspected if it stays silent; negative when past
  * @param deadInNanos time until it is declared dead if it stays silent; negative when past
- * @param reason one sentence that explains the verdict as of now
- * @param intervalReason one sentence that tells why its interval is what it is
+ * @param reason explains the current verdict
+ * @param intervalReason explains the current interval
  */
 public record ClientSnapshot(
     ClientSpec spec,

@@ -2,19 +2,15 @@ package io.phial.core.registry;
 
 /**
  * What a client declares when it registers.
- *
- * @param id 1 to 128 characters, printable ASCII without blanks
- * @param session the 32-bit handle that its datagrams carry, or 0 for a client without one; the low
- *     12 bits are its slot
- * @param incarnation grows with every start of the client; 0 when the client does not know
- * @param transport how its beats travel
+ * @param id 1 to 128 printable ASCII characters without spaces
+ * @param session the 32-bit handle that its datagrams carry, or 0 for a client without one; the low 12 bits are its slot
+ * @param incarnation increases each time the client starts; 0 if unknown
+ * @param transport the transport of its beats
  * @param intervalNanos the agreed time between beats, or 0 when it is to be learned from its beats
- * @param anonymous true when the id is only its connection: nobody can take it over
- * @param profile number of its kind, 0 to {@value #PROFILE_MAX}: clients of one profile and
- *     transport share the statistics of their arrivals
- * @param zone failure domain that it shares with others, up to {@value #ZONE_CHARS_MAX} characters
- *     of printable ASCII without blanks; empty when it has none
- * @param terms what its interval was chosen from
+ * @param anonymous true if only its connection identifies it, so no other node can take it over
+ * @param profile profile number, 0 to {@value #PROFILE_MAX}; clients with the same profile and transport share arrival statistics
+ * @param zone its failure domain, up to {@value #ZONE_CHARS_MAX} printable ASCII characters without spaces; empty for none
+ * @param terms the preferences used to choose its interval
  */
 public record ClientSpec(
     String id,
@@ -26,10 +22,14 @@ public record ClientSpec(
     int profile,
     String zone,
     IntervalPreferences terms) {
-  /** The highest profile. */
+  /**
+   * The highest profile number.
+   */
   public static final int PROFILE_MAX = 15;
 
-  /** Longest zone. */
+  /**
+   * Maximum length of a zone name.
+   */
   public static final int ZONE_CHARS_MAX = 64;
 
   /** A client of profile 0 without a zone. */
@@ -65,31 +65,38 @@ public record ClientSpec(
         IntervalPreferences.NONE);
   }
 
-  /** The same with other terms. */
+  /**
+   * Returns a copy with the given interval preferences.
+   */
   public ClientSpec withTerms(IntervalPreferences value) {
     return new ClientSpec(
         id, session, incarnation, transport, intervalNanos, anonymous, profile, zone, value);
   }
 
-  /** The same in a zone. */
+  /**
+   * Returns a copy with the given zone.
+   */
   public ClientSpec withZone(String value) {
     return new ClientSpec(
         id, session, incarnation, transport, intervalNanos, anonymous, profile, value, terms);
   }
 
-  /** The same of another life. */
   ClientSpec withIncarnation(long value) {
     return new ClientSpec(
         id, session, value, transport, intervalNanos, anonymous, profile, zone, terms);
   }
 
-  /** The same with a profile and an interval. */
+  /**
+   * Returns a copy with the given profile and interval.
+   */
   public ClientSpec withProfile(int newProfile, long newIntervalNanos) {
     return new ClientSpec(
         id, session, incarnation, transport, newIntervalNanos, anonymous, newProfile, zone, terms);
   }
 
-  /** The same with a session and an interval. */
+  /**
+   * Returns a copy with the given session and interval.
+   */
   public ClientSpec withSession(int newSession, long newIntervalNanos) {
     return new ClientSpec(
         id, newSession, incarnation, transport, newIntervalNanos, anonymous, profile, zone, terms);

@@ -2,11 +2,15 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 
-/** The clients of a shard by row, by id and by session. */
+/**
+ * Stores a shard's clients and indexes them by id and by session.
+ */
 final class ClientTable {
   static final int NONE = RowStorage.NONE;
 
-  /** Rows moved and ids looked at in one call of {@link #compact}, each. */
+  /**
+   * Maximum number of rows moved, and of ids examined, per call to {@link #compact}.
+   */
   static final int COMPACT_BUDGET = 256;
 
   private final SharedCapacity capacity;
@@ -19,11 +23,13 @@ final class ClientTable {
   private final ColdFieldArena.Moved idMoved = this::idMoved;
   private int compacted;
 
-  // Only written: or the compiler would leave out what is read ahead.
+  // Never read. Stops the JIT from eliminating the prefetching reads.
   @SuppressWarnings("UnusedVariable")
   private int looked;
 
-  /** As before, for a table that shares its places with others. */
+  /**
+   * Creates a table that shares its capacity with other tables.
+   */
   ClientTable(int clientsMax, SharedCapacity capacity, int seed) {
     this.capacity = capacity;
     this.records = new RowStorage(clientsMax);
@@ -72,7 +78,9 @@ final class ClientTable {
     return session == 0 ? NONE : bySession.find(RowIndex.mix(session), "");
   }
 
-  /** The rows of many sessions, as {@link #rowOfSession} would find them one after the other. */
+  /**
+   * Batch version of {@link #rowOfSession}.
+   */
   void rowsOfSessions(int[] sessions, int[] rows, int count) {
     int slots = 0;
     for (int i = 0; i < count; i++) {
@@ -82,14 +90,16 @@ final class ClientTable {
     for (int i = 0; i < count; i++) {
       rows[i] = bySession.likely(RowIndex.mix(sessions[i]));
     }
-    // To know for sure takes a look at the records: all at once again.
+    // Confirming a match reads the record, so prefetch the records too.
     records.touch(rows, count);
     for (int i = 0; i < count; i++) {
       rows[i] = rowOfSession(sessions[i]);
     }
   }
 
-  /** Adds a client whose id is not there, or {@link #NONE} when full. */
+  /**
+   * Adds a client with a new id. Returns its row, or {@link #NONE} if the table is full.
+   */
   int add(ClientSpec spec) {
     if (!capacity.take()) {
       return NONE;
@@ -105,7 +115,9 @@ final class ClientTable {
     return row;
   }
 
-  /** Takes over what a client declares anew; its id stays. */
+  /**
+   * Updates a row from a new spec with the same id.
+   */
   void declare(int row, ClientSpec spec) {
     int flags = RowFlags.withProfile(records.flags(row), spec.profile());
     flags = RowFlags.set(flags, RowFlags.TCP, spec.transport() == Transport.TCP);
@@ -121,7 +133,9 @@ final class ClientTable {
     changeSession(row, spec.session());
   }
 
-  /** A session has one row; whoever is given it last has it. Its counter begins anew. */
+  /**
+   * Assigns a session and resets the sequence number. Any other row with that session loses it.
+   */
   void changeSession(int row, int session) {
     int before = records.session(row);
     if (before == session) {
@@ -142,7 +156,9 @@ final class ClientTable {
     }
   }
 
-  /** Forgets a client. It must be neither in the wheel nor listed as retired. */
+  /**
+   * Removes a client. Remove it from the timing wheel and the {@link DeadRowQueue} first.
+   */
   void remove(int row) {
     changeSession(row, 0);
     int reference = records.idReference(row);
@@ -153,7 +169,9 @@ final class ClientTable {
     capacity.giveBack();
   }
 
-  /** Moves a client to a row in a lower page, all but its places in wheel and list. */
+  /**
+   * Moves a client to a lower page. Does not update the timing wheel or the dead row queue.
+   */
   private int move(int from) {
     int to = records.allocate();
     records.copy(from, to);
@@ -165,15 +183,18 @@ final class ClientTable {
     return to;
   }
 
-  /** Told where a client has gone, before its old row is released. */
+  /**
+   * Callback for a moved client, invoked before its old row is released.
+   */
   interface Moved {
-    /** The client has another row from now on; wheel and list have to follow. */
+    /**
+     * Must update the timing wheel and the dead row queue.
+     */
     void onMoved(int from, int to);
   }
 
   /**
-   * Gives memory back after many clients have left: clients of the highest page move to lower ones
-   * while less than half of the rows for which there is memory are in use.
+   * Frees memory after many clients have left. Moves clients out of the highest page while fewer than half of the allocated rows are in use.
    */
   void compact(Moved moved) {
     ids.compact(COMPACT_BUDGET, idMoved);
@@ -200,7 +221,9 @@ final class ClientTable {
     records.identity(row, records.session(row), to);
   }
 
-  /** Bytes of records and ids for which there is memory. */
+  /**
+   * Returns the bytes allocated for records and ids.
+   */
   long bytesHeld() {
     return records.rowsHeld() * 64 + ids.bytesHeld();
   }
@@ -274,7 +297,7 @@ final class ClientTable {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) <= ' ' || text.charAt(i) > '~') {
         throw new IllegalArgumentException(
-            name + " must be printable ASCII without blanks, had " + (int) text.charAt(i));
+            name + " must be printable ASCII without spaces, found character code " + (int) text.charAt(i));
       }
     }
   }

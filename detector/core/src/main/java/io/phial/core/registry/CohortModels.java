@@ -6,11 +6,12 @@ import io.phial.core.phi.PhiOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arrival models of a shard, one for each profile and transport: clients of one kind share what
- * is known of losses and lateness. A model comes into being with its first client.
+ * Holds a shard's arrival models, one per profile and transport. Clients of the same model share loss and lateness statistics. Models are created on first use.
  */
 final class CohortModels {
-  /** How many there may be. */
+  /**
+   * Maximum number of models.
+   */
   static final int COUNT = (ClientSpec.PROFILE_MAX + 1) * 2;
 
   private final Profiles profiles;

@@ -5,30 +5,28 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is rarely read of a client: its id, its incarnation, its zone, the terms of its interval
- * and, while that is undeclared or about to change, a gap. Entries lie in pages of 64 KiB, one
- * after the other; an int refers to one. A page without living entries is given back at once; one
- * that is less than half alive is emptied bit by bit ({@link #compact}), so that the arena stays
- * within about twice what is alive.
- *
- * <p>Entry, in units of 2 bytes: incarnation (8), gap in units of 0.1 ms (4), zone (1), id length
- * less 1 with a mark when dead (1), terms: declared interval in ms (4), NAT limit in s (2), marks
- * (1); id in ASCII.
+ * Stores rarely read client fields: id, incarnation, zone, interval preferences and the candidate for a new interval. Entries are packed into 64 KiB pages and referenced by an int. Empty pages are freed immediately. {@link #compact} gradually drains pages that are less than half live, so the arena stays within about twice the live data. <p>Entries are aligned to 2 bytes. Layout, sizes in bytes: incarnation (8), gap in units of 0.1 ms (4), zone (1), id length minus 1 with a deleted bit (1), declared interval in ms (4), NAT timeout in s (2), preference flags (1), id in ASCII.
  */
 final class ColdFieldArena {
-  /** Told where an entry has gone. */
+  /**
+   * Callback for a moved entry.
+   */
   interface Moved {
-    /** The entry of this id has another reference from now on. */
+    /**
+     * Reports the new reference of an id's entry.
+     */
     void onMoved(String id, int from, int to);
   }
 
-  /** Longest id. */
+  /**
+   * Maximum length of an id.
+   */
   static final int ID_CHARS_MAX = 128;
 
   private static final int UNIT = 2;
   private static final int PAGE_BITS = 15;
   private static final int PAGE_UNITS = 1 << PAGE_BITS;
-  // As many as an int can refer to: 8 GiB, more than 50 million of the longest ids take.
+  // An int can address 8 GiB, enough for 50 million ids of maximum length.
   private static final int PAGES_MAX = 1 << (Integer.SIZE - PAGE_BITS);
   private static final int GAP = 8;
   private static final int ZONE = 12;
@@ -50,7 +48,9 @@ final class ColdFieldArena {
   private int victim = NONE;
   private int victimUnits;
 
-  /** Bytes for which there is memory. */
+  /**
+   * Returns the allocated bytes.
+   */
   long bytesHeld() {
     return (long) held * PAGE_UNITS * UNIT;
   }
@@ -94,7 +94,7 @@ final class ColdFieldArena {
       vacant = Arrays.copyOf(vacant, page * 2);
     }
     pages[page] = ByteBuffer.allocate(PAGE_UNITS * UNIT);
-    // Whatever is never written ends a walk through the page.
+    // A new page has no live entries.
     alive[page] = 0;
     held++;
     return page;
@@ -122,9 +122,8 @@ final class ColdFieldArena {
   }
 
   /**
-   * Empties pages that are less than half alive.
-   *
-   * @param budget entries to look at, at most
+   * Drains pages that are less than half live.
+   * @param budget maximum number of entries to examine
    */
   void compact(int budget, Moved moved) {
     for (int left = budget; left > 0; left--) {
@@ -137,7 +136,9 @@ final class ColdFieldArena {
     }
   }
 
-  /** Looks at one page for each call, round about. */
+  /**
+   * Considers one page per call, round-robin.
+   */
   private boolean choose() {
     if (slots == 0) {
       return false;
@@ -268,7 +269,7 @@ final class ColdFieldArena {
   private ByteBuffer page(int reference) {
     ByteBuffer page = pages[reference >>> PAGE_BITS];
     if (page == null) {
-      throw new IllegalStateException("reference=" + reference + " page=given back");
+      throw new IllegalStateException("reference=" + reference + " page=released");
     }
     return page;
   }

@@ -3,44 +3,47 @@ package io.phial.core.registry;
 import java.util.Arrays;
 
 /**
- * Doubts that many clients die at once. Groups are cohorts and zones; of each it counts the living
- * clients and those among them that are silent (SUSPECT). A client is judged with its zone, or with
- * its cohort when it has none or one too small to tell. At the threshold of suspicion one beat in
- * 10^phi is mistaken, so with n clients, w of whose intervals fit between suspicion and death,
- * chance alone explains
+ * Throttles DEAD verdicts when many clients fall silent together.
+ *
+ * <p>The detector counts live and SUSPECT clients per group. A client's group is its zone, or its
+ * cohort if the zone is missing or too small. One beat in 10^phi causes a false suspicion. With n
+ * clients and w intervals between SUSPECT and DEAD, chance alone explains
  *
  * <pre>  mu = FACTOR * n * w * 10^-phi</pre>
  *
- * silent clients at a time, and rarely more than {@code SILENT_MIN + mu + DEVIATIONS * sqrt(mu)}
- * (the number is a Poisson variable). Beyond that a common cause is likelier: the network, or this
- * node. Then DEAD is given at a limited rate in this group until half of that number are left, as
- * the node controller of Kubernetes does for a zone. SUSPECT is never held back. When it was their
- * connections that ended together, nobody of the group is declared DEAD for a while: to come back
- * takes a crowd longer than one.
+ * silent clients at a time. The count is Poisson distributed and rarely exceeds {@code SILENT_MIN +
+ * mu + DEVIATIONS * sqrt(mu)}. Above that bound, a fault in the network or this node is more
+ * likely. The group's DEAD verdicts are then rate-limited until the count falls to half the bound.
+ * The Kubernetes node controller treats zones similarly. SUSPECT is never delayed. If the clients'
+ * connections closed together, DEAD verdicts first pause entirely, because many clients need longer
+ * to reconnect than one.
  *
- * <p>Pure; memory for {@value #GROUPS} groups; constant time.
+ * <p>Holds {@value #GROUPS} groups. All operations take constant time.
  */
 final class CommonCauseDetector {
-  /** Cohorts, and zones from 1 on behind them. */
+  /**
+   * The number of groups. Cohorts come first, followed by zones starting at zone 1.
+   */
   static final int GROUPS = CohortModels.COUNT + ZoneNumbers.ZONES_MAX;
 
   private static final double SECOND_NANOS = 1e9;
-  // Whoever is held back asks again that late at most; so much of the rate may be caught up on.
+  // Bounds of the retry delay for a postponed verdict. The maximum also caps how much unused rate
+  // can accumulate.
   private static final long HOLD_NANOS_MIN = 20_000_000L;
   private static final long HOLD_NANOS_MAX = 2_000_000_000L;
   private static final int LOOKS_PER_DEATH = 4;
 
-  // Up to this many silent clients never slow a group: about twice what one host carries.
+  // This many silent clients never throttle a group. It is about twice what one host runs.
   private static final int SILENT_MIN = 10;
   // A network may be this many times worse than its calibration says.
   private static final double FACTOR = 3;
   // The margin above the expected number of silent clients, in standard deviations.
   private static final double DEVIATIONS = 4;
-  // A slowed group still declares this share of its clients DEAD, and it never stops entirely.
+  // A throttled group still declares this share of its clients DEAD per second.
   private static final double DEAD_SHARE_PER_SECOND = 0.01;
   private static final double DEAD_PER_SECOND_MIN = 1;
 
-  // Of each group: the share of living clients that chance makes silent.
+  // Per group: the share of live clients that are suspected by chance.
   private final double[] mistakenShare = new double[GROUPS];
   private final int[] living = new int[GROUPS];
   private final int[] silent = new int[GROUPS];
@@ -55,7 +58,9 @@ final class CommonCauseDetector {
     Arrays.fill(mistakenShare, Math.pow(10, -suspectPhi));
   }
 
-  /** Each cohort by the threshold of its profile; zones, which mix them, by that of the first. */
+  /**
+   * Cohorts use their profile's threshold. Zones mix profiles and use the default profile's.
+   */
   CommonCauseDetector(Profiles profiles) {
     this(profiles.of(0).suspectPhi());
     for (int cohort = 0; cohort < CohortModels.COUNT; cohort++) {
@@ -67,7 +72,9 @@ final class CommonCauseDetector {
     return CohortModels.COUNT + zone - 1;
   }
 
-  /** A client came into its groups, or left them; {@code zone} is 0 for none. */
+  /**
+   * Adds a client to its groups' counts or removes it; {@code zone} is 0 for none.
+   */
   void count(int cohort, int zone, Verdict verdict, int change) {
     boolean isSilent = verdict == Verdict.SUSPECT;
     if (!isSilent && verdict != Verdict.ALIVE && verdict != Verdict.UNKNOWN) {
@@ -85,13 +92,17 @@ final class CommonCauseDetector {
     slowed[group] &= silent[group] > 0;
   }
 
-  /** Silent clients of a group that chance and calibration explain, if all beat alike. */
+  /**
+   * Returns how many silent clients chance can explain, assuming equal intervals.
+   */
   double bound(int group, double intervals) {
     double mu = FACTOR * living[group] * intervals * mistakenShare[group];
     return SILENT_MIN + mu + DEVIATIONS * Math.sqrt(mu);
   }
 
-  /** Whether a group is slowed as of now. */
+  /**
+   * Updates and returns whether a group is throttled.
+   */
   private boolean isSlowed(int group, double intervals, long nowNanos) {
     double bound = bound(group, intervals);
     boolean before = slowed[group];
@@ -104,18 +115,19 @@ final class CommonCauseDetector {
     return now;
   }
 
-  /** The zone of a client when it has enough clients to tell, or else its cohort. */
+  /**
+   * Returns the client's zone if that is large enough, otherwise its cohort.
+   */
   private int group(int cohort, int zone) {
     return zone != 0 && living[ofZone(zone)] > SILENT_MIN ? ofZone(zone) : cohort;
   }
 
   /**
-   * Asks whether one silent client may be declared DEAD now.
-   *
+   * Decides whether a silent client may be declared DEAD now.
    * @param zone its zone, 0 for none
-   * @param intervals how many of its intervals lie between suspicion and death
-   * @param returnNanos what a crowd like it may need to come back, 0 when no connection ended
-   * @return 0 when it may; otherwise the time after which to ask again
+   * @param intervals number of its intervals between SUSPECT and DEAD
+   * @param returnNanos time that many clients need to reconnect; 0 if its connection did not close
+   * @return 0 if it may, otherwise the retry delay
    */
   long delayNanos(int cohort, int zone, double intervals, long returnNanos, long nowNanos) {
     int group = group(cohort, zone);
@@ -125,7 +137,7 @@ final class CommonCauseDetector {
       returning[group] = true;
       returnedNanos[group] = nowNanos + returnNanos;
     }
-    // Also for the last of them, who are few.
+    // Keep waiting even when only a few clients have yet to reconnect.
     returning[group] &= returnedNanos[group] - nowNanos > 0;
     if (returning[group]) {
       return held(group);
@@ -156,7 +168,9 @@ final class CommonCauseDetector {
     return (long) Math.max(HOLD_NANOS_MIN, Math.min(HOLD_NANOS_MAX, nanos));
   }
 
-  /** What to add to the reason of a silent client; empty while its group is not slowed. */
+  /**
+   * Returns the suffix for a silent client's reason; empty unless its group is throttled.
+   */
   String reason(int cohort, int zone, String zoneName) {
     int group = group(cohort, zone);
     return slowed[group]
@@ -164,19 +178,23 @@ final class CommonCauseDetector {
             + silent[group]
             + " of "
             + living[group]
-            + (group == cohort ? " of its kind" : " in zone " + zoneName)
-            + " are silent, so DEAD is given to "
+            + (group == cohort ? " clients with the same profile and transport" : " in zone " + zoneName)
+            + " are silent, so DEAD verdicts are limited to "
             + Math.max(1, Math.round(deadPerSecond(group)))
-            + " a second at most"
+            + " per second"
         : "";
   }
 
-  /** How often a group came to be slowed. */
+  /**
+   * Returns how often throttling started for a group.
+   */
   long episodes() {
     return episodes;
   }
 
-  /** How often a DEAD that was due was put off. */
+  /**
+   * Returns how often a DEAD verdict was postponed.
+   */
   long heldBack() {
     return heldBack;
   }

@@ -3,10 +3,7 @@ package io.phial.core.registry;
 import java.util.Arrays;
 
 /**
- * DEAD and LEFT rows in the order in which they became so, so that the oldest make room when the
- * table is full: a list linked both ways, beside the records. There is memory for the links only of
- * pages that hold such rows. Every operation takes constant time but {@link #add}, which may clear
- * the links of one page.
+ * A doubly linked list of DEAD and LEFT rows, oldest first, for eviction when the table is full. Links are stored outside the records and allocated only for pages with such rows. All operations take constant time, though {@link #add} may allocate one page of links.
  */
 final class DeadRowQueue {
   private static final int NONE = RowStorage.NONE;
@@ -14,7 +11,7 @@ final class DeadRowQueue {
   private static final long LOW = 0xFFFF_FFFFL;
   private static final long[] NO_PAGE = new long[0];
 
-  // Of a row: next (32), previous (32), both plus one, 0 when there is none.
+  // Per row: next (32 bits) and previous (32 bits), each plus one so that 0 means none.
   private long[][] links = {NO_PAGE};
   private int[] sizes = {0};
   private int oldest = NONE;
@@ -44,7 +41,9 @@ final class DeadRowQueue {
     return oldest;
   }
 
-  /** Takes a row that is listed out of the list. */
+  /**
+   * Removes a row, which must be in the list.
+   */
   void remove(int row) {
     join(previous(row), next(row));
     int page = row >>> RowStorage.PAGE_BITS;
@@ -54,7 +53,9 @@ final class DeadRowQueue {
     }
   }
 
-  /** A listed record moved to another row: its place in the list stays. */
+  /**
+   * Replaces a moved record's row and keeps its position in the list.
+   */
   void moved(int from, int to) {
     int before = previous(from);
     int after = next(from);

@@ -1,8 +1,7 @@
 package io.phial.core.registry;
 
 /**
- * Fixed numbers of the enums, in records and on the wire, so that the order of the constants in the
- * source is free. Never reuse or change one.
+ * Stable codes for enums in records and on the wire, independent of declaration order. Never reuse or change a code.
  */
 final class EnumCodes {
   /** Verdicts by code. */
@@ -21,7 +20,6 @@ final class EnumCodes {
     Evidence.REPORTED
   };
 
-  /** How many verdicts there are. */
   static final int VERDICT_COUNT = VERDICTS.length;
 
   private EnumCodes() {}

@@ -1,6 +1,8 @@
 package io.phial.core.registry;
 
-/** What kind of evidence a verdict rests on. */
+/**
+ * The kind of evidence behind a verdict.
+ */
 public enum Evidence {
   /** The client registered or sent its first beat. */
   REGISTERED,
@@ -8,14 +10,20 @@ public enum Evidence {
   BEAT,
   /** No beat for too long. */
   SILENCE,
-  /** Its connection was closed or reset without a goodbye. */
+  /**
+   * The connection was closed or reset without a goodbye.
+   */
   CONNECTION_CLOSED,
-  /** It said goodbye. */
+  /**
+   * The client said goodbye.
+   */
   GOODBYE,
-  /** Who beats for it has seen that its process is gone. */
+  /**
+   * The client's agent reported that the process is gone.
+   */
   REPORTED,
   /**
-   * The node that judged it, and held it to be well, died; judged here since, with a full grace.
+   * This node took over an ALIVE client from a dead node and gave it a full grace period.
    */
   TAKEOVER
 }

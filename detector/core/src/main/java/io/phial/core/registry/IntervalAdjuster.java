@@ -4,18 +4,15 @@ import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.IntervalCode;
 
 /**
- * Chooses the intervals of clients anew while they beat, for those that follow what they are told:
- * by {@link IntervalRule}, from their losses and the load of the node. Belongs to its shard.
- *
- * <p>No change can look like silence: from the moment a client is told until its beats show that it
- * has followed, it is judged by the longer one of the two intervals. It is told again after each
- * beat until then, for acknowledgements get lost.
+ * Adjusts the intervals of running clients that accept interval changes. Applies {@link IntervalRule} to each client's loss rate and the node's load. Use it only on the shard's thread. <p>A change must not look like silence. The longer of the two intervals applies until the client's beats show that it has switched. Until then every acknowledgement repeats the new interval, because acknowledgements can get lost.
  */
 public final class IntervalAdjuster {
-  /** An interval is changed when the new one is this much longer or shorter. */
+  /**
+   * An interval changes only if the new one differs by at least this factor.
+   */
   static final double CHANGE_MIN = 1.25;
 
-  // The rule is asked at every fourth beat: so a fleet that is slowed down does not move at once.
+  // Evaluate the rule on every fourth beat, so that clients do not all switch together.
   private static final int ASK_MASK = 3;
   private static final int BEATS_TO_FOLLOW = ASK_MASK + 2;
   private static final int MEAN_OF = 64;
@@ -43,9 +40,8 @@ public final class IntervalAdjuster {
   }
 
   /**
-   * How overloaded the node is, from now on.
-   *
-   * @param steps 0 (not) to {@value IntervalRule#LOAD_STEPS_MAX}
+   * Sets the node's overload level.
+   * @param steps 0 (no overload) to {@value IntervalRule#LOAD_STEPS_MAX}
    */
   public void loadSteps(int steps) {
     if (steps != loadSteps) {
@@ -57,10 +53,7 @@ public final class IntervalAdjuster {
   }
 
   /**
-   * How long it takes until the last change of the steps shows in the load, in nanoseconds: until
-   * the clients that beat have been told and have followed. 0 when it concerns none of {@value
-   * #ASKED_MIN} that have beaten since, as for profiles that are spared some steps, or whose
-   * clients have their longest interval.
+   * Returns how long clients need to adopt the last change of the overload level, in nanoseconds. Returns 0 if the change affected none of at least {@value #ASKED_MIN} clients evaluated since. That happens when their profile is exempt or they already use their maximum interval.
    */
   public long reachNanos() {
     boolean isSpared = !concernsSome && askedSince >= ASKED_MIN;
@@ -68,11 +61,8 @@ public final class IntervalAdjuster {
   }
 
   /**
-   * What a client registers with, given what it would without load. Who follows begins with what
-   * the load allows: else a crowd that comes back beats as often as if there were none, and one
-   * that was slowed down before begins anew.
-   *
-   * @return the spec itself when the load has no say
+   * Lengthens a registering client's interval for the current load, if the client accepts changes. Otherwise reconnecting clients would return to their full rate during an overload.
+   * @return the same spec if the load does not affect it
    */
   public ClientSpec underLoad(ClientSpec spec) {
     IntervalPreferences terms = spec.terms();
@@ -84,7 +74,9 @@ public final class IntervalAdjuster {
     return nanos > spec.intervalNanos() ? spec.withProfile(spec.profile(), nanos) : spec;
   }
 
-  /** A client begins with this interval. */
+  /**
+   * Records a client's initial interval.
+   */
   void begins(int row, long intervalNanos) {
     if (clients.terms(row).follows()) {
       note(intervalNanos);
@@ -96,27 +88,32 @@ public final class IntervalAdjuster {
     meanNanos += isFirst ? intervalNanos : (intervalNanos - meanNanos) / MEAN_OF;
   }
 
-  /** How many clients were told another interval. */
+  /**
+   * Returns the number of interval changes requested from clients.
+   */
   public long changes() {
     return changes;
   }
 
-  /** A client registered anew: whatever it was told before is void. */
+  /**
+   * Cancels a pending interval change because the client registered again.
+   */
   void agreed(int row) {
     if (clients.is(row, RowFlags.DECLARED)) {
       records.flags(row, RowFlags.withCadence(records.flags(row), 0));
     }
   }
 
-  /** True from the moment a client is told another interval until it keeps it. */
+  /**
+   * Returns whether the client has yet to adopt a requested interval.
+   */
   public boolean isTelling(int row) {
     return clients.is(row, RowFlags.DECLARED) && RowFlags.cadence(records.flags(row)) > 0;
   }
 
   /**
-   * What the next acknowledgement should tell a client that has just beaten.
-   *
-   * @return milliseconds as {@link IntervalCode} can say them, or 0 for nothing
+   * Returns the interval to send in the next acknowledgement. Call it after a beat.
+   * @return milliseconds, rounded to an {@link IntervalCode} value, or 0 for no change
    */
   public int toTellMillis(int row) {
     int flags = records.flags(row);
@@ -129,7 +126,7 @@ public final class IntervalAdjuster {
       return 0;
     }
     if (cadence == TOLD && due) {
-      // Who beats more often than it is told may never show that it follows: things change.
+      // A client that sends extra beats may never appear to switch, so re-evaluate anyway.
       choose(row);
     }
     return (int) (toldNanos(row) / MILLI);
@@ -172,9 +169,8 @@ public final class IntervalAdjuster {
   }
 
   /**
-   * A beat came of a client that was told another interval.
-   *
-   * @param beats how far its counter went, 0 when unknown
+   * Handles a beat while an interval change is pending.
+   * @param beats how far the sequence number advanced, 0 if unknown
    */
   void onBeat(int row, int beats, long gapNanos) {
     long told = toldNanos(row);
@@ -188,17 +184,19 @@ public final class IntervalAdjuster {
     judge.expect(row, done ? told : inForce);
   }
 
-  /** One sentence that tells why a client has its interval. */
+  /**
+   * Returns the reason for a client's interval.
+   */
   String explain(int row, double lossRate) {
     IntervalPreferences terms = clients.terms(row);
     if (!clients.is(row, RowFlags.DECLARED)) {
       return RowFlags.cadence(records.flags(row)) >= IntervalLearner.KNOWN
           ? "learned from its beats"
-          : "assumed until its beats tell";
+          : "assumed until enough beats have arrived";
     }
     if (!terms.chosen()) {
       int limit = terms.natLimitSeconds();
-      return "declared by the client" + (limit == 0 ? "" : ", cut off after " + limit + " s idle");
+      return "declared by the client" + (limit == 0 ? "" : ", NAT timeout " + limit + " s");
     }
     boolean follows = terms.follows();
     return IntervalRule.explain(

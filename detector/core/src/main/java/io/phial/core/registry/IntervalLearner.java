@@ -1,18 +1,14 @@
 package io.phial.core.registry;
 
 /**
- * Learns the interval of a client that declares none. Three gaps make the first guess (their
- * largest); later, three gaps in a row that agree with each other and not with the guess replace
- * it, so that a changed cadence is learned and a single outage is not.
- *
- * <p>Pure; the state is a count of 0 to 5 and the last telling gap.
+ * Learns the interval of a client that declares none. The first estimate is the largest of the first three gaps. Three consecutive gaps that match each other but not the estimate replace it, so a single outage has no effect. <p>The caller keeps the state: a count from 0 to 5 and the candidate gap.
  */
 final class IntervalLearner {
   /** Counts below this mean that no interval is known yet. */
   static final int KNOWN = 3;
 
   private static final int CHANGE = 2;
-  // Beats nearer than this are one write of the client that arrived in pieces.
+  // Beats closer than this are treated as one write that arrived in pieces.
   private static final long GAP_NANOS_MIN = 20_000_000L;
   private static final long UNIT_NANOS = 100_000L;
   private static final double STEADY_MIN = 0.6;
@@ -22,11 +18,10 @@ final class IntervalLearner {
   private IntervalLearner() {}
 
   /**
-   * What one gap teaches.
-   *
-   * @param count the count after it
-   * @param gap the telling gap after it, in units of 0.1 ms
-   * @param intervalNanos the interval to take from now on, or 0 when it stays
+   * The learner's state after a gap.
+   * @param count the new count
+   * @param gap the new candidate gap, in units of 0.1 ms
+   * @param intervalNanos the new interval, or 0 if unchanged
    */
   record Lesson(int count, int gap, long intervalNanos) {}
 
@@ -36,7 +31,9 @@ final class IntervalLearner {
     return gapNanos < GAP_NANOS_MIN || (count == KNOWN && near);
   }
 
-  /** Takes a gap that is not steady by {@link #isSteady} or follows one that was not. */
+  /**
+   * Processes a gap for which {@link #isSteady} returned false.
+   */
   static Lesson onGap(int count, int telling, long gapNanos, long intervalNanos) {
     int gap = (int) Math.min(Integer.MAX_VALUE, gapNanos / UNIT_NANOS);
     if (count < KNOWN) {

@@ -1,25 +1,26 @@
 package io.phial.core.registry;
 
 /**
- * What a client said about its interval, which a node may choose ({@link IntervalRule}).
- *
- * @param chosen true when the interval was chosen; false when the client keeps what it declares, or
- *     nobody knows yet
- * @param follows the client also follows an interval that an acknowledgement tells later
- * @param declaredMillis what it declared, 0 for nothing
- * @param background nobody looks at it
- * @param natLimitSeconds silence after which its path to the node is closed, up to {@value
- *     #NAT_SECONDS_MAX}; 0 for not known
+ * The client's inputs to {@link IntervalRule}.
+ * @param chosen true if the node chose the interval; false if the client keeps its declared interval or the choice is still open
+ * @param follows true if the client accepts interval changes in acknowledgements
+ * @param declaredMillis the declared interval, or 0 for none
+ * @param background true if the client runs in the background
+ * @param natLimitSeconds idle timeout of its network path, up to {@value #NAT_SECONDS_MAX}; 0 if unknown
  */
 public record IntervalPreferences(
     boolean chosen, boolean follows, int declaredMillis, boolean background, int natLimitSeconds) {
-  /** Longest limit. */
+  /**
+   * Maximum NAT timeout in seconds.
+   */
   public static final int NAT_SECONDS_MAX = 0xFFFF;
 
-  /** The client keeps what it declares. */
+  /**
+   * The client keeps its declared interval.
+   */
   public static final IntervalPreferences NONE = new IntervalPreferences(false, false, 0, false, 0);
 
-  // What most clients with a connection have; shared, as each of their specs refers to it.
+  // Most connected clients have these preferences, so their specs share one instance.
   private static final IntervalPreferences FOLLOWING =
       new IntervalPreferences(false, true, 0, false, 0);
 
@@ -27,7 +28,9 @@ public record IntervalPreferences(
   private static final int FOLLOWS = 2;
   private static final int BACKGROUND = 4;
 
-  /** Checks the bounds. */
+  /**
+   * Validates the values.
+   */
   public IntervalPreferences {
     if (declaredMillis < 0) {
       throw new IllegalArgumentException("declaredMillis must be 0 or more, was " + declaredMillis);
@@ -38,7 +41,9 @@ public record IntervalPreferences(
     }
   }
 
-  /** The same for a client that follows what acknowledgements tell. */
+  /**
+   * Returns a copy for a client that accepts interval changes.
+   */
   public IntervalPreferences following() {
     if (equals(NONE)) {
       return FOLLOWING;
@@ -46,7 +51,9 @@ public record IntervalPreferences(
     return new IntervalPreferences(chosen, true, declaredMillis, background, natLimitSeconds);
   }
 
-  /** All that is no number, in three bits. */
+  /**
+   * Packs the three booleans into bits.
+   */
   int marks() {
     return (chosen ? CHOSEN : 0) | (follows ? FOLLOWS : 0) | (background ? BACKGROUND : 0);
   }

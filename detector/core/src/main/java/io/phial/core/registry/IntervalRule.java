@@ -3,7 +3,7 @@ package io.phial.core.registry;
 import java.util.Locale;
 
 /**
- * The interval that a client with a profile is told, when it registers and later. Pure.
+ * Computes the interval for a client with a profile, at registration and afterwards. Stateless.
  *
  * <pre>
  *   base   = declared, or else target / (missed beats + 2)
@@ -13,20 +13,24 @@ import java.util.Locale;
  *   chosen = min(max(base / loss, shortest) * load, longest, 0.9 * NAT limit)
  * </pre>
  *
- * <p>The more beats go missing, the more of them in a row say that a client is dead: the interval
- * shrinks by as much, and DEAD comes as soon as without loss. The longest is the background
- * interval in the background where that is longer. Load lengthens also what is not shorter only for
- * the lower bound, or it would do nothing for many. The NAT limit comes last: a beat that comes
- * after the path was closed is none, whatever the profile asks for.
+ * <p>With more loss, DEAD requires more missed beats in a row. The interval shrinks in proportion,
+ * so the detection time stays the same. In the background, {@code longest} is at least the
+ * background interval. The load factor applies after the lower bound, so that it also affects
+ * clients at that bound. The NAT limit overrides the profile, because a beat cannot arrive once the
+ * path has closed.
  */
 public final class IntervalRule {
-  /** The most steps of overload. */
+  /**
+   * The highest overload level.
+   */
   public static final int LOAD_STEPS_MAX = 7;
 
   /** Share of the NAT limit that an interval may use; the rest is for late timers. */
   static final double NAT_SHARE = 0.9;
 
-  /** From the last beat to DEAD are the missed beats that are needed, and about two intervals. */
+  /**
+   * Reaching DEAD takes the required missed beats plus about this many intervals.
+   */
   private static final double INTERVALS_BESIDE = 2;
 
   private static final double LOSS_MAX = 0.5;
@@ -35,10 +39,9 @@ public final class IntervalRule {
   private IntervalRule() {}
 
   /**
-   * Chooses.
-   *
+   * Chooses a client's interval.
    * @param lossRate share of the client's beats that go missing, 0 to 1; 0 when not known
-   * @param loadSteps how overloaded the node is, 0 (not) to {@value #LOAD_STEPS_MAX}
+   * @param loadSteps the overload level, 0 (none) to {@value #LOAD_STEPS_MAX}
    * @return nanoseconds, above 0
    */
   public static long chosenNanos(
@@ -90,7 +93,9 @@ public final class IntervalRule {
         : NAT_SHARE * terms.natLimitSeconds() * SECOND;
   }
 
-  /** One sentence that tells why an interval was chosen, with each term that had a say. */
+  /**
+   * Explains the chosen interval by listing each factor that affected it.
+   */
   public static String explain(
       Profile profile, IntervalPreferences terms, double lossRate, int loadSteps) {
     StringBuilder text = new StringBuilder("profile ").append(profile.name()).append(": ");
@@ -105,7 +110,7 @@ public final class IntervalRule {
     double loss = lossFactor(profile, terms, lossRate);
     if (loss > 1) {
       text.append(
-          String.format(Locale.ROOT, ", / %.1f for %.0f %% of beats lost", loss, lossRate * 100));
+          String.format(Locale.ROOT, ", / %.1f for %.0f %% beat loss", loss, lossRate * 100));
     }
     double wanted = baseNanos(profile, terms) / loss;
     if (wanted < shortest(profile)) {
@@ -113,14 +118,14 @@ public final class IntervalRule {
     }
     int load = loadFactor(profile, loadSteps);
     if (load > 1) {
-      text.append(", x ").append(load).append(" for the load of the node");
+      text.append(", x ").append(load).append(" for node overload");
     }
     double loaded = Math.max(wanted, shortest(profile)) * load;
     if (loaded > longest(profile, terms)) {
       text.append(", at most ").append(seconds(longest(profile, terms)));
     }
     if (natNanos(terms) < Math.min(loaded, longest(profile, terms))) {
-      text.append(", at most ").append(seconds(natNanos(terms))).append(" for the way through NAT");
+      text.append(", at most ").append(seconds(natNanos(terms))).append(" to stay below the NAT timeout");
     }
     return text.toString();
   }

@@ -1,6 +1,8 @@
 package io.phial.core.registry;
 
-/** Bytes that are no {@link ClientRecord}; the message says what is wrong with them. */
+/**
+ * Thrown when bytes are not a valid {@link ClientRecord}.
+ */
 public final class MalformedRecordException extends Exception {
   MalformedRecordException(String message) {
     super(message);

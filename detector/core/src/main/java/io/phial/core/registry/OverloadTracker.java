@@ -1,11 +1,7 @@
 package io.phial.core.registry;
 
 /**
- * From how busy a node is to steps of overload ({@link IntervalRule}): one more when it was busy
- * beyond the limit for some seconds in a row, one less when it had much room for longer. A step
- * down at most doubles the load, so the lower limit is a third of the upper one: steps do not
- * swing. No step follows another before that one can have shown: clients hear of it with their next
- * beats, and where those are far apart, many steps would be taken for one. Not thread-safe.
+ * Derives the overload level for {@link IntervalRule} from a node's utilisation. The level rises after a few seconds above the limit and falls after a longer time below a third of it. A step down at most doubles the load, so the level does not oscillate. <p>After each step, the tracker waits for it to take effect. Clients only learn of a step when they beat, so long intervals would otherwise cause overshoot. Not thread-safe.
  */
 public final class OverloadTracker {
   private static final int SECONDS_UP = 3;
@@ -20,21 +16,18 @@ public final class OverloadTracker {
   private long changedSecond = Long.MIN_VALUE / 2;
 
   /**
-   * Begins without overload.
-   *
-   * @param busyMax share of the time that it may be busy, above 0
+   * Creates a tracker at level 0.
+   * @param busyMax the utilisation limit, above 0
    */
   public OverloadTracker(double busyMax) {
     this.busyMax = busyMax;
   }
 
   /**
-   * Call once a second.
-   *
-   * @param busy share of the last second that it was busy
-   * @param reachSeconds how long after a step the load shows it, as of now; 0 when it concerns
-   *     nobody
-   * @return the steps of overload from now on
+   * Updates the level. Call once per second.
+   * @param busy utilisation during the last second
+   * @param reachSeconds time a step currently needs to take effect; 0 if it affects no client
+   * @return the new overload level
    */
   public int onSecond(double busy, long reachSeconds) {
     second++;

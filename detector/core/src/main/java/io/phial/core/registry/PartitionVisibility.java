@@ -1,20 +1,7 @@
 package io.phial.core.registry;
 
 /**
- * Which clients a shard can see while other nodes are out of reach. A client's beats may come by
- * way of any node, and a client may be cut off together with the node it beats to. So its silence
- * tells something only when it was heard after the cut:
- *
- * <ul>
- *   <li>heard since the newest cut: in sight, judged as ever;
- *   <li>not heard since, while some node is out of reach: out of sight. It is judged with the
- *       patience for one that was taken over, and what is said of it is partial;
- *   <li>not heard since, and a node came back: the way may be open again but the node has to find
- *       its place first. Its grace begins anew when the node had time for that.
- * </ul>
- *
- * All times are the shard's own ({@link PauseAwareClock}). A quiet that was announced before the
- * cut and ends after it counts as heard when it ends.
+ * Tracks which clients a shard can judge while other nodes are unreachable. Any node may forward a client's beats, so a partition can cut off a client together with that node. There are three cases: <ul> <li>A beat has arrived since the latest partition began. The client is judged normally. <li>No beat has arrived and a node is still unreachable. The client gets the same grace period as after a takeover, and its verdict is partial. <li>No beat has arrived and a node has returned. The grace period restarts after that node has had time to rejoin. </ul> <p>All times use the shard's {@link PauseAwareClock}. The end of an announced silence counts as a beat, even if the announcement came before the partition.
  */
 final class PartitionVisibility {
   private boolean wasCut;
@@ -23,7 +10,9 @@ final class PartitionVisibility {
   private long cutNanos;
   private long floorNanos;
 
-  /** A node went out of reach. */
+  /**
+   * Records that a node became unreachable.
+   */
   void cut(long localNanos) {
     wasCut = true;
     isOpen = true;
@@ -31,10 +20,9 @@ final class PartitionVisibility {
   }
 
   /**
-   * A node came back.
-   *
-   * @param settleNanos the time that it may take to find its place; 0 when it was only doubted
-   * @param whole no other node is out of reach
+   * Records that a node is reachable again.
+   * @param settleNanos time it may need to rejoin; 0 if it was only suspected
+   * @param whole true if all nodes are now reachable
    */
   void mended(long settleNanos, boolean whole, long localNanos) {
     if (settleNanos > 0) {
@@ -42,21 +30,27 @@ final class PartitionVisibility {
       floorNanos = localNanos + settleNanos;
     }
     isOpen &= !whole;
-    // Only a doubt, and it is gone: nobody's detection is slower for it.
+    // A withdrawn suspicion must not slow down detection.
     wasCut &= isOpen || hasFloor;
   }
 
-  /** True when a client last heard then has not been heard since the newest cut. */
+  /**
+   * True if the client's last beat predates the latest partition.
+   */
   boolean isUnseen(long lastNanos) {
     return wasCut && lastNanos - cutNanos < 0;
   }
 
-  /** True when it may be well behind a cut that is still there. */
+  /**
+   * True if the client may be alive on the other side of an ongoing partition.
+   */
   boolean isOutOfSight(long lastNanos) {
     return isOpen && isUnseen(lastNanos);
   }
 
-  /** From when on the silence of an unseen client counts. */
+  /**
+   * Returns the time from which an unseen client's silence counts.
+   */
   long countsFrom(long lastNanos) {
     return hasFloor && floorNanos - lastNanos > 0 ? floorNanos : lastNanos;
   }

@@ -1,10 +1,7 @@
 package io.phial.core.registry;
 
 /**
- * The shard's own time: it stands still while the shard does, so that its pauses are nobody's
- * silence. Every input asks it first; a tick that is overdue by more than the limit means that the
- * shard was stalled, and what of it passed since the last input is never counted. It never goes
- * back.
+ * A monotonic clock that stops while the shard stalls, so that pauses do not count as client silence. Every input updates the clock first. A tick that is overdue by more than the limit indicates a stall. The clock then skips the overdue time since the last input.
  */
 final class PauseAwareClock {
   private static final int SETTLE_TICKS = 2;
@@ -27,7 +24,9 @@ final class PauseAwareClock {
     this.resumedNanos = nowNanos;
   }
 
-  /** Takes the instant of an input. */
+  /**
+   * Advances the clock to the time of an input.
+   */
   void input(long nowNanos) {
     if (nowNanos - dueNanos > stallNanos) {
       stalled(nowNanos);
@@ -44,7 +43,9 @@ final class PauseAwareClock {
     settling = SETTLE_TICKS;
   }
 
-  /** A tick; true when verdicts may be given: what the sockets held has been read. */
+  /**
+   * Records a tick. Returns false while verdicts must wait for sockets to drain after a stall.
+   */
   boolean tick(long nowNanos) {
     input(nowNanos);
     dueNanos = nowNanos + tickNanos;
@@ -70,7 +71,9 @@ final class PauseAwareClock {
     return resumedNanos;
   }
 
-  /** True from the end of a stall until its queues are read: arrivals then teach nothing. */
+  /**
+   * True while queues drain after a stall. Arrival times are unreliable during that period.
+   */
   boolean isSettling() {
     return settling > 0;
   }

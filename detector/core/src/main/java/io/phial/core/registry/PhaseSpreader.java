@@ -6,13 +6,15 @@ package io.phial.core.registry;
  * most 1.9 / N). Not thread-safe.
  */
 public final class PhaseSpreader {
-  // 2^64 divided by the golden ratio, odd: the sequence of Weyl in whole numbers.
+  // The step of an integer Weyl sequence: 2^64 divided by the golden ratio, made odd.
   private static final long STEP = 0x9E3779B97F4A7C15L;
   private static final double UNIT = 1.0 / (1L << 53);
 
   private long last;
 
-  /** The place of a client in a span of time, by a hash of its id: 0 to the span. */
+  /**
+   * Hashes a client id to an offset between 0 and {@code spanNanos}.
+   */
   static long ofId(String id, long spanNanos) {
     double share =
         (RowIndex.mix(ColdFieldArena.hash(id, 0x5bd1e995)) >>> 1) / (double) Integer.MAX_VALUE;
@@ -20,9 +22,8 @@ public final class PhaseSpreader {
   }
 
   /**
-   * When the first beat of the next client is due.
-   *
-   * @param intervalNanos of its beats, above 0
+   * Returns the delay until the next client's first beat.
+   * @param intervalNanos the client's interval, above 0
    * @param nowNanos any monotonic clock, the same in each call
    * @return nanoseconds from now, 0 or more and below the interval
    */

@@ -7,25 +7,19 @@ import io.phial.core.wire.ClientTraits;
 import java.util.List;
 
 /**
- * What clients of one kind need: how often they may beat, how soon their death shall be known, and
- * how sure the judge has to be. Immutable.
- *
+ * Settings for one kind of client: interval limits, target detection time and verdict thresholds. Immutable.
  * @param name 1 to {@value ClientTraits#PROFILE_CHARS_MAX} lower-case letters, digits and dashes
- * @param intervalNanosMin shortest interval that its clients are told
- * @param intervalNanosMax longest interval that its clients are told in the foreground
- * @param detectionNanos target: time from the last beat to DEAD; 0 when the interval that a client
- *     declares is kept
+ * @param intervalNanosMin shortest interval assigned to a client
+ * @param intervalNanosMax longest interval assigned to a foreground client
+ * @param detectionNanos target time from the last beat to DEAD; 0 keeps the declared interval
  * @param suspectPhi threshold of SUSPECT, 1 to 16
  * @param deadPhi threshold of DEAD, at least {@code suspectPhi}
- * @param missedBeatsMin DEAD by silence never before this many intervals of silence
- * @param silenceNanosMin DEAD by silence never before this much silence
- * @param backgroundNanos interval of a client that says it is in the background; 0: the same as in
- *     the foreground
- * @param payloadBytesMax longest payload of its clients
- * @param loadPriority steps of overload that its clients are spared: intervals are lengthened from
- *     the next one on; 0 to {@value IntervalRule#LOAD_STEPS_MAX}
- * @param idPrefixes clients that name no profile and whose id begins with one of these have this
- *     one
+ * @param missedBeatsMin minimum silence before DEAD, in intervals
+ * @param silenceNanosMin minimum silence before DEAD
+ * @param backgroundNanos interval of background clients; 0 uses the foreground interval
+ * @param payloadBytesMax maximum payload size
+ * @param loadPriority highest overload level that leaves intervals unchanged, 0 to {@value IntervalRule#LOAD_STEPS_MAX}
+ * @param idPrefixes id prefixes that select this profile for clients that name none
  */
 public record Profile(
     String name,
@@ -41,16 +35,20 @@ public record Profile(
     int loadPriority,
     List<String> idPrefixes) {
 
-  /** The name of the profile of clients that have no other one. */
+  /**
+   * The name of the default profile.
+   */
   public static final String DEFAULT_NAME = "default";
 
   private static final double PHI_MAX = 16;
   private static final long INTERVAL_NANOS_MAX = ArrivalModel.INTERVAL_NANOS_MAX;
 
-  /** Checks every bound. */
+  /**
+   * Validates the values.
+   */
   public Profile {
     idPrefixes = List.copyOf(idPrefixes);
-    check(isName(name), "name", "1 to 16 of a-z, 0-9 and -", name);
+    check(isName(name), "name", "1 to 16 characters from a-z, 0-9 and -", name);
     check(
         intervalNanosMin >= ArrivalModel.INTERVAL_NANOS_MIN && intervalNanosMin <= intervalNanosMax,
         "intervalNanosMin",
@@ -79,7 +77,9 @@ public record Profile(
         loadPriority);
   }
 
-  /** True for a text that can name a profile. */
+  /**
+   * Returns whether the text is a valid profile name.
+   */
   public static boolean isName(String text) {
     return ClientTraits.isProfile(text);
   }
@@ -89,7 +89,9 @@ public record Profile(
     return detectionNanos > 0;
   }
 
-  /** The same with all its intervals between two bounds; the time to DEAD is wanted as before. */
+  /**
+   * Returns a copy with all intervals clamped to the bounds and the same detection target.
+   */
   public Profile within(long nanosMin, long nanosMax) {
     return new Profile(
         name,

@@ -5,8 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The profiles of a cluster by number. Number 0 is that of clients without one; a number that
- * nobody configured counts as 0. Immutable and thread-safe.
+ * A cluster's profiles, indexed by number. Number 0 is the default profile, which also applies to unknown numbers. Immutable and thread-safe.
  */
 public final class Profiles {
   private final List<Profile> profiles;
@@ -17,26 +16,32 @@ public final class Profiles {
     all.addAll(others);
     if (all.size() > ClientSpec.PROFILE_MAX + 1) {
       throw new IllegalArgumentException(
-          "profiles must be at most " + ClientSpec.PROFILE_MAX + ", was " + others.size());
+          "number of profiles must be at most " + ClientSpec.PROFILE_MAX + ", was " + others.size());
     }
     long names = all.stream().map(Profile::name).distinct().count();
     if (names < all.size()) {
-      throw new IllegalArgumentException("names of profiles must be different");
+      throw new IllegalArgumentException("profile names must be unique");
     }
     profiles = List.copyOf(all);
   }
 
-  /** The profile of a number. */
+  /**
+   * Returns the profile with this number.
+   */
   public Profile of(int number) {
     return profiles.get(number > 0 && number < profiles.size() ? number : 0);
   }
 
-  /** How many there are, the one without a name included. */
+  /**
+   * Returns the number of profiles, including the default.
+   */
   public int size() {
     return profiles.size();
   }
 
-  /** The number of a name, or -1. */
+  /**
+   * Returns the number of the named profile, or -1.
+   */
   public int number(String name) {
     for (int i = 0; i < profiles.size(); i++) {
       if (profiles.get(i).name().equals(name)) {
@@ -47,11 +52,9 @@ public final class Profiles {
   }
 
   /**
-   * The number for a client.
-   *
-   * @param name what the client says; null or empty when it says nothing, and then the longest
-   *     prefix of its id that a profile claims decides
-   * @return 0 also when nobody knows the name
+   * Chooses a client's profile.
+   * @param name the requested profile; if null or empty, the longest matching id prefix decides
+   * @return the profile number; 0 if the name is unknown
    */
   public int choose(@Nullable String name, String id) {
     return name == null || name.isEmpty() ? ofId(id) : Math.max(0, number(name));

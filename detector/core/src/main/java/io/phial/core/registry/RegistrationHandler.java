@@ -2,7 +2,9 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 
-/** How clients come into a shard: by themselves, or from the record that a dead node left. */
+/**
+ * Adds clients to a shard, on registration or on takeover from a dead node.
+ */
 final class RegistrationHandler {
   private static final int NONE = ClientTable.NONE;
 
@@ -31,12 +33,16 @@ final class RegistrationHandler {
     this.beats = beats;
   }
 
-  /** How many were refused because the shard was full. */
+  /**
+   * Returns how many clients were rejected because the shard was full.
+   */
   long refused() {
     return refused;
   }
 
-  /** As {@link Shard#register}, with a checked spec. */
+  /**
+   * Implements {@link Shard#register} for a validated spec.
+   */
   int register(ClientSpec spec) {
     int row = clients.rowOf(spec.id());
     if (row == NONE) {
@@ -57,9 +63,7 @@ final class RegistrationHandler {
   }
 
   /**
-   * True for the registration of a life that may be over: registrations wait behind beats and
-   * goodbyes, and go to several nodes. Taken for a sign of life it would make a client that left
-   * DEAD. It still counts what is declared, for a client that does live and beats next.
+   * True if the registration may predate the client's goodbye. Registrations queue behind beats and goodbyes and go to several nodes. Counting a late one as a beat would revive a LEFT client and then declare it DEAD. Its spec still applies, in case the client is alive and beats next.
    */
   private boolean isPerhapsLate(int row, ClientSpec spec) {
     return judge.verdict(row) == Verdict.LEFT
@@ -69,7 +73,8 @@ final class RegistrationHandler {
         && spec.incarnation() <= clients.incarnation(row);
   }
 
-  // Who was given a session of its own has proven to live: its clock went back.
+  // A client with a new session has proven that it is alive. Its lower incarnation means that its
+  // clock went backwards.
   private boolean isOutdated(int row, ClientSpec spec) {
     boolean ownSession = spec.session() != 0 && spec.session() != records.session(row);
     return spec.incarnation() != 0 && spec.incarnation() < clients.incarnation(row) && !ownSession;
@@ -78,7 +83,7 @@ final class RegistrationHandler {
   private int add(ClientSpec spec) {
     int row = clients.add(spec);
     int oldest = row == NONE ? judge.oldestRetired() : NONE;
-    // More than once only when another shard was faster at the place that was just given back.
+    // Repeats only if another shard claims the freed capacity first.
     while (oldest != NONE) {
       judge.freed(oldest);
       clients.remove(oldest);
@@ -122,7 +127,9 @@ final class RegistrationHandler {
     }
   }
 
-  /** As {@link Shard#restore}, with a checked spec. */
+  /**
+   * Implements {@link Shard#restore} for a validated spec.
+   */
   int restore(ClientRecord record, long spreadNanos, long nowEpochMillis) {
     ClientSpec spec = record.spec();
     int known = clients.rowOf(spec.id());
@@ -134,7 +141,7 @@ final class RegistrationHandler {
       start(row, spec);
       long quietNanos = quietNanos(record.quietUntilEpochMillis(), nowEpochMillis);
       restoreEstimate(row, record, PhaseSpreader.ofId(spec.id(), spreadNanos) + quietNanos);
-      // It has beaten in its session, with counters that nobody here knows.
+      // The client has used its session, but this node does not know the last sequence number.
       records.sequence(row, BeatHandler.UNKNOWN);
       clients.set(row, RowFlags.SEQUENCED, true);
       restoreVerdict(row, record);
@@ -163,7 +170,7 @@ final class RegistrationHandler {
 
   private void restoreVerdict(int row, ClientRecord record) {
     Verdict verdict = record.verdict();
-    // A doubt that was told goes on under the new judge, and its end has to be told as well.
+    // A published suspicion survives the takeover, so its end must be published too.
     Evidence evidence = verdict == Verdict.ALIVE ? Evidence.TAKEOVER : Evidence.SILENCE;
     judge.restored(row, verdict, evidence, clock.localNanos());
     if (verdict == Verdict.ALIVE || verdict == Verdict.SUSPECT) {

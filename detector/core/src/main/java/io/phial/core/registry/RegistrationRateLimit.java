@@ -5,24 +5,19 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * How many clients may register in a second: all together, and of one tenant. A tenant is what
- * stands before the first {@code /} of an id; ids without one are a tenant of their own. Whoever is
- * one too many is told when to come back, each a little later than the one before, so that a crowd
- * that came together comes back in a row.
- *
- * <p>A tenant may use whatever the others leave. But the last part of the room, one in {@value
- * #SHARES}, is for those that have taken less than as much within the last second: so a storm of
- * one tenant does not keep the others out. Pure and not thread-safe.
+ * Limits registrations per second, overall and per tenant. The tenant is the part of an id before the first {@code /}; all ids without one share a tenant. Rejected clients get staggered retry delays, which spreads out a burst. <p>A tenant may use any capacity that others leave, except for a reserve of one part in {@value #SHARES}. The reserve is for tenants that used less than that amount in the last second, so one tenant's burst cannot lock out the others. Not thread-safe.
  */
 public final class RegistrationRateLimit {
-  /** So many tenants can have storms at a time, less one, and others still get in. */
+  /**
+   * Other tenants can still register while fewer than this many flood the node.
+   */
   private static final int SHARES = 10;
 
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
 
   private final Bucket all;
-  // Only its row is used: who has taken little does not wait behind a storm.
+  // Only schedules retries, so that light tenants do not wait behind a burst.
   private final Bucket shorterRow;
   private final int share;
   private final Limits limits;
@@ -30,17 +25,18 @@ public final class RegistrationRateLimit {
   private long tenantsForgotten;
 
   /**
-   * What is admitted; each is 1 or more.
-   *
-   * @param perSecondMax registrations in a second
-   * @param tenantPerSecondMax those of one tenant
-   * @param tenantsMax tenants that are told apart; the one that was seen longest ago makes room
-   * @param retryMillisMax nobody is sent away for longer
+   * The limits, each at least 1.
+   * @param perSecondMax registrations per second
+   * @param tenantPerSecondMax registrations per second for one tenant
+   * @param tenantsMax number of tenants tracked; the least recently seen is evicted
+   * @param retryMillisMax maximum retry delay
    */
   public record Limits(
       int perSecondMax, int tenantPerSecondMax, int tenantsMax, int retryMillisMax) {}
 
-  /** Begins with full buckets. */
+  /**
+   * Creates a limiter with full buckets.
+   */
   public RegistrationRateLimit(Limits limits, long nowNanos) {
     this.limits = limits;
     this.all = new Bucket(limits.perSecondMax(), nowNanos);
@@ -49,17 +45,15 @@ public final class RegistrationRateLimit {
   }
 
   /**
-   * What one tenant has taken.
-   *
-   * @param all of its limit
-   * @param share of what is kept for everybody
+   * One tenant's usage.
+   * @param all usage of its own limit
+   * @param share usage of the reserve
    */
   private record Tenant(Bucket all, Bucket share) {}
 
   /**
-   * Asks for one registration.
-   *
-   * @return 0 when it is admitted, else when to try again, in milliseconds from now
+   * Requests a permit for one registration.
+   * @return 0 if admitted, otherwise the retry delay in milliseconds
    */
   public int retryAfterMillis(String id, long nowNanos) {
     Tenant tenant = tenant(id, nowNanos);
@@ -86,7 +80,7 @@ public final class RegistrationRateLimit {
     }
     if (tenants.size() >= limits.tenantsMax()) {
       Iterator<Tenant> oldest = tenants.values().iterator();
-      // One that has been quiet for a second would begin anew in any case.
+      // Evicting a tenant whose bucket is full loses nothing.
       tenantsForgotten += oldest.next().all.isFull(nowNanos) ? 0 : 1;
       oldest.remove();
     }
@@ -98,18 +92,22 @@ public final class RegistrationRateLimit {
     return made;
   }
 
-  /** Tenants forgotten before their second was over: what they had taken counts for nothing. */
+  /**
+   * Returns how many tenants were evicted before their bucket refilled, resetting their limit.
+   */
   public long tenantsForgotten() {
     return tenantsForgotten;
   }
 
-  /** So many per second, with bursts of as many. */
+  /**
+   * A token bucket that holds one second's worth of permits.
+   */
   private final class Bucket {
     private final long gapNanos;
     private final int perSecondMax;
     // The time up to which permits are spent, never more than a second behind the clock.
     private long spentNanos;
-    // When the last one that found no room was told to come back.
+    // The retry time given to the last rejected client.
     private long promisedNanos;
 
     Bucket(int perSecondMax, long nowNanos) {
@@ -119,7 +117,9 @@ public final class RegistrationRateLimit {
       this.promisedNanos = nowNanos;
     }
 
-    /** True when there is room for one more beside this many. */
+    /**
+     * True if a permit is available beyond the {@code kept} reserved ones.
+     */
     boolean hasRoom(long nowNanos, int kept) {
       if (nowNanos - spentNanos > SECOND) {
         spentNanos = nowNanos - gapNanos * perSecondMax;
@@ -139,8 +139,8 @@ public final class RegistrationRateLimit {
       long from = promisedNanos - nowNanos > 0 ? promisedNanos : nowNanos;
       long wait = from + gapNanos - nowNanos;
       if (wait > limits.retryMillisMax() * MILLI) {
-        // The row is full. Told the longest wait, all the others would come back at one moment; in
-        // another row beside this one they come spread, and some of them in vain.
+        // The retry schedule is full. With the maximum delay, all further clients would retry
+        // together. Wrap around to spread them out, even though some will be rejected again.
         wait = gapNanos;
       }
       promisedNanos = nowNanos + wait;

@@ -1,8 +1,12 @@
 package io.phial.core.registry;
 
-/** The 20 bits of a record that say what state it is in. */
+/**
+ * The 20 state bits of a client record.
+ */
 final class RowFlags {
-  /** Taken over, and not heard here yet. */
+  /**
+   * No beat has arrived since the takeover.
+   */
   static final int UNHEARD = 1 << 6;
 
   static final int ANONYMOUS = 1 << 7;
@@ -10,15 +14,21 @@ final class RowFlags {
   /** The client declared its interval. */
   static final int DECLARED = 1 << 8;
 
-  /** The client has beaten in its session: the sequence field holds its last counter. */
+  /**
+   * The client has used its session, so the sequence field is valid.
+   */
   static final int SEQUENCED = 1 << 9;
 
-  /** The connection ended without a goodbye and nothing came since. */
+  /**
+   * The connection closed without a goodbye and the client has not returned.
+   */
   static final int CLOSED = 1 << 10;
 
   static final int IN_USE = 1 << 14;
 
-  /** Beside the profile, so that both together are the number of the cohort. */
+  /**
+   * Adjacent to the profile bits, so that together they form the cohort number.
+   */
   static final int TCP = 1 << 15;
 
   /** A client whose beat changes nothing but its estimate: see {@link #isQuickBeat}. */
@@ -49,7 +59,9 @@ final class RowFlags {
     return (flags & mask) == (EnumCodes.of(Verdict.ALIVE) | DECLARED);
   }
 
-  /** Which statistics the client shares: its profile and how its beats travel. */
+  /**
+   * Returns the cohort number, which combines profile and transport.
+   */
   static int cohort(int flags) {
     return flags >>> COHORT_SHIFT;
   }
@@ -76,8 +88,7 @@ final class RowFlags {
   }
 
   /**
-   * Gaps seen of an undeclared interval: see {@link IntervalLearner}. Of a declared one how far the
-   * client is with another that it was told: see {@link IntervalAdjuster}.
+   * Returns the {@link IntervalLearner} count for an undeclared interval, or the progress of an {@link IntervalAdjuster} change for a declared one.
    */
   static int cadence(int flags) {
     return flags >> CADENCE_SHIFT & THREE_BITS;

@@ -3,19 +3,16 @@ package io.phial.core.registry;
 import java.util.Arrays;
 
 /**
- * Finds rows by a 32-bit hash: extendible hashing (Fagin, Nievergelt, Pippenger, Strong 1979). The
- * top bits of the hash choose a segment of 512 slots through a directory, the low bits a slot in
- * it, with linear probing. A full segment splits in two; two that are nearly empty join; so one
- * operation moves some hundred entries at most, whatever the size, and the directory is one pointer
- * per segment. Removal shifts back; there are no tombstones.
- *
- * <p>A slot is an int: the row (26 bits) and 6 further bits of the hash, so that nearly all slots
- * passed over cost no look at the record. That is 5 to 11 bytes per row.
+ * Finds rows by a 32-bit hash, using extendible hashing (Fagin, Nievergelt, Pippenger, Strong 1979). The top bits select a 512-slot segment from a directory. The low bits select a slot, with linear probing. Full segments split and nearly empty ones merge, so an operation moves at most a few hundred entries. Removal shifts entries back instead of leaving tombstones. <p>A slot is an int with the row (26 bits) and 6 more hash bits, so probing rarely reads a record that does not match. The index uses 5 to 11 bytes per row.
  */
 final class RowIndex {
-  /** What the index does not hold itself. */
+  /**
+   * Gives access to the keys, which are stored outside the index.
+   */
   interface Keys {
-    /** Says whether a row that may have the hash really has it, and the key. */
+    /**
+     * Returns whether a candidate row matches the hash and the key.
+     */
     boolean isKey(int row, int hash, String key);
 
     /** The hash of a row in the index. */
@@ -23,7 +20,7 @@ final class RowIndex {
   }
 
   private static final int SLOTS = 512;
-  // The last two ints of a segment: entries in it, and how many top bits they have in common.
+  // A segment's last two ints hold its entry count and the number of top hash bits they share.
   private static final int META = 2;
   private static final int SIZE_MAX_EIGHTHS = 6;
   private static final int JOINED_SIZE_MAX = 192;
@@ -62,7 +59,7 @@ final class RowIndex {
   }
 
   private int place(int hash) {
-    // Shifted twice: a shift by 32 would be none.
+    // Shift twice, because Java treats a shift by 32 as a shift by 0.
     return hash >>> 1 >>> (31 - depth);
   }
 
@@ -71,8 +68,7 @@ final class RowIndex {
   }
 
   /**
-   * The slot where the search for a hash begins. Whoever looks for many keys asks for all of these
-   * first, so that the machine fetches them at the same time.
+   * Reads the first slot for a hash. Batch lookups call this for all keys first, so that the CPU overlaps the cache misses.
    */
   int firstSlot(int hash) {
     int[] segment = directory[place(hash)];
@@ -80,8 +76,7 @@ final class RowIndex {
   }
 
   /**
-   * The first row that may have a hash, or {@link RowStorage#NONE}; no record is looked at. It is
-   * nearly always the one that {@link #find} finds.
+   * Returns the first candidate row, or {@link RowStorage#NONE}, without reading a record. The result almost always matches {@link #find}.
    */
   int likely(int hash) {
     int[] segment = directory[place(hash)];
@@ -133,7 +128,7 @@ final class RowIndex {
   private void split(int[] full, int hash) {
     int own = depth(full);
     if (own == DEPTH_MAX) {
-      // Only hashes that are alike beyond chance get here.
+      // Only reached if far more hashes collide than chance explains.
       replace(hash, own, refill(segment(slots(full) * 2, own), full));
       return;
     }
@@ -165,7 +160,9 @@ final class RowIndex {
     return into;
   }
 
-  /** Points all places of a hash's first bits to a segment. */
+  /**
+   * Points all directory entries with this hash prefix to a segment.
+   */
   private void replace(int hash, int bits, int[] segment) {
     int span = 1 << (depth - bits);
     int first = place(hash) & -span;
@@ -182,7 +179,9 @@ final class RowIndex {
     deepest = 0;
   }
 
-  /** Removes the entry of exactly this row; nothing when it is not there. */
+  /**
+   * Removes this row's entry, if present.
+   */
   void remove(int hash, int row) {
     int[] segment = directory[place(hash)];
     int hole = slotOf(segment, hash, row);

@@ -4,14 +4,7 @@ import io.phial.core.phi.ArrivalModel;
 import java.util.Arrays;
 
 /**
- * The clients' records: 64 bytes each, in pages of primitive arrays, so that growth never copies
- * and the collector has nothing to trace. Rows are handed out from the lowest page that has one, so
- * that the highest pages run empty and go first; a page without rows is given back at once, but for
- * one that is kept as a spare. Every operation takes constant time but {@link #allocate}, which
- * reads at most one bit per page and zeroes at most one page.
- *
- * <p>Longs of a record: 0 to 3 the arrival estimate; 4 deadline; 5 flags (20), sequence (16), beats
- * (28); 6 session (32), id reference (32); 7 wheel links: next (32), previous (32).
+ * Stores 64-byte client records in pages of primitive arrays, so growth copies no records and the garbage collector has nothing to trace. Allocation uses the lowest page with room, so the highest pages empty first. Empty pages are freed immediately, except for one spare. Operations take constant time, except that {@link #allocate} scans one bit per page and may zero one page. <p>Longs of a record, sizes in bits: 0 to 3 arrival estimate; 4 deadline; 5 flags (20), sequence (16), beats (28); 6 session (32), id reference (32); 7 timing wheel links: next (32), previous (32).
  */
 final class RowStorage {
   static final int NONE = -1;
@@ -25,7 +18,9 @@ final class RowStorage {
   /** Bits below the sequence in {@link #COUNTERS}. */
   static final int SEQUENCE_SHIFT = 28;
 
-  /** Beats are counted up to this. */
+  /**
+   * The beat count saturates at this value.
+   */
   static final long BEATS_MAX = (1L << SEQUENCE_SHIFT) - 1;
 
   static final int PAGE_BITS = 12;
@@ -42,7 +37,7 @@ final class RowStorage {
 
   private final int rowsMax;
   private long[][] pages = {NO_PAGE};
-  // Of each page: the first row of its free list, rows never used yet, rows in use.
+  // Per page: the head of the free list, the first never-used row, and the number of rows in use.
   private int[] free = {NONE};
   private int[] fresh = {0};
   private int[] inUse = {0};
@@ -52,7 +47,7 @@ final class RowStorage {
   private int spare = NONE;
   private int size;
 
-  // Only written: or the compiler would leave out the looks of touch.
+  // Never read. Stops the JIT from eliminating the reads in touch().
   @SuppressWarnings("UnusedVariable")
   private long touched;
 
@@ -64,12 +59,16 @@ final class RowStorage {
     return size;
   }
 
-  /** No row in use is this or higher: the bound for a visit of all. */
+  /**
+   * Returns an exclusive upper bound of the rows in use.
+   */
   int rowsBound() {
     return top << PAGE_BITS;
   }
 
-  /** Rows for which there is memory. */
+  /**
+   * Returns the number of rows in allocated pages.
+   */
   long rowsHeld() {
     return (long) held << PAGE_BITS;
   }
@@ -84,7 +83,9 @@ final class RowStorage {
     return inUse[page];
   }
 
-  /** A zeroed row in use, or {@link #NONE} when full. */
+  /**
+   * Allocates a zeroed row, or returns {@link #NONE} if the storage is full.
+   */
   int allocate() {
     if (size >= rowsMax) {
       return NONE;
@@ -160,7 +161,9 @@ final class RowStorage {
     }
   }
 
-  /** One empty page stays, the lowest seen: or a client that comes and goes would cost a page. */
+  /**
+   * Keeps the lowest empty page, so that a client that comes and goes does not churn pages.
+   */
   private void emptied(int page) {
     if (spare == NONE) {
       spare = page;
@@ -171,7 +174,6 @@ final class RowStorage {
     }
   }
 
-  /** Gives the spare page back too. */
   void releaseSpare() {
     if (spare != NONE) {
       giveBack(spare);
@@ -188,13 +190,15 @@ final class RowStorage {
     }
   }
 
-  /** Copies a record to a row just allocated, all but its place in the wheel. */
+  /**
+   * Copies a record to a newly allocated row, except for its timing wheel links.
+   */
   void copy(int from, int to) {
     System.arraycopy(page(from), at(from), page(to), at(to), LINKS);
   }
 
   boolean isInUse(int row) {
-    // No page has the index that a negative row leads to.
+    // The unsigned shift also puts negative rows out of range.
     if (row >>> PAGE_BITS >= pages.length) {
       return false;
     }
@@ -203,9 +207,7 @@ final class RowStorage {
   }
 
   /**
-   * Looks at many records, one after the other and without waiting for any, so that the machine
-   * fetches their cache lines at the same time. A record lies across two of them.
-   *
+   * Prefetches records with independent reads, so that the CPU overlaps the cache misses. Each record spans two cache lines.
    * @return how many of the rows are in use
    */
   int touch(int[] rows, int count) {

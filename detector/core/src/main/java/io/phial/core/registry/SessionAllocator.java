@@ -4,37 +4,29 @@ import io.phial.core.placement.Slots;
 import java.util.random.RandomGenerator;
 
 /**
- * Gives datagram clients their sessions, so that no counter is ever used twice in one: what was
- * recorded of a client means nothing later. Stateless but for its random numbers.
- *
- * <p>A client that registers again gets the session behind its own. Both count until it beats in
- * the new one, for the answer that tells it may get lost. No node has to remember that: a beat of a
- * session that nobody has belongs to the client with the session before it, since only who was
- * given a session has its key. So it also holds after a takeover.
+ * Assigns sessions to datagram clients so that no sequence number repeats within a session, which prevents replay. The random generator is the only state. <p>A client that registers again gets the session after its current one. Both stay valid until it beats in the new one, because the reply may get lost. Nodes need not store the pending session. Only the client that received a session has its key, so a beat for an unknown session belongs to the client with the preceding one. This also works after a takeover.
  */
 public final class SessionAllocator {
   private static final int TRIES_MAX = 64;
 
-  // Half of the counters are left for who hears this late, or not at all.
+  // Leaves half of the sequence numbers for clients that miss the first renewal requests.
   private static final int COUNTER_TO_RENEW = 1 << 15;
   private static final int RENEW_AGAIN_MASK = (1 << 10) - 1;
 
   private final RandomGenerator random;
 
   /**
-   * Creates the sessions of a node.
-   *
-   * @param random chooses those of newcomers
+   * Creates a node's allocator.
+   * @param random generates the sessions of new clients
    */
   public SessionAllocator(RandomGenerator random) {
     this.random = random;
   }
 
   /**
-   * What a client gets when it registers.
-   *
-   * @param session to be told to the client; 0 when there is none left
-   * @param current under which it is registered until it uses the other one
+   * The sessions of a client that registers.
+   * @param session the session to send to the client; 0 if none is free
+   * @param current the session it stays registered under until it uses the new one
    */
   public record Given(int session, int current) {}
 
@@ -44,7 +36,7 @@ public final class SessionAllocator {
     if (row != Shard.NONE) {
       ClientSpec known = shard.spec(row);
       int session = known.session();
-      // A hello that is repeated gets the same answer.
+      // A retransmitted hello gets the same reply.
       int next = shard.isSessionUsed(row) ? Slots.sessionAfter(session) : session;
       boolean isFree = next == session || shard.rowOfSession(next) == Shard.NONE;
       if (session != 0 && isFree && isSameLife(shard.verdict(row), known, spec.incarnation())) {
@@ -56,12 +48,7 @@ public final class SessionAllocator {
   }
 
   /**
-   * True when the client goes on from its last session. In a new life nothing of the last one may
-   * count, the goodbye above all. A lower incarnation is a new life too, of a device whose clock
-   * went back: only who lives answers the challenge.
-   *
-   * <p>But the answer may be older than the goodbye. So who left is given the next session, like
-   * one that lives, and is back as soon as it beats there, which the dead never do.
+   * True if the client continues from its last session. Messages from a previous incarnation, especially its goodbye, must not affect a new one. A lower incarnation also counts as new: only a live client can answer the challenge, so its clock must have gone backwards. <p>However, that answer may predate a goodbye. A LEFT client therefore gets the next session and only becomes ALIVE when it beats in that session.
    */
   private static boolean isSameLife(Verdict verdict, ClientSpec known, long incarnation) {
     return verdict == Verdict.LEFT
@@ -72,7 +59,7 @@ public final class SessionAllocator {
   private int unused(Shard shard, int slot) {
     for (int i = 0; i < TRIES_MAX; i++) {
       int session = (random.nextInt() << 12) | slot;
-      // The one behind a session in use may have been given to its client.
+      // The successor of a session in use may already be assigned to the same client.
       if (session != 0
           && shard.rowOfSession(session) == Shard.NONE
           && shard.rowOfSession(Slots.sessionBefore(session)) == Shard.NONE) {
@@ -82,7 +69,9 @@ public final class SessionAllocator {
     return 0;
   }
 
-  /** The row of the client that beats in a session, which it may do for the first time. */
+  /**
+   * Returns the row for a beat's session. Switches the client to a new session on first use.
+   */
   public static int rowOf(Shard shard, int session) {
     int row = shard.rowOfSession(session);
     if (row == Shard.NONE) {
@@ -94,7 +83,9 @@ public final class SessionAllocator {
     return row;
   }
 
-  /** True for beats whose client has to be told that it needs another session; not all at once. */
+  /**
+   * Returns whether this beat should trigger a session renewal. Staggered across clients.
+   */
   public static boolean isToRenew(int session, int sequence) {
     return sequence >= COUNTER_TO_RENEW && (sequence - (session >>> 12) & RENEW_AGAIN_MASK) == 0;
   }

@@ -5,29 +5,15 @@ import io.phial.core.phi.CalibratedModel;
 import java.util.function.IntConsumer;
 
 /**
- * The clients of one event loop, and the only writer of their records. Not thread-safe: single
- * writer. A beat allocates nothing and takes constant time; so does a tick per row that is due.
- *
- * <p>Time: every method takes the same monotonic clock. The shard keeps its own time, which stands
- * still while the shard does: when an input finds the last tick overdue by more than {@link
- * ShardOptions#stallNanos}, the excess is not counted, beats teach nothing and no verdict is given
- * until two ticks came on time, so that all that waited in the sockets is read first.
- *
- * <p>Bounds: {@link ShardOptions#clientsMax} rows, and the {@link SharedCapacity}. When they are
- * used up, the client that has been DEAD or LEFT for longest makes room, without a verdict; when
- * there is none, the newcomer is refused and counted. A tick looks at {@value #DUE_PER_TICK} due
- * rows at most; the others follow in the next one. The memory of clients that left is given back
- * bit by bit, with the ticks.
- *
- * <p>A row is the handle of a client until it is dropped, or until {@link #onTick} moves it, which
- * it does only while less than half of some thousands of rows are in use. So do not keep a row
- * across ticks; ask {@link #rowOf} or {@link #rowOfSession} again.
+ * Holds the clients of one event loop and is the only writer of their records. Not thread-safe. A beat allocates nothing and takes constant time. The same holds for each due row in a tick. <p>Pass the same monotonic clock to every method. If a tick is overdue by more than {@link ShardOptions#stallNanos}, the shard has stalled and does not count the delay as silence. It then suspends learning and deadline checks for two ticks, so that beats queued in the sockets are read first. <p>{@link ShardOptions#clientsMax} and the {@link SharedCapacity} limit the number of clients. A full shard silently evicts the client that has been DEAD or LEFT the longest. If there is none, it rejects and counts the new client. A tick handles at most {@value #DUE_PER_TICK} due rows and defers the rest. Ticks also free unused memory gradually. <p>A row identifies a client until the client is dropped or {@link #onTick} moves it. Rows only move when thousands are allocated and fewer than half are in use. Do not keep a row across ticks; call {@link #rowOf} or {@link #rowOfSession} again.
  */
 public final class Shard {
   /** No such row. */
   public static final int NONE = -1;
 
-  /** The longest quiet that a client can announce, in nanoseconds; a longer one is cut. */
+  /**
+   * The longest silence a client can announce, in nanoseconds. Longer ones are capped.
+   */
   public static final long QUIET_NANOS_MAX = BeatHandler.QUIET_NANOS_MAX;
 
   private static final int DUE_PER_TICK = 20_000;
@@ -43,12 +29,16 @@ public final class Shard {
   private final TimingWheel.Due onDue = this::onDue;
   private final ClientTable.Moved onMoved;
 
-  /** Creates an empty shard; starts nothing. */
+  /**
+   * Creates an empty shard.
+   */
   public Shard(ShardOptions options, VerdictSink sink, long nowNanos) {
     this(options, SharedCapacity.OWN, sink, nowNanos);
   }
 
-  /** Creates an empty shard that shares its places with others; starts nothing. */
+  /**
+   * Creates an empty shard that shares its capacity with other shards.
+   */
   public Shard(ShardOptions options, SharedCapacity capacity, VerdictSink sink, long nowNanos) {
     this.clock = new PauseAwareClock(options.tickNanos(), options.stallNanos(), nowNanos);
     int seed = (int) (nowNanos ^ nowNanos >>> 32);
@@ -63,15 +53,7 @@ public final class Shard {
   }
 
   /**
-   * Registers or re-registers a client (counts as a beat); {@link #NONE} when the shard is full.
-   * Its counter goes on in the same session and begins anew in another one. A higher incarnation
-   * starts a fresh estimate; a lower one comes from a process that is gone and changes nothing,
-   * unless it has a new session. A session that another client had is that client's no longer.
-   *
-   * <p>A client that LEFT stays so when it registers in the session that it had, unless its
-   * incarnation is higher or 0: that may be a copy which was under way for longer than its goodbye.
-   * It is back when it beats in the session that it is given then.
-   *
+   * Registers or re-registers a client, which counts as a beat. Returns its row, or {@link #NONE} if the shard is full. A new session resets the sequence number, and any other client with that session loses it. A higher incarnation resets the estimate. A lower one comes from an old process and is ignored, unless it has a new session. <p>A LEFT client that registers with its old session stays LEFT, unless its incarnation is higher or 0. The registration could be a delayed copy from before the goodbye. The client becomes ALIVE when it beats in its next session.
    * @throws IllegalArgumentException when id or interval are out of bounds; nothing changed
    */
   public int register(ClientSpec spec, long nowNanos) {
@@ -81,11 +63,9 @@ public final class Shard {
   }
 
   /**
-   * Takes a client over from a dead node: UNKNOWN, armed with a full grace from now; one that was
-   * DEAD or LEFT stays so. A client that is here already stays as it is.
-   *
-   * @param spreadNanos the graces of many clients end spread over this time, by a hash of the id
-   * @param nowEpochMillis wall clock, against which an announced quiet is measured
+   * Takes over a client from a dead node. The client becomes UNKNOWN and gets a full grace period. DEAD and LEFT clients keep their verdict. A client already in this shard is unchanged.
+   * @param spreadNanos staggers the ends of grace periods over this time, by a hash of the id
+   * @param nowEpochMillis wall-clock time, used to compute the remaining announced silence
    * @return the row, or {@link #NONE} when the shard is full or the client is anonymous
    * @throws IllegalArgumentException when id or interval are out of bounds; nothing changed
    */
@@ -106,72 +86,70 @@ public final class Shard {
   }
 
   /**
-   * Finds many sessions at a time, in a fraction of the time of {@link #rowOfSession} for each.
-   *
-   * @param rows takes the row of each, or {@link #NONE}
+   * Looks up a batch of sessions, much faster than calling {@link #rowOfSession} for each.
+   * @param rows receives each session's row, or {@link #NONE}
    */
   public void rowsOfSessions(int[] sessions, int[] rows, int count) {
     clients.rowsOfSessions(sessions, rows, count);
   }
 
-  /** True when the client of a row has beaten in its session: the counter cannot begin anew. */
+  /**
+   * Returns whether the client has used its session, so its sequence numbers cannot restart.
+   */
   public boolean isSessionUsed(int row) {
     records.check(row);
     return clients.is(row, RowFlags.SEQUENCED);
   }
 
-  /** Gives a client another session, in which its counter begins anew; not a beat. */
+  /**
+   * Assigns a new session and resets the sequence number. Does not count as a beat.
+   */
   public void session(int row, int session) {
     records.check(row);
     clients.changeSession(row, session);
   }
 
   /**
-   * True when a client that is not ALIVE beats with a counter far behind its last one. Either it is
-   * an old beat played back, or the counter began anew unheard: it has to register again.
+   * Returns whether a client that is neither ALIVE nor LEFT sent a sequence number far behind its last one. Either the beat is a replay or the number wrapped unnoticed. The client must register again.
    */
   public boolean isLost(int row, int sequence) {
     return beats.isLost(row, sequence);
   }
 
-  /** Beats, goodbyes and announcements refused since their counter was no newer than the last. */
+  /**
+   * Returns how many beats, goodbyes and announcements had a stale sequence number.
+   */
   public long repeated() {
     return beats.repeated();
   }
 
   /**
-   * Takes a beat. One of a client that said goodbye is a straggler and changes nothing, but for the
-   * first one in a new {@link #session}.
-   *
-   * @param sequence the low 16 bits of the client's counter, or -1 when it sends none
-   * @return false when the beat was a repeat and changed nothing
+   * Records a beat. Ignores beats from a LEFT client until it uses a new {@link #session}.
+   * @param sequence the low 16 bits of the sequence number, or -1 if the client sends none
+   * @return false if the beat was ignored
    */
   public boolean onBeat(int row, int sequence, long nowNanos) {
     return beats.onBeat(row, sequence, nowNanos);
   }
 
   /**
-   * Takes a packet of a client whose interval is a keep alive: a promise not to be silent for
-   * longer, while it may be heard sooner at any time. So what comes within the interval counts as a
-   * beat but says nothing about the client's pace.
+   * Records a packet from a client whose interval is a keep-alive, an upper bound on its silence. A packet within the interval counts as a beat but does not affect the estimated interval.
    */
   public void onKeepAlive(int row, long nowNanos) {
     beats.onKeepAlive(row, nowNanos);
   }
 
   /**
-   * Takes many beats of one instant, as {@link #onBeat} would one after the other. First it looks
-   * at all their records, so that the machine fetches them together: most of the cost of a beat.
-   *
-   * @param sequences of each as for {@link #onBeat}
-   * @param count how many; no more than either array holds
-   * @return beats that were no repeats
+   * Batch version of {@link #onBeat}. Prefetches all records first, because cache misses are most of the cost of a beat.
+   * @param sequences the sequence numbers, as for {@link #onBeat}
+   * @param count number of beats; at most the length of either array
+   * @return the number of accepted beats
    */
   public int onBeats(int[] rows, int[] sequences, int count, long nowNanos) {
     clock.input(nowNanos);
     int inUse = records.touch(rows, count);
     if (inUse < count) {
-      throw new IllegalArgumentException("rows must be in use, of " + count + " were " + inUse);
+      throw new IllegalArgumentException("all rows must be in use: requested " + count + ", in use " + inUse);
     }
     int taken = 0;
     for (int i = 0; i < count; i++) {
@@ -181,12 +159,10 @@ public final class Shard {
   }
 
   /**
-   * The client announced another interval; counts as a beat. The schedule starts anew, what was
-   * learned of its loss and relative jitter stays.
-   *
-   * @param sequence as for {@link #onBeat}: what the client sent before is then known for old
+   * Applies an announced interval, which counts as a beat. Resets the schedule and keeps the loss rate and relative jitter.
+   * @param sequence as for {@link #onBeat}; earlier messages become stale
    * @param intervalNanos above 0, at most {@link ArrivalModel#INTERVAL_NANOS_MAX}
-   * @return false when the announcement was a repeat and changed nothing
+   * @return false if the announcement was ignored
    * @throws IllegalArgumentException when the interval is out of bounds; nothing changed
    */
   public boolean onInterval(int row, int sequence, long intervalNanos, long nowNanos) {
@@ -200,12 +176,10 @@ public final class Shard {
   }
 
   /**
-   * The client announced to be quiet until an instant; counts as a beat. It is expected again
-   * within one interval after that instant. A later beat before it ends the quiet.
-   *
-   * @param sequence as for {@link #onBeat}: what the client sent before is then known for old
-   * @param untilNanos on the clock of this shard; at most {@link #QUIET_NANOS_MAX} from now count
-   * @return false when the announcement was a repeat and changed nothing
+   * Applies an announced silence, which counts as a beat. The next beat is due one interval after the silence ends. An earlier beat ends the silence.
+   * @param sequence as for {@link #onBeat}; earlier messages become stale
+   * @param untilNanos end of the silence, capped at {@link #QUIET_NANOS_MAX} from now
+   * @return false if the announcement was ignored
    */
   public boolean onQuiet(int row, int sequence, long untilNanos, long nowNanos) {
     records.check(row);
@@ -214,9 +188,7 @@ public final class Shard {
   }
 
   /**
-   * The client's connection ended without a goodbye: an anonymous client is DEAD at once, a named
-   * one SUSPECT, and DEAD after {@link ShardOptions#reconnectGraceNanos}, unless it comes back.
-   * While impaired this is remembered and judged later.
+   * Handles a connection that closed without a goodbye. An anonymous client becomes DEAD immediately. A named client becomes SUSPECT, then DEAD unless it returns within {@link ShardOptions#reconnectGraceNanos}. An impaired shard defers these verdicts.
    */
   public void onClosed(int row, long nowNanos) {
     records.check(row);
@@ -225,10 +197,8 @@ public final class Shard {
   }
 
   /**
-   * The client said goodbye.
-   *
-   * @param sequence as for {@link #onBeat}: one that is no newer than the last beat is an old
-   *     goodbye played back, and changes nothing
+   * Handles a goodbye with a sequence number.
+   * @param sequence as for {@link #onBeat}; a goodbye that is not newer than the last beat is ignored as a replay
    */
   public void onGoodbye(int row, int sequence, long nowNanos) {
     records.check(row);
@@ -237,7 +207,9 @@ public final class Shard {
     }
   }
 
-  /** The client said goodbye over its connection. */
+  /**
+   * Handles a goodbye received over a connection.
+   */
   public void onGoodbye(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
@@ -250,15 +222,13 @@ public final class Shard {
           clock.localNanos(),
           nowNanos);
     }
-    // Its session is over with it, also when it never beat.
+    // A goodbye uses up the session, even if the client never sent a beat.
     clients.set(row, RowFlags.SEQUENCED, true);
   }
 
   /**
-   * Who beats for the client has seen that its process is gone: DEAD at once, also while impaired,
-   * since this is said and not concluded.
-   *
-   * @param how it was seen, for people; may be empty
+   * Declares a client DEAD because its agent reported the process gone. This applies even while the shard is impaired, because it is not inferred from silence.
+   * @param how human-readable detail; may be empty
    */
   public void onGone(int row, String how, long nowNanos) {
     records.check(row);
@@ -270,14 +240,18 @@ public final class Shard {
     }
   }
 
-  /** Forgets a client without a verdict: it moved, or its slot did. */
+  /**
+   * Removes a client without a verdict, for example because it or its slot moved.
+   */
   public void drop(int row) {
     records.check(row);
     judge.freed(row);
     clients.remove(row);
   }
 
-  /** Judges what is due. Call every {@link ShardOptions#tickNanos}. */
+  /**
+   * Processes expired deadlines. Call every {@link ShardOptions#tickNanos}.
+   */
   public void onTick(long nowNanos) {
     if (clock.tick(nowNanos)) {
       wheel.advance(clock.localNanos(), DUE_PER_TICK, onDue);
@@ -291,13 +265,17 @@ public final class Shard {
     }
   }
 
-  /** While impaired, no verdict gets worse; due ones wait. */
+  /**
+   * Sets whether the shard is impaired, which defers SUSPECT and DEAD verdicts.
+   */
   public void impaired(boolean impaired, long nowNanos) {
     clock.input(nowNanos);
     judge.impaired(impaired);
   }
 
-  /** Suspicion of one client now: finite, 0 or more; allocates nothing. */
+  /**
+   * Returns a client's current phi, which is finite and not negative. Does not allocate.
+   */
   public double phi(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
@@ -310,9 +288,7 @@ public final class Shard {
   }
 
   /**
-   * When the suspicion of a client will reach a threshold if no beat comes, on the clock of this
-   * shard; allocates nothing.
-   *
+   * Returns when a client's phi will reach a threshold if no beat arrives. Does not allocate.
    * @param threshold phi, above 0
    */
   public long deadlineNanos(int row, double threshold, long nowNanos) {
@@ -322,7 +298,9 @@ public final class Shard {
     return local - clock.localNanos() + nowNanos;
   }
 
-  /** One client as of now. */
+  /**
+   * Returns a client's current state.
+   */
   public ClientSnapshot snapshot(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
@@ -348,12 +326,16 @@ public final class Shard {
         pacing.explain(row, numbers.lossRate()));
   }
 
-  /** Chooses intervals anew while clients beat; as the shard, for one thread. */
+  /**
+   * Returns the interval adjuster. Use it only on the shard's thread.
+   */
   public IntervalAdjuster pacing() {
     return pacing;
   }
 
-  /** What to keep of a client for takeover. An undeclared interval is 0 in its spec. */
+  /**
+   * Returns the record needed for a takeover. An undeclared interval is 0 in its spec.
+   */
   public ClientRecord record(int row, String home, long nowNanos, long nowEpochMillis) {
     records.check(row);
     clock.input(nowNanos);
@@ -383,13 +365,10 @@ public final class Shard {
   }
 
   /**
-   * Visits the rows in use of one stretch, for who cannot take the time for all at once. Begin with
-   * {@link Integer#MAX_VALUE} and go on with what is returned, also after ticks: clients only ever
-   * move to lower rows, so none is passed over, but one that moves meanwhile may be visited twice.
-   *
-   * @param bound only rows below this
-   * @param rows how many to look at, 1 or more
-   * @return the bound of the next stretch; 0 when all were visited
+   * Visits one range of rows, so that callers can scan incrementally. Start with {@link Integer#MAX_VALUE} and pass each result to the next call. Ticks may run in between. Clients only move to lower rows, so none is skipped, but a moved client may be visited twice.
+   * @param bound exclusive upper bound of the range
+   * @param rows size of the range, 1 or more
+   * @return the next bound; 0 when the scan is complete
    */
   public int forEachRowBelow(int bound, int rows, IntConsumer visitor) {
     int from = Math.min(bound, records.rowsBound());
@@ -402,7 +381,9 @@ public final class Shard {
     return until;
   }
 
-  /** True when a client was heard here within this time; looks at all of them in the worst case. */
+  /**
+   * Returns whether any client's beat arrived within this time. May scan all clients.
+   */
   public boolean isAnyHeardWithin(long nanos, long nowNanos) {
     clock.input(nowNanos);
     for (int row = 0; row < records.rowsBound(); row++) {
@@ -417,12 +398,16 @@ public final class Shard {
     return false;
   }
 
-  /** Clients held. */
+  /**
+   * Returns the number of clients.
+   */
   public int size() {
     return records.size();
   }
 
-  /** Clients held that have this verdict. */
+  /**
+   * Returns the number of clients with this verdict.
+   */
   public int count(Verdict verdict) {
     return judge.count(verdict);
   }
@@ -433,7 +418,9 @@ public final class Shard {
     return clients.spec(row, judge.intervalNanos(row));
   }
 
-  /** True when a client beats at another interval than it declared, and is judged by that. */
+  /**
+   * Returns whether an observed interval has replaced the client's declared one.
+   */
   public boolean isFoundOut(int row) {
     records.check(row);
     return judge.model(row).isFoundOut(records.page(row), records.at(row));
@@ -452,27 +439,25 @@ public final class Shard {
   }
 
   /**
-   * True when a client may be well where this node cannot see: it was taken over and not heard here
-   * yet, or not heard since a node went out of reach that is still away. SUSPECT and DEAD of such a
-   * client are partial.
+   * Returns whether the client may be alive beyond this node's reach. That is the case if no beat has arrived since a takeover or since an ongoing partition began. SUSPECT and DEAD verdicts for such a client are partial.
    */
   public boolean isOutOfSight(int row) {
     records.check(row);
     return judge.isOutOfSight(row);
   }
 
-  /** A node went out of reach: whoever was heard by way of it may be cut off with it. */
+  /**
+   * Records that a node became unreachable. Clients that beat through it may be cut off too.
+   */
   public void onCut(long nowNanos) {
     clock.input(nowNanos);
     judge.sight().cut(clock.localNanos());
   }
 
   /**
-   * A node is back in reach. No client that was silent since before the newest cut becomes DEAD
-   * before the time to settle and a full grace have passed.
-   *
-   * @param settleNanos what the node may need until it passes beats on again, 0 or more
-   * @param whole no other node is out of reach
+   * Records that a node is reachable again. Clients that have been silent since the latest partition get the settling time plus a full grace period before they become DEAD.
+   * @param settleNanos time the node may need to resume forwarding beats, 0 or more
+   * @param whole true if all nodes are now reachable
    */
   public void onMended(long settleNanos, boolean whole, long nowNanos) {
     clock.input(nowNanos);
@@ -484,32 +469,44 @@ public final class Shard {
     return registrations.refused();
   }
 
-  /** Total time not counted because the shard itself stood still, in nanoseconds. */
+  /**
+   * Returns the total time the shard has stalled, in nanoseconds.
+   */
   public long stalledNanos() {
     return clock.stalledNanos();
   }
 
-  /** How often so many clients fell silent together that DEAD was slowed down. */
+  /**
+   * Returns how often DEAD verdicts were throttled because many clients fell silent together.
+   */
   public long commonCauses() {
     return judge.commonCause().episodes();
   }
 
-  /** How often a DEAD that was due was put off for a common cause. */
+  /**
+   * Returns how often a DEAD verdict was postponed because of a likely common cause.
+   */
   public long deadHeldBack() {
     return judge.commonCause().heldBack();
   }
 
-  /** Clients whose zone was one too many for the shard to tell it from others. */
+  /**
+   * Returns how often a client's zone was ignored because the shard had too many zones.
+   */
   public long zonesRefused() {
     return clients.zones().refused();
   }
 
-  /** True from the end of a stall until verdicts are given again. */
+  /**
+   * Returns whether verdicts are still suspended after a stall.
+   */
   public boolean isSettling() {
     return clock.isSettling();
   }
 
-  /** Bytes held for records and ids, free ones included. */
+  /**
+   * Returns the bytes allocated for records and ids, including free space.
+   */
   public long bytesHeld() {
     return clients.bytesHeld();
   }

@@ -7,20 +7,17 @@ import java.util.List;
 
 /**
  * Limits and thresholds of a shard.
- *
- * @param clientsMax rows at most; a registration beyond is refused
+ * @param clientsMax maximum number of clients; further registrations are rejected
  * @param tickNanos how often {@code onTick} is called; deadlines fire within one tick
  * @param stallNanos a tick later than this means that the shard itself was stalled
  * @param suspectPhi threshold of SUSPECT, 1 to 16
  * @param deadPhi threshold of DEAD, at least {@code suspectPhi}
- * @param graceIntervals DEAD by silence never before this many intervals of silence
- * @param graceNanosMin DEAD by silence never before this much silence
- * @param reconnectGraceNanos how long a named client may take to come back after its connection
- *     closed
- * @param learnIntervalNanosMax assumed interval of a client that declares none, until its beats
- *     tell
+ * @param graceIntervals minimum silence before DEAD, in intervals
+ * @param graceNanosMin minimum silence before DEAD
+ * @param reconnectGraceNanos how long a named client may take to come back after its connection closed
+ * @param learnIntervalNanosMax interval assumed for a client that declares none, until one is learned
  * @param deadRetentionNanos how long a DEAD or LEFT client stays listed
- * @param profiles those beside the first, by number from 1 on, at most 15
+ * @param profiles up to 15 profiles besides the default, numbered from 1
  */
 public record ShardOptions(
     int clientsMax,
@@ -38,7 +35,9 @@ public record ShardOptions(
   private static final int CLIENTS_MAX = 50_000_000;
   private static final double PHI_MAX = 16;
 
-  /** Checks every bound. */
+  /**
+   * Validates the values.
+   */
   public ShardOptions {
     profiles = List.copyOf(profiles);
     check(clientsMax >= 1 && clientsMax <= CLIENTS_MAX, "clientsMax", "1 to 5e7", clientsMax);
@@ -57,7 +56,9 @@ public record ShardOptions(
     check(deadRetentionNanos >= 0, "deadRetentionNanos", "0 or more", deadRetentionNanos);
   }
 
-  /** With the default profile only. */
+  /**
+   * Creates options with only the default profile.
+   */
   public ShardOptions(
       int clientsMax,
       long tickNanos,
@@ -83,7 +84,9 @@ public record ShardOptions(
         List.of());
   }
 
-  /** The same with these profiles. */
+  /**
+   * Returns a copy with the given profiles.
+   */
   public ShardOptions withProfiles(List<Profile> value) {
     return new ShardOptions(
         clientsMax,
@@ -99,7 +102,9 @@ public record ShardOptions(
         value);
   }
 
-  /** All profiles, the first one made of these thresholds. */
+  /**
+   * Returns all profiles, starting with a default profile built from these thresholds.
+   */
   public Profiles allProfiles() {
     Profile first =
         new Profile(

@@ -1,9 +1,7 @@
 package io.phial.core.registry;
 
 /**
- * How many clients several shards may hold together. A shard takes a place for each client that it
- * adds and gives it back when it forgets the client. What shards of several threads share must be
- * thread-safe.
+ * Limits the total number of clients across shards. A shard acquires a permit for each client it adds and releases it on removal. Implementations shared between threads must be thread-safe.
  */
 public interface SharedCapacity {
   /** For a shard that is bounded by {@link ShardOptions#clientsMax} alone. */
@@ -18,9 +16,13 @@ public interface SharedCapacity {
         public void giveBack() {}
       };
 
-  /** Takes a place; false when there is none, and nothing changed. */
+  /**
+   * Acquires a permit, or returns false if none is available.
+   */
   boolean take();
 
-  /** Gives a place back that was taken. */
+  /**
+   * Releases a permit.
+   */
   void giveBack();
 }

@@ -3,16 +3,12 @@ package io.phial.core.registry;
 import java.util.Arrays;
 
 /**
- * Rows by deadline: four levels of 512 slots over the links inside the records (Varghese and Lauck
- * 1987). It is lazy: who only moves a deadline later leaves the row where it is, and the row is put
- * right when its slot fires. A deadline that moves earlier needs {@link #schedule} again.
- *
- * <p>A slot of a level spans 256 slots of the level below, which holds two such spans: so the slot
- * that is next is handed down bit by bit while the one before it runs, and no tick has to move a
- * whole slot at once.
+ * A hierarchical timing wheel (Varghese and Lauck 1987) with four levels of 512 slots, linked through the records. Postponing a deadline needs no call: the row is rescheduled when its old slot fires. Moving a deadline earlier requires {@link #schedule}. <p>One slot spans 256 slots of the level below, so that level holds two spans. The next slot cascades down gradually while the current one runs, and no tick has to move a whole slot.
  */
 final class TimingWheel {
-  /** Takes rows whose deadline has passed. May schedule or remove any row. */
+  /**
+   * Callback for rows whose deadline has passed. May schedule or remove any row.
+   */
   interface Due {
     void onDue(int row);
   }
@@ -23,7 +19,7 @@ final class TimingWheel {
   private static final int MASK = SLOTS - 1;
   private static final int FIRING = LEVELS * SLOTS;
   private static final long DELTA_MAX = 1L << (LEVELS * BITS);
-  // A slot that holds all rows is handed down in half of its time.
+  // Even a slot that holds all rows cascades within half of its span.
   private static final int HANDED_DOWN_MIN = 64;
   private static final int HANDED_DOWN_SHIFT = 7;
 
@@ -40,7 +36,9 @@ final class TimingWheel {
     Arrays.fill(heads, RowStorage.NONE);
   }
 
-  /** Puts a row where its deadline says; it may be in the wheel already. */
+  /**
+   * Schedules or reschedules a row at its deadline.
+   */
   void schedule(int row) {
     remove(row);
     place(row, tick + 1);
@@ -59,7 +57,7 @@ final class TimingWheel {
 
   private void link(int row, int bucket) {
     int head = heads[bucket];
-    // A first row holds its bucket's number, inverted, in place of a previous row.
+    // The head row stores its encoded bucket number in its previous link.
     table.links(row, head, headMark(bucket));
     if (head != RowStorage.NONE) {
       table.links(head, table.next(head), row);
@@ -71,7 +69,9 @@ final class TimingWheel {
     return -2 - bucket;
   }
 
-  /** Takes a row out; nothing when it is not in. */
+  /**
+   * Removes a row, if present.
+   */
   void remove(int row) {
     int next = table.next(row);
     int previous = table.previous(row);
@@ -89,7 +89,9 @@ final class TimingWheel {
     table.links(row, RowStorage.NONE, RowStorage.NONE);
   }
 
-  /** A record moved to another row: its place in the wheel moves with it. */
+  /**
+   * Replaces a moved record's row and keeps its position in the wheel.
+   */
   void moved(int from, int to) {
     int next = table.next(from);
     int previous = table.previous(from);
@@ -106,10 +108,9 @@ final class TimingWheel {
   }
 
   /**
-   * Fires what is due.
-   *
-   * @param budget rows to look at at most; the others wait for the next call
-   * @return rows looked at
+   * Fires expired deadlines.
+   * @param budget maximum number of rows to examine; the rest wait for the next call
+   * @return the number of rows examined
    */
   int advance(long nowNanos, int budget, Due due) {
     long target = Math.max(0, nowNanos - startNanos) / tickNanos;
@@ -139,7 +140,9 @@ final class TimingWheel {
     return seen;
   }
 
-  /** The slot of this tick fires; nothing was left of the tick before. */
+  /**
+   * Moves this tick's slot to the firing list, which must be empty.
+   */
   private void moveToFiring(int bucket) {
     int row = heads[bucket];
     if (row != RowStorage.NONE) {
@@ -152,7 +155,7 @@ final class TimingWheel {
   private void handDown(int level) {
     long now = tick >>> (BITS * level);
     if ((tick & (1L << (BITS * level)) - 1) == 0) {
-      // Its time has come: nothing may be left, however many it held.
+      // This slot is now current, so cascade all of its remaining rows.
       handDown(level * SLOTS + (int) (now & MASK), Integer.MAX_VALUE);
     }
     int share = Math.max(HANDED_DOWN_MIN, table.size() >>> HANDED_DOWN_SHIFT);

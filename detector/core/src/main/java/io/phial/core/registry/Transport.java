@@ -1,6 +1,8 @@
 package io.phial.core.registry;
 
-/** How a client's beats travel. */
+/**
+ * The transport that carries a client's beats.
+ */
 public enum Transport {
   /** Sequenced datagrams. */
   UDP,

@@ -1,17 +1,27 @@
 package io.phial.core.registry;
 
-/** What the cluster says about a client. */
+/**
+ * The cluster's assessment of a client.
+ */
 public enum Verdict {
-  /** The observer cannot tell: it has just taken over, or is impaired. */
+  /**
+   * The node cannot decide yet because it has just taken over the client or is impaired.
+   */
   UNKNOWN,
-  /** It beats as agreed. */
+  /**
+   * The client's beats arrive as expected.
+   */
   ALIVE,
-  /** Silent for longer than its history explains; not final. */
+  /**
+   * The client has been silent for unusually long but may still recover.
+   */
   SUSPECT,
   /**
-   * Silent past its grace, or its connection ended without a goodbye. Final until it beats again.
+   * The client stayed silent past its grace period, disconnected without a goodbye, or was reported gone. It stays DEAD until it beats again.
    */
   DEAD,
-  /** It said goodbye. */
+  /**
+   * The client said goodbye.
+   */
   LEFT
 }

@@ -2,15 +2,14 @@ package io.phial.core.registry;
 
 /**
  * A change of one client's verdict with its evidence. Immutable.
- *
  * @param id the client
- * @param from the verdict before
- * @param to the verdict now; differs from {@code from}
- * @param evidence what it rests on
- * @param before what the verdict before rested on
+ * @param from the previous verdict
+ * @param to the new verdict; differs from {@code from}
+ * @param evidence the evidence for the new verdict
+ * @param before the evidence for the previous verdict
  * @param phi suspicion at this moment, finite, 0 or more
- * @param reason one sentence for people: silence, expected interval, beats missed, loss, phi
- * @param atNanos when, on the shard's monotonic clock
+ * @param reason a human-readable explanation
+ * @param atNanos time of the change on the shard's monotonic clock
  */
 public record VerdictChange(
     String id,
@@ -22,8 +21,7 @@ public record VerdictChange(
     String reason,
     long atNanos) {
   /**
-   * True when it says only that a client that was well has another judge: ALIVE to UNKNOWN when it
-   * is taken over, and back to ALIVE with its first beat. A whole crowd does so together.
+   * Returns whether this change only reflects the takeover of a healthy client: ALIVE to UNKNOWN, or back to ALIVE on its first beat. Such changes come in large bursts.
    */
   public boolean isHandover() {
     return from == Verdict.UNKNOWN

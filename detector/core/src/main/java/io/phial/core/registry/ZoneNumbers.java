@@ -5,8 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Small numbers for the names of zones, 1 to {@value #ZONES_MAX}; 0 is no zone. A number is free
- * again when its last client is gone. A client whose zone finds no number is counted and has none.
+ * Maps zone names to numbers from 1 to {@value #ZONES_MAX}; 0 means no zone. A number is freed when its last client is removed. If no number is free, the client gets no zone and is counted.
  */
 final class ZoneNumbers {
   static final int ZONES_MAX = 255;
@@ -20,7 +19,9 @@ final class ZoneNumbers {
     Arrays.fill(names, "");
   }
 
-  /** Counts a client in; returns the number of its zone. */
+  /**
+   * Adds a client to a zone and returns the zone's number.
+   */
   int enter(String name) {
     if (name.isEmpty()) {
       return 0;
@@ -46,7 +47,9 @@ final class ZoneNumbers {
     return 0;
   }
 
-  /** Counts a client out. */
+  /**
+   * Removes a client from a zone.
+   */
   void leave(int zone) {
     if (zone != 0 && --clients[zone] == 0) {
       numbers.remove(names[zone]);
@@ -58,7 +61,9 @@ final class ZoneNumbers {
     return names[zone];
   }
 
-  /** Clients whose zone found no number. */
+  /**
+   * Returns how often no zone number was free.
+   */
   long refused() {
     return refused;
   }

@@ -16,7 +16,9 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/** Directed stories of whole clusters, each over many seeds. */
+/**
+ * Scripted cluster scenarios, each run with many seeds.
+ */
 final class ClusterScenarioTest {
   @Property(tries = 12, shrinking = ShrinkingMode.OFF)
   void shouldFormAClusterOfThree(@ForAll long seed) {
@@ -75,14 +77,16 @@ final class ClusterScenarioTest {
     assertOnly(cluster, "n2");
   }
 
-  /** Seed -112818: a row of a roster told one survivor first, and said nothing of the evidence. */
+  /**
+   * Seed -112818: one survivor first learned of the death from a roster entry without evidence.
+   */
   @Example
   void shouldTellTheEvidenceInARowOfTheRoster() {
     shouldKnowAKilledNodeAtOnce(-112818, 6);
   }
 
   /**
-   * Seed -298: one survivor contradicted the DEAD of the others though its own probe was refused.
+   * Seed -298: one survivor disputed a DEAD verdict although its own probe was refused.
    */
   @Example
   void shouldNotContradictADeathThatItsOwnProbeConfirms() {
@@ -173,7 +177,8 @@ final class ClusterScenarioTest {
     cluster.node("n2").resume();
     cluster.run(5);
     assertThat(cluster.node("n2").membership.incarnation()).isGreaterThan(incarnation);
-    // Whatever it reads first on waking, it learns once that its clients belong to others now.
+    // After waking, the node learns exactly once that its clients were taken over, whichever
+    // message it reads first.
     assertThat(cluster.events(MemberState.ALIVE))
         .as(cluster::story)
         .filteredOn(seen -> seen.observer().equals("n2") && seen.event().node().id().equals("n2"))
@@ -190,7 +195,7 @@ final class ClusterScenarioTest {
     assertThat(cluster.events(MemberState.UNREACHABLE)).as(cluster::story).isEmpty();
     assertThat(cluster.events(MemberState.DEAD)).as(cluster::story).isEmpty();
     assertThat(cluster.state("n2", "n1")).as(cluster::story).isEqualTo(MemberState.ALIVE);
-    // It is accused once or twice until vouches arrive, not again and again.
+    // The node is accused only once or twice before other nodes vouch for it.
     assertThat(cluster.events(MemberState.SUSPECT)).as(cluster::story).hasSizeLessThan(6);
   }
 
@@ -462,7 +467,9 @@ final class ClusterScenarioTest {
     return cluster.nodes.values().stream().filter(node -> !node.id.equals("n2")).toList();
   }
 
-  /** Nobody was ever suspected for good but this one. */
+  /**
+   * Asserts that no other node came under lasting suspicion.
+   */
   private static void assertOnly(SimCluster cluster, String id) {
     Stream.of(MemberState.UNREACHABLE, MemberState.DEAD)
         .flatMap(state -> cluster.events(state).stream())

@@ -14,7 +14,9 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Which rows of its roster a node passes on. */
+/**
+ * Tests which roster entries a node passes on.
+ */
 final class HearsayTest {
   private final List<Frame> sent = new ArrayList<>();
   private final Membership membership =
@@ -48,7 +50,9 @@ final class HearsayTest {
     return new Frame.Speaker(id, 5, 5);
   }
 
-  /** Else rows of the dead would go round for ever, each time for another day. */
+  /**
+   * Otherwise entries for dead nodes would circulate forever, gaining a day each time.
+   */
   @Test
   void shouldNotPassOnWhoWasGoneBeforeItCame() {
     membership.start(List.of(), 0);

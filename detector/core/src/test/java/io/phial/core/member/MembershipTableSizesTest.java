@@ -16,7 +16,9 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tables respect their bounds after every single input, not only when it is time to tidy up. */
+/**
+ * Tables stay within their bounds after every input, not only after cleanup.
+ */
 final class MembershipTableSizesTest {
   private static final Frame.Speaker TELLER = new Frame.Speaker("n0", 5, 5);
 

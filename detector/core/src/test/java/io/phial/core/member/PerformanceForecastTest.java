@@ -32,7 +32,7 @@ final class PerformanceForecastTest {
     double beats = 10 * 2 * 365.25 * 86_400;
     PerformanceForecast plan = PerformanceForecast.of(10, options, 0.01);
     assertThat(plan.mistakesPerYear()).isCloseTo(beats * 4 * 1e-4 * 0.99, within(1.0));
-    // Three of four must have lost the same two, and a few words that withdraw it get lost, too.
+    // Three of four observers must lose the same two beats. Some withdrawals get lost too.
     double standing = 1e-4 * 1.01;
     assertThat(plan.unreachablePerYearMax())
         .isCloseTo(beats * 4 * Math.pow(standing, 3), within(1e-6));

@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that start, and members that answer them, over a network that loses nothing. */
+/**
+ * Tests discovery between starting nodes and members on a lossless network.
+ */
 final class PreJoinDiscoveryTest {
   private static final long SECOND = 1_000_000_000L;
 

@@ -18,12 +18,16 @@ import java.util.function.BiPredicate;
 import java.util.function.ToDoubleBiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Whole clusters in virtual time from one seed. */
+/**
+ * Simulates a cluster in virtual time from one seed.
+ */
 final class SimCluster {
   static final long MILLI = 1_000_000L;
   static final long SECOND = 1000 * MILLI;
 
-  /** Something that a node published. */
+  /**
+   * An event that a node published.
+   */
   record Seen(double at, String observer, MemberEvent event) {
     @Override
     public String toString() {
@@ -52,7 +56,9 @@ final class SimCluster {
   int tickJitterMillis = 5;
   boolean resets = true;
 
-  /** Whoever tries a port across a cut is refused by a firewall instead of waiting in vain. */
+  /**
+   * If true, connections across a partition are refused instead of timing out.
+   */
   boolean rejects;
 
   long bytes;
@@ -122,7 +128,9 @@ final class SimCluster {
     return node(observer).member(subject).state();
   }
 
-  /** Seconds from a moment until an observer held a subject so; NaN when it never did. */
+  /**
+   * Seconds until the observer gave the subject this state; NaN if it never did.
+   */
   double until(double since, String observer, String subject, MemberState to) {
     return seen.stream()
         .filter(s -> s.at >= since && s.observer.equals(observer))
@@ -201,7 +209,9 @@ final class SimCluster {
           .orElseThrow(() -> new AssertionError(id + " does not know " + subject));
     }
 
-    /** Like kill -9: sockets close, the host lives. */
+    /**
+     * Like kill -9: sockets close, but the host stays up.
+     */
     void kill() {
       up = false;
       life++;
@@ -218,7 +228,9 @@ final class SimCluster {
       }
     }
 
-    /** A firewall on the way ends its connections to all whom it observes there. */
+    /**
+     * Simulates a firewall that resets connections to observed nodes across the partition.
+     */
     void resetAcrossCuts() {
       for (String subject : subjects.keySet()) {
         if (cut.test(id, subject)) {

@@ -10,10 +10,12 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/** Stories of clusters that fell apart, of who is left, and of who comes back late or elsewhere. */
+/**
+ * Tests partitions, their survivors, and nodes that return late or at a new address.
+ */
 final class SplitAndReturnTest {
   /**
-   * REJECT in a firewall reads like a port where nobody listens: it must not kill the larger side.
+   * A firewall REJECT looks like a closed port. The larger side must not be declared dead.
    */
   @Property(tries = 30, shrinking = ShrinkingMode.OFF)
   void shouldNotTakeAFirewallForADeadProcess(
@@ -36,7 +38,9 @@ final class SplitAndReturnTest {
     ClusterScenarioTest.assertAllAlive(cluster);
   }
 
-  /** A pod without a disk on a board without a battery: another address, and a clock far behind. */
+  /**
+   * A node without a disk or clock battery restarts with a new address and a clock far behind.
+   */
   @Property(tries = 10, shrinking = ShrinkingMode.OFF)
   void shouldTakeBackANodeFromElsewhereWhoseClockWentBack(@ForAll long seed) {
     SimCluster cluster = ClusterScenarioTest.warm(seed, 4);
@@ -48,7 +52,9 @@ final class SplitAndReturnTest {
     assertThat(cluster.node("n1").member("n4").node().gossip().host()).isEqualTo("10.0.0.44");
   }
 
-  /** Short beats carry 16 bits of their number: more than half of these are missed here. */
+  /**
+   * Short beats carry a 16-bit sequence number. This gap exceeds half of that range.
+   */
   @Test
   void shouldHearANodeAgainAfterHalfADay() {
     MemberOptions coarse =
@@ -66,7 +72,9 @@ final class SplitAndReturnTest {
     assertThat(cluster.seen).as(cluster::story).hasSize(before);
   }
 
-  /** Two of four stay: neither a stall nor a restart may make one of them ill for ever. */
+  /**
+   * With two of four nodes left, a stall or restart must not leave one permanently impaired.
+   */
   @Property(tries = 15, shrinking = ShrinkingMode.OFF)
   void shouldBeFitAgainWhenHalfOfTheClusterIsGone(@ForAll long seed, @ForAll boolean restarts) {
     SimCluster cluster = ClusterScenarioTest.warm(seed, 4);
@@ -102,7 +110,9 @@ final class SplitAndReturnTest {
     assertThat(cluster.state("n1", "n2")).as(cluster::story).isEqualTo(MemberState.UNREACHABLE);
   }
 
-  /** Whoever hears nobody withdraws its accusations, but has no news of those it accused. */
+  /**
+   * An isolated node withdraws its accusations, but that is no evidence about the accused.
+   */
   @Property(tries = 30, shrinking = ShrinkingMode.OFF)
   void shouldNotTakeBackASuspicionBecauseItIsDeaf(@ForAll long seed) {
     SimCluster cluster = ClusterScenarioTest.warm(seed, 3);

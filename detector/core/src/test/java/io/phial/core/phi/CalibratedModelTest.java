@@ -53,7 +53,7 @@ class CalibratedModelTest {
     long deadline = model.deadlineNanos(state, 0, threshold);
     assertThat(model.phi(state, 0, deadline)).isGreaterThanOrEqualTo(threshold - 1e-9);
     assertThat(model.phi(state, 0, deadline - 2)).isLessThanOrEqualTo(threshold + 1e-9);
-    // A nanosecond is a big step where a millisecond interval has a far tail.
+    // With a 1 ms interval, one nanosecond changes phi noticeably in the far tail.
     double step = model.phi(state, 0, deadline) - model.phi(state, 0, deadline - 2);
     assertThat(model.phi(state, 0, deadline)).isCloseTo(threshold, within(1e-6 + step));
   }
@@ -267,7 +267,7 @@ class CalibratedModelTest {
     assertThat(model.lastArrivalNanos(other, 2)).isEqualTo(clock);
     assertThat(model.intervalNanos(other, 2)).isEqualTo(model.intervalNanos(state, 0));
     assertThat(model.lossRate(other, 2)).isEqualTo(model.lossRate(state, 0));
-    // From the same instant, for a gap's draw follows from its start.
+    // Use the same instant, because a gap's plateau level depends on its start time.
     assertThat(model.restore(other, 2, exported, now)).isTrue();
     for (double silence = 0; silence < 1_000; silence = silence * 1.5 + 0.1) {
       long then = now + (long) (silence * interval);

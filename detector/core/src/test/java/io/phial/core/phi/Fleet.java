@@ -2,7 +2,9 @@ package io.phial.core.phi;
 
 import java.util.SplittableRandom;
 
-/** Living clients of one cohort on one trace; counts how often each threshold is mistaken. */
+/**
+ * Simulates live clients of one cohort on one trace and counts false suspicions per threshold.
+ */
 final class Fleet {
   private final CohortStatistics cohort;
   private final CalibratedModel model;
@@ -75,19 +77,25 @@ final class Fleet {
     }
   }
 
-  /** Counts afresh from here. */
+  /**
+   * Resets the counts.
+   */
   void forget() {
     java.util.Arrays.fill(mistakes, 0);
     beats = 0;
     detectionNanosSum = 0;
   }
 
-  /** How often the cohort found its past contradicted. */
+  /**
+   * Returns how often the cohort detected a change.
+   */
   long alarms() {
     return cohort.alarms();
   }
 
-  /** Observed mistakes as a phi: -log10 of their share. */
+  /**
+   * Returns -log10 of the observed false suspicion rate.
+   */
   double observed(int threshold) {
     return -Math.log10(Math.max(1, mistakes[threshold]) / (double) beats);
   }

@@ -10,7 +10,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** An interval that changes without a word is found out, and nothing else is taken for it. */
+/**
+ * Unannounced interval changes are detected without false positives.
+ */
 class IntervalChangeDetectorTest {
   private final PhiOptions options = PhiOptions.defaults();
   private final CalibratedModel model = new CalibratedModel(options, new CohortStatistics(options));
@@ -24,7 +26,9 @@ class IntervalChangeDetectorTest {
     }
   }
 
-  /** Returns true when the beat was mistaken. */
+  /**
+   * Returns true if the beat ended a false suspicion.
+   */
   private boolean arrive(long at, int step) {
     now = at;
     boolean suspected = model.deadlineNanos(state, 0, options.learnPhi()) - now <= 0;

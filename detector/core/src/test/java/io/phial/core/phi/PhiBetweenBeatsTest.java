@@ -18,7 +18,9 @@ class PhiBetweenBeatsTest {
   private final CalibratedModel model = new CalibratedModel(options, cohort);
   private final long[] state = new long[ArrivalModel.WORDS];
 
-  /** A client that loses one beat in ten, else beats in time to some milliseconds. */
+  /**
+   * Simulates a client with 10 % loss and a few milliseconds of jitter.
+   */
   private long losing(double lateMillis) {
     SplittableRandom random = new SplittableRandom(5);
     model.start(state, 0, SECOND, 0);
@@ -35,7 +37,9 @@ class PhiBetweenBeatsTest {
     return now;
   }
 
-  /** Deadlines after so many gaps that differ in their start only, in intervals. */
+  /**
+   * Returns the deadlines, in intervals, of gaps that differ only in their start time.
+   */
   private double[] deadlines(long from, double threshold) {
     double[] deadlines = new double[GAPS];
     for (int n = 0; n < GAPS; n++) {

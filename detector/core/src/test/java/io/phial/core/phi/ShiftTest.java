@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** What a cohort does when its network becomes another one, and when nothing of it changed. */
+/**
+ * Tests how a cohort behaves on a changing network and on a stable one.
+ */
 class ShiftTest {
   private static final double PHI = 3;
   private static final int CLIENTS = 100;
@@ -25,7 +27,7 @@ class ShiftTest {
     trace[0] = MOBILE;
     fleet.forget();
     fleet.run(100, 0);
-    // The hundred beats after the shift: within ten times what phi promises.
+    // In the 100 beats after the shift, false suspicions stay within ten times the expected rate.
     assertThat(fleet.observed(0)).isGreaterThan(PHI - 1);
     assertThat(fleet.alarms()).isPositive();
     fleet.forget();

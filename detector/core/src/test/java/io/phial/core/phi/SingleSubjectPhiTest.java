@@ -74,7 +74,9 @@ class SingleSubjectPhiTest {
     }
   }
 
-  /** What it keeps at hand must make no difference: the model here takes each beat in full. */
+  /**
+   * The fast paths must match a model that processes every beat in full.
+   */
   @Test
   void shouldSayWhatItsModelSays() {
     PhiOptions options = PhiOptions.defaults();

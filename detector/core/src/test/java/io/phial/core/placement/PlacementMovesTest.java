@@ -17,9 +17,13 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/** What may move when a node comes, goes or gives its slots up. */
+/**
+ * Tests which slots may move when a node joins, leaves or gives up slots.
+ */
 final class PlacementMovesTest {
-  /** Nodes with names by chance, so that no lucky set of names is tested. */
+  /**
+   * Uses random node names, so that the tests do not depend on lucky hashes.
+   */
   private static List<NodeInfo> named(Random random, int count) {
     Set<String> names = new HashSet<>();
     while (names.size() < count) {
@@ -60,7 +64,7 @@ final class PlacementMovesTest {
     Random random = new Random(seed);
     List<NodeInfo> all = named(random, size + 2);
     View before = Placement.compute(all.subList(0, size), null);
-    // The first one goes and the last two come.
+    // The first node leaves and the last two join.
     View after = Placement.compute(all.subList(1, size + 2), before);
     Set<String> changed = Set.of(all.get(0).id(), all.get(size).id(), all.get(size + 1).id());
     assertThat(moved(before, after))
@@ -128,7 +132,7 @@ final class PlacementMovesTest {
   void shouldRefuseAGiverOutsideTheViewAndNoHeirs() {
     View view = Placement.compute(Nodes.alike(2), null);
     assertThatThrownBy(() -> Placement.giveUp(view, "n7", 0, Set.of("n1")))
-        .hasMessage("node must be in the view and keep 0 to 4096, was n7 0");
+        .hasMessage("node must be in the view and keep must be 0 to 4096, was n7 0");
     assertThatThrownBy(() -> Placement.giveUp(view, "n0", 0, Set.of("n0", "n7")))
         .hasMessageStartingWith("heirs must be nodes of the view");
   }

@@ -112,7 +112,7 @@ final class PlacementTest {
         .hasMessage("nodes must be 1 to 1024, was 0");
     assertThatThrownBy(
             () -> Placement.compute(List.of(Nodes.node("a", 1), Nodes.node("a", 1)), null))
-        .hasMessage("node ids must differ, was twice a");
+        .hasMessage("duplicate node id a");
     assertThatThrownBy(() -> Placement.compute(List.of(Nodes.node("a", 0)), null))
         .hasMessage("capacity must be 1 to 1000, was 0");
   }

@@ -13,9 +13,13 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/** What the zones of nodes mean for their slots. */
+/**
+ * Tests how zones affect slot placement.
+ */
 final class PlacementZonesTest {
-  /** Nodes with names by chance, one after the other in each of the zones. */
+  /**
+   * Creates randomly named nodes and assigns them to zones in turn.
+   */
   private static List<NodeInfo> zoned(long seed, int zones, int perZone) {
     Random random = new Random(seed);
     List<NodeInfo> nodes = new ArrayList<>();

@@ -40,7 +40,7 @@ class ClientRecordCodecTest {
           .isInstanceOf(MalformedRecordException.class);
     }
     assertThatThrownBy(() -> ClientRecordCodec.decode(Arrays.copyOf(bytes, bytes.length + 1)))
-        .hasMessage("malformed client record: 1 bytes too many");
+        .hasMessage("malformed client record: 1 trailing bytes");
   }
 
   @Property(tries = 1_000)

@@ -48,17 +48,17 @@ class CommonCauseDetectorTest {
     long start = f.now;
     beats(10, n -> n % 2 == 0);
     assertThat(published(SUSPECT, start, start + 3 * SECOND)).isEqualTo(CLIENTS / 2);
-    // 1 % of what lives in a second: some ten.
+    // The limit is 1 % of the live clients per second, about ten.
     assertThat(published(DEAD, start, start + 10 * SECOND)).isBetween(20L, 100L);
     assertThat(f.shard.commonCauses()).isEqualTo(1);
     assertThat(f.shard.deadHeldBack()).isPositive();
     assertThat(f.last().reason())
         .matches(
-            ".*; a common cause is likely: \\d+ of \\d+ of its kind are silent, so DEAD is given to"
-                + " (9|10) a second at most");
+            ".*; a common cause is likely: \\d+ of \\d+ clients with the same profile and transport"
+                + " are silent, so DEAD verdicts are limited to (9|10) per second");
     for (int row : rows) {
       if (f.shard.verdict(row) == SUSPECT) {
-        assertThat(f.shard.snapshot(row, f.now).reason()).contains("of its kind are silent");
+        assertThat(f.shard.snapshot(row, f.now).reason()).contains("same profile and transport are silent");
       }
     }
   }
@@ -133,7 +133,7 @@ class CommonCauseDetectorTest {
       f.shard.onClosed(rows[n], f.now);
     }
     assertThat(f.shard.count(SUSPECT)).isEqualTo(50);
-    // One alone would be DEAD after three seconds.
+    // A single client would be DEAD after three seconds.
     halfBeats(14, n -> n >= 50);
     assertThat(f.shard.count(DEAD)).isZero();
     halfBeats(5, n -> n < 45 || n >= 50);

@@ -8,13 +8,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A verdict comes when it is due, also where a beat made it due sooner than it was. */
+/**
+ * Verdicts come on time, even if a beat moved the deadline earlier.
+ */
 class DeadlineTest {
   private static final long TICK = ShardFixture.OPTIONS.tickNanos();
 
   private ShardFixture f = new ShardFixture();
 
-  /** How much later than foretold after its last beat a client is suspected. */
+  /**
+   * Returns how long after its predicted deadline a client becomes SUSPECT.
+   */
   private long lateNanos(int row) {
     int before = f.changes.size();
     long due = f.now + f.shard.snapshot(row, f.now).suspectInNanos();
@@ -35,7 +39,7 @@ class DeadlineTest {
   }
 
   /**
-   * One lost beat is much for a young client: each further one shortens the silence it may keep.
+   * One loss weighs heavily on a new client, so each later beat shortens the tolerated silence.
    */
   @Test
   void shouldSuspectInTimeWhateverTheBeatsTaught() {

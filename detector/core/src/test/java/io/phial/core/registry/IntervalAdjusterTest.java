@@ -12,7 +12,9 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 import org.junit.jupiter.api.Test;
 
-/** A client that follows what acknowledgements tell, over a path that loses both. */
+/**
+ * Tests a client that accepts interval changes, on a path that loses beats and replies.
+ */
 class IntervalAdjusterTest {
   private static final Profile SERVICE =
       new Profile("s", SECOND / 10, 20 * SECOND, 6 * SECOND, 4, 8, 4, SECOND, 0, 64, 1, List.of());
@@ -32,7 +34,9 @@ class IntervalAdjusterTest {
     row = f.register(spec);
   }
 
-  /** Beats for this long, at the interval last told. */
+  /**
+   * Sends beats for this long at the last requested interval.
+   */
   private void beat(long nanos, double loss) {
     beat(nanos, loss, loss);
   }
@@ -51,7 +55,7 @@ class IntervalAdjusterTest {
       mailbox = f.shard.pacing().toTellMillis(row);
       if (told > 0 && random.nextDouble() >= ackLoss && told * MILLI != intervalNanos) {
         intervalNanos = told * MILLI;
-        // The new interval begins after a random part of it.
+        // The first beat at the new interval has a random phase.
         f.pass(random.nextLong(intervalNanos));
         sequence = sequence + 1 & 0xFFFF;
         f.shard.onBeat(row, sequence, f.now);
@@ -102,7 +106,7 @@ class IntervalAdjusterTest {
     beat(60 * SECOND, 0);
     assertThat(intervalNanos).isEqualTo(2 * SECOND);
     assertThat(f.shard.snapshot(row, f.now).intervalReason())
-        .isEqualTo("profile s: 1 s for DEAD within 6 s, x 2 for the load of the node");
+        .isEqualTo("profile s: 1 s for DEAD within 6 s, x 2 for node overload");
   }
 
   @Test
@@ -155,7 +159,9 @@ class IntervalAdjusterTest {
     assertThat(f.shard.record(row, "n1", f.now, 0).spec().intervalNanos()).isEqualTo(16 * SECOND);
   }
 
-  /** It sends events between its beats, and never shows that it follows. */
+  /**
+   * The client sends events between beats, so it never appears to adopt the new interval.
+   */
   @Test
   void shouldNotJudgeByTheIntervalOfAnOverloadThatIsOver() {
     register(FOLLOWS);
@@ -187,7 +193,7 @@ class IntervalAdjusterTest {
   void shouldTellTheLimitOfWhoKeepsWhatItDeclares() {
     register(new IntervalPreferences(false, false, 0, false, 240));
     assertThat(f.shard.snapshot(row, f.now).intervalReason())
-        .isEqualTo("declared by the client, cut off after 240 s idle");
+        .isEqualTo("declared by the client, NAT timeout 240 s");
   }
 
   @Property(tries = 500)

@@ -14,7 +14,9 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
-/** A client that promised to be heard once in an interval may be heard as often as it likes. */
+/**
+ * A keep-alive is an upper bound: the client may send as often as it likes.
+ */
 class KeepAliveTest {
   private static final long KEEP_ALIVE = 60 * SECOND;
 

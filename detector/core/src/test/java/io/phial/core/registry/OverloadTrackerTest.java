@@ -50,10 +50,14 @@ class OverloadTrackerTest {
     assertThat(changes).isEqualTo(1);
   }
 
-  /** A client of a fleet: when it beats next, and how often. */
+  /**
+   * A simulated client with its next beat time and interval.
+   */
   private record Beater(int row, int sequence, long nextNanos, long intervalNanos) {}
 
-  /** The most steps within an hour for a fleet that needs one, and the share busy at its end. */
+  /**
+   * Returns the peak level and final utilisation over an hour, for a fleet that needs one step.
+   */
   private double[] mostSteps(int loadPriority, boolean waits) {
     Profile profile =
         new Profile(
@@ -76,7 +80,7 @@ class OverloadTrackerTest {
         long told = f.shard.pacing().toTellMillis(next.row) * MILLI;
         boolean isNew = told > 0 && told != next.intervalNanos;
         long interval = isNew ? told : next.intervalNanos;
-        // The new interval begins after a random part of it.
+        // The first beat at the new interval has a random phase.
         long at = next.nextNanos + (isNew ? random.nextLong(interval) : interval);
         fleet.add(new Beater(next.row, next.sequence + 1, at, interval));
         beats++;

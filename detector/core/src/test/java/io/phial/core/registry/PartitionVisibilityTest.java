@@ -9,7 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** What a shard says of its clients while nodes are out of reach. */
+/**
+ * Tests a shard's verdicts while other nodes are unreachable.
+ */
 class PartitionVisibilityTest {
   private static final long SETTLE = 10 * SECOND;
 
@@ -27,9 +29,9 @@ class PartitionVisibilityTest {
     f.shard.onCut(f.now + SECOND / 2);
     f.pass(60 * SECOND);
     assertThat(f.last().to()).isEqualTo(DEAD);
-    assertThat(f.last().reason()).contains("out of sight");
+    assertThat(f.last().reason()).contains("possible partition");
     assertThat(f.shard.isOutOfSight(row)).isTrue();
-    assertThat(f.shard.snapshot(row, f.now).reason()).contains("out of sight");
+    assertThat(f.shard.snapshot(row, f.now).reason()).contains("possible partition");
   }
 
   @Test
@@ -42,7 +44,7 @@ class PartitionVisibilityTest {
     f.pass(20 * SECOND);
     assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT, DEAD);
     assertThat(f.last().atNanos() - last).isLessThan(10 * SECOND);
-    assertThat(f.last().reason()).doesNotContain("out of sight");
+    assertThat(f.last().reason()).doesNotContain("possible partition");
   }
 
   @Test
@@ -69,7 +71,7 @@ class PartitionVisibilityTest {
     assertThat(f.last().to()).isEqualTo(DEAD);
     assertThat(f.last().atNanos() - mended).isBetween(SETTLE + 4 * SECOND, SETTLE + 15 * SECOND);
     assertThat(f.shard.isOutOfSight(row)).isFalse();
-    assertThat(f.last().reason()).doesNotContain("out of sight");
+    assertThat(f.last().reason()).doesNotContain("possible partition");
   }
 
   @Test

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Beats that somebody recorded and sends again, and what living clients do that looks alike. */
+/**
+ * Tests replayed beats and legitimate client behaviour that resembles them.
+ */
 class ReplayTest {
   private final ShardFixture f = new ShardFixture();
   private final int row = f.register(ShardFixture.udp("a", 77));

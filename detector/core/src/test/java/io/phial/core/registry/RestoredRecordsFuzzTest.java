@@ -7,11 +7,13 @@ import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** A record that can be read can be lived with, whatever its estimate says. */
+/**
+ * Any record that decodes is safe to restore, whatever its estimate contains.
+ */
 class RestoredRecordsFuzzTest {
   private static final long SECOND = 1_000_000_000L;
 
-  // One for all tries: to make one costs far more than to restore a record.
+  // Shared by all tries, because creating a shard costs far more than restoring a record.
   private final Shard shard = new Shard(ShardOptions.defaults(), (row, change) -> {}, SECOND);
   private final byte[] valid = valid();
 

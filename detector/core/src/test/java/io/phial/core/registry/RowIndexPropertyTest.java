@@ -44,7 +44,7 @@ class RowIndexPropertyTest {
       @ForAll @IntRange(min = 10, max = 8_000) int size,
       @ForAll @IntRange(min = 3, max = 32) int hashBits) {
     SplittableRandom random = new SplittableRandom(seed);
-    // Few bits only with few keys: with all hashes alike every operation takes linear time.
+    // Use short hashes only for small sizes, because collisions make operations linear.
     int bits = size > 2_000 ? Math.max(12, hashBits) : hashBits;
     Keys keys = new Keys(bits, random.nextInt(33 - bits));
     RowIndex index = new RowIndex(keys);

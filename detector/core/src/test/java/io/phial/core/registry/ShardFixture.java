@@ -3,7 +3,9 @@ package io.phial.core.registry;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A shard whose time the test moves and whose changes are a list. */
+/**
+ * A shard with a manual clock that records its verdict changes.
+ */
 final class ShardFixture {
   static final long MILLI = 1_000_000L;
   static final long SECOND = 1_000 * MILLI;
@@ -58,12 +60,16 @@ final class ShardFixture {
     }
   }
 
-  /** Time passes in which the shard itself stands still. */
+  /**
+   * Advances time without ticks, as in a stall.
+   */
   void stall(long nanos) {
     now += nanos;
   }
 
-  /** Regular beats, without sequence numbers from -1 on; returns the next number. */
+  /**
+   * Sends regular beats and returns the next sequence number. Pass -1 to send no numbers.
+   */
   int beat(int row, int sequence, int count, long interval) {
     for (int n = 0; n < count; n++) {
       pass(interval);

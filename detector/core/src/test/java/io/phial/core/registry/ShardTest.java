@@ -65,7 +65,7 @@ class ShardTest {
     f.shard.onBeat(row, sequence, f.now);
     assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT, ALIVE);
     assertThat(f.last().reason())
-        .isEqualTo("beats again after 3.90 s as SUSPECT at a 1 s interval");
+        .isEqualTo("beats resumed after 3.90 s of silence (was SUSPECT) at a 1 s interval");
   }
 
   @Test
@@ -147,7 +147,7 @@ class ShardTest {
     f.shard.onGone(row, "again", f.now);
     assertThat(f.verdicts("tcp:1")).containsExactly(ALIVE, DEAD);
     assertThat(f.last().evidence()).isEqualTo(Evidence.REPORTED);
-    assertThat(f.last().reason()).endsWith("says who beats for it: process 7 is gone");
+    assertThat(f.last().reason()).endsWith("its agent reports that the process is gone: process 7 is gone");
   }
 
   @Test
@@ -220,7 +220,7 @@ class ShardTest {
       g.pass(500 * MILLI);
       g.stall(stall);
       if (stall > 5 * SECOND) {
-        g.shard.onTick(g.now); // the tick may come before what waited in the sockets
+        g.shard.onTick(g.now); // the tick may run before queued beats are read
       }
       for (long queued = 0; queued < stall / SECOND; queued++) {
         g.shard.onBeat(row, sequence++, g.now);
@@ -360,7 +360,7 @@ class ShardTest {
     assertThat(f.shard.snapshot(a, f.now).beats()).isEqualTo(1);
     assertThat(f.shard.snapshot(b, f.now).silenceNanos()).isZero();
     assertThatThrownBy(() -> f.shard.onBeats(new int[] {a, 7}, new int[] {2, 1}, 2, f.now))
-        .hasMessage("rows must be in use, of 2 were 1");
+        .hasMessage("all rows must be in use: requested 2, in use 1");
     assertThat(f.shard.snapshot(a, f.now).beats()).isEqualTo(1);
   }
 
@@ -442,7 +442,7 @@ class ShardTest {
     int sequence = f.beat(row, 1, 2_000, SECOND);
     long before = threads.getCurrentThreadAllocatedBytes();
     f.beat(row, sequence, 1_000, SECOND);
-    // Not zero: the counter's own objects, and code that is not compiled yet.
+    // Allow for allocations by the measurement itself and by code not yet JIT-compiled.
     assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(8_000);
   }
 }

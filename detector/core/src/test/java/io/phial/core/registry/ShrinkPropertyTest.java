@@ -12,7 +12,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/** Growing and shrinking through many pages, against plain maps and lists. */
+/**
+ * Grows and shrinks the table by many pages and compares it with plain collections.
+ */
 class ShrinkPropertyTest {
   private static final int CLIENTS = 30_000;
 
@@ -78,7 +80,9 @@ class ShrinkPropertyTest {
     assertThat(left).isEqualTo(retiredIds);
   }
 
-  /** Fires in the order of a sorted list, from whatever rows the clients were moved to. */
+  /**
+   * Checks that deadlines fire in order, even for moved rows.
+   */
   private void checkWheel() {
     long[] last = {0};
     int[] fired = {0};
@@ -120,7 +124,7 @@ class ShrinkPropertyTest {
       t.table.compact(t::moved);
     }
     t.check();
-    // Within twice what is left, and some pages.
+    // At most twice the remaining data, plus a few pages.
     long pages = 3 * 64L * RowStorage.PAGE_ROWS + 4 * 65_536;
     assertThat(t.table.bytesHeld())
         .isLessThanOrEqualTo((long) (2.2 * full * t.sessions.size() / CLIENTS) + pages);
@@ -141,7 +145,9 @@ class ShrinkPropertyTest {
     check();
   }
 
-  /** Ids that come and go while a few stay in every page of ids. */
+  /**
+   * Churns ids while a few long-lived ones remain in every page.
+   */
   @Test
   void shouldCompactIdsUnderChurn() {
     for (int n = 0; n < 200_000; n++) {

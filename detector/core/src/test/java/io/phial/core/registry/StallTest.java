@@ -9,7 +9,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** The shard's loop stands still for 1 to 30 s while its clients go on beating. */
+/**
+ * Stalls the shard's event loop for 1 to 30 s while its clients keep beating.
+ */
 class StallTest {
   private static final int CLIENTS = 40;
 
@@ -44,7 +46,9 @@ class StallTest {
     }
   }
 
-  /** All that waited is read before, between or after the first two ticks. */
+  /**
+   * Queued beats are read before, between or after the first two ticks.
+   */
   @Property(tries = 60)
   void shouldGiveNoVerdictFromAStallWhoseBeatsWaited(
       @ForAll long seed,
@@ -53,7 +57,9 @@ class StallTest {
     new StallTest().stall(seed, stallMillis, ticksFirst, true);
   }
 
-  /** The sockets were full: whatever was sent meanwhile is gone. */
+  /**
+   * The socket buffers were full, so all beats sent during the stall are lost.
+   */
   @Property(tries = 60)
   void shouldGiveNoVerdictFromAStallWhoseBeatsWereLost(
       @ForAll long seed,
@@ -89,7 +95,9 @@ class StallTest {
     assertThat(one[0]).isZero();
   }
 
-  /** A client that died in the stall is found out one interval later at most. */
+  /**
+   * A client that died during the stall is detected at most one interval late.
+   */
   @Property(tries = 20)
   void shouldStillFindWhoDiedMeanwhile(
       @ForAll long seed, @ForAll @IntRange(min = 1_000, max = 30_000) int stallMillis) {

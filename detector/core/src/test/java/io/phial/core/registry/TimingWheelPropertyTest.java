@@ -12,7 +12,9 @@ import net.jqwik.api.constraints.LongRange;
 class TimingWheelPropertyTest {
   private static final long TICK = 10;
 
-  /** The wheel against a sorted map: everything fires once, on its tick, whatever was moved. */
+  /**
+   * Compares the wheel with a sorted map: every deadline fires once, on time, even if moved.
+   */
   @Property(tries = 200)
   void shouldFireAsASortedListWould(
       @ForAll long seed, @ForAll long start, @ForAll @LongRange(min = 1, max = 30) long scaleBits) {
@@ -32,7 +34,7 @@ class TimingWheelPropertyTest {
         wheel.remove(row);
         armed.remove(row);
       } else if (before != null && deadline - before > 0) {
-        table.deadline(row, deadline); // lazily: the wheel is not told
+        table.deadline(row, deadline); // postponed without rescheduling
         armed.put(row, deadline);
       } else {
         table.deadline(row, deadline);

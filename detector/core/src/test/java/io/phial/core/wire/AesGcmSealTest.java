@@ -74,7 +74,7 @@ final class AesGcmSealTest {
 
   @Test
   void shouldSealTheClusterLabelIn() {
-    // Same fence, other label: the tag must tell.
+    // Same fence, different label: the authentication tag must catch this.
     AesGcmSeal other = new AesGcmSeal("other", OLD, () -> 7, new ReplayGuard());
     byte[] bytes = encode(new FrameCodec("test", other), LEAVE);
     assertThat(kind(codec(OLD), bytes)).isEqualTo(Kind.WRONG_KEY);
@@ -131,7 +131,7 @@ final class AesGcmSealTest {
       FrameCodec writer =
           new FrameCodec("test", new AesGcmSeal("test", OLD, salts, new ReplayGuard()));
       for (int i = 0; i < 1000; i++) {
-        // Salt and counter are the nonce; both are in clear right after header and key id.
+        // Salt and counter form the nonce. They follow the header and key id unencrypted.
         byte[] clear = Arrays.copyOfRange(encode(writer, LEAVE), 4, i < 128 ? 13 : 14);
         assertThat(nonces.add(Arrays.toString(clear))).isTrue();
       }
@@ -197,7 +197,9 @@ final class AesGcmSealTest {
     return Arrays.copyOf(out.array(), length);
   }
 
-  /** Null when it was taken. */
+  /**
+   * Returns why the frame was rejected, or null if it was accepted.
+   */
   private static Kind kind(FrameCodec codec, byte[] bytes) {
     try {
       codec.decode(ByteBuffer.wrap(bytes));

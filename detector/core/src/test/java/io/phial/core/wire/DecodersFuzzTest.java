@@ -9,7 +9,9 @@ import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Whatever arrives is read or refused as declared, and no length is believed unchecked. */
+/**
+ * Decoders accept input or throw a declared exception, and never trust a length field.
+ */
 class DecodersFuzzTest {
   private static final FrameCodec PLAIN = new FrameCodec("fuzz");
   private static final SessionKey KEY = SessionMasterSecret.of(new byte[16]).keyOf(0x12345678);
@@ -20,7 +22,9 @@ class DecodersFuzzTest {
     return Arrays.copyOf(out.array(), out.position());
   }
 
-  /** Behind the seal, where only another node can reach: its defect must not spread. */
+  /**
+   * Fuzzes authenticated content: a bug in one node must not break the others.
+   */
   @Property(tries = 20_000)
   void shouldReadFramesOfNodesOrRefuseThem(@ForAll long seed) {
     RandomFrames frames = new RandomFrames(seed);
@@ -59,7 +63,9 @@ class DecodersFuzzTest {
     return new FrameCodec("fuzz", new AesGcmSeal("fuzz", ring, () -> salt, new ReplayGuard()));
   }
 
-  /** From files and from what people and other nodes write. */
+  /**
+   * Fuzzes input from files, users and other nodes.
+   */
   @Property(tries = 10_000)
   void shouldReadKeysAndAddressesOrRefuseThem(@ForAll long seed) {
     List<byte[]> valid = new ArrayList<>();

@@ -48,7 +48,7 @@ final class FrameCodecTest {
 
   @Property(tries = 2000)
   void shouldThrowNothingElseOnRandomBodies(@ForAll long seed) {
-    // An open seal lets random bodies reach the readers behind it.
+    // Skip authentication so that random bodies reach the decoders.
     FrameCodec open = new FrameCodec("test", new OpenSeal());
     Random random = new Random(seed);
     byte[] bytes = new byte[6 + random.nextInt(200)];
@@ -142,7 +142,9 @@ final class FrameCodecTest {
     }
   }
 
-  /** Lets everything pass; four bytes of nothing as its tag. */
+  /**
+   * Accepts everything and uses a dummy four-byte tag.
+   */
   private static final class OpenSeal implements FrameSeal {
     @Override
     public int kind() {

@@ -17,9 +17,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every frame of every version, to the byte. A file here never changes once a release wrote that
- * version: a later version gets files of its own, and must still read these. For a new type of
- * frame add one to {@link #frames} at the end; the failure then shows the line that is missing.
+ * Pins the exact bytes of every frame in every version. Never change a released version's file. A new version gets its own files and must still read the old ones. For a new frame type, append an example to {@link #frames}; the failure then prints the missing line.
  */
 final class GoldenFramesTest {
   private static final HexFormat HEX = HexFormat.of();
@@ -100,7 +98,9 @@ final class GoldenFramesTest {
     }
   }
 
-  /** Lines of a name and hexadecimal digits; what follows a # is for people. */
+  /**
+   * Reads lines of a name and hex digits; # starts a comment.
+   */
   private static Map<String, byte[]> read(String file) throws IOException {
     Map<String, byte[]> frames = new LinkedHashMap<>();
     try (InputStream in = GoldenFramesTest.class.getResourceAsStream("frames-" + file + ".hex")) {

@@ -32,7 +32,9 @@ final class GossipRefusalReplyTest {
     assertThat(GossipRefusalReply.decode(new byte[0])).isNull();
   }
 
-  /** Two nodes must not refuse each other's refusals for ever: no codec takes one for a frame. */
+  /**
+   * A refusal must not decode as a frame, or two nodes could refuse each other forever.
+   */
   @Test
   void shouldBeNoFrame() {
     FrameCodec codec = new FrameCodec("phial");

@@ -14,7 +14,9 @@ import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
 
 class LineParserTest {
-  /** Answers as a node does, and notes the calls. */
+  /**
+   * Responds like a node and records the calls.
+   */
   private static final class Recorder implements LineParserListener {
     final StringBuilder answers = new StringBuilder();
     final List<String> calls = new ArrayList<>();
@@ -240,7 +242,8 @@ class LineParserTest {
 
     assertThat(cut.answers.toString()).isEqualTo(whole.answers.toString());
     List<String> calls = new ArrayList<>(cut.calls);
-    // The one allowance: a bare beat ahead of the line that its word turns out to begin.
+    // One difference is allowed: an extra bare beat for a keyword that turns out to start a longer
+    // line.
     for (int i = calls.size() - 2; i >= 0; i--) {
       if (calls.get(i).equals("beat") && calls.get(i + 1).startsWith("HEARTBEAT ")) {
         calls.remove(i);

@@ -5,7 +5,9 @@ import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Any valid frame, from a seed. */
+/**
+ * Generates valid frames from a seed.
+ */
 final class RandomFrames {
   private static final String ID =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";

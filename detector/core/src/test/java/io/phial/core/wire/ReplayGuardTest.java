@@ -10,7 +10,9 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
 final class ReplayGuardTest {
-  /** Against a plain set of what was seen. */
+  /**
+   * Compares the guard with a plain set of seen counters.
+   */
   @Property(tries = 200)
   void shouldTakeEachCounterOnceInAnyOrder(@ForAll long seed) {
     Random random = new Random(seed);
@@ -40,7 +42,7 @@ final class ReplayGuardTest {
     for (long life = 0; life < ReplayGuard.LIVES_MAX + 5; life++) {
       assertThat(guard.isNew(life, 3)).isTrue();
       guard.see(life, 3);
-      // The first one speaks on and must not be the one that is forgotten.
+      // The first sender stays active and must not be evicted.
       guard.see(0, 4 + life);
     }
     assertThat(guard.lives()).isEqualTo(ReplayGuard.LIVES_MAX);
