@@ -6,21 +6,15 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares rosters with a random node now and then, by a digest; only those that differ are
- * exchanged in full (Demers et al. 1987, anti-entropy by push and pull).
- *
- * <p>Rumours reach nearly everybody; this reaches the rest. Whoever learned something by an
- * exchange was behind and is likely to be still, so it compares again soon, a few times, at a pace
- * that the size of the roster allows. Thus a hundred nodes that start at once, or two sides of a
- * partition that healed, agree within seconds, while a calm cluster compares twice a minute.
+ * Periodically compares roster digests with a random node and exchanges the full rosters if they differ (push-pull anti-entropy, Demers et al. 1987). <p>This catches the few nodes that rumours miss. A node that learns something from an exchange is probably still behind, so it runs a few quick rounds, paced by the roster size. As a result, nodes converge within seconds after a mass start or a healed partition, while a stable cluster compares only about twice a minute.
  */
 final class AntiEntropy {
   private static final int QUICK_ROUNDS = 3;
 
-  /** A row on the wire, about. */
+  /** Approximate encoded size of a roster entry. */
   static final int ROW_BYTES = 40;
 
-  /** What quick rounds may cost, at most two rosters each. */
+  /** Bandwidth budget for quick rounds. Each round transfers at most two rosters. */
   private static final int QUICK_BYTES_PER_SECOND = 2_048;
 
   private final MemberOptions options;
@@ -44,17 +38,17 @@ final class AntiEntropy {
     dueNanos = nowNanos + 5 * options.intervalNanos() + random.nextLong(options.syncNanos() / 8);
   }
 
-  /** Whatever this node missed while it was ill, it need not wait for. */
+  /** Brings the next round forward, to catch up after this node was impaired. */
   void hurry(long nowNanos) {
     dueNanos = nowNanos + random.nextLong(2 * options.intervalNanos());
   }
 
-  /** What tells whether rows taken in between brought anything new. */
+  /** Returns a digest to pass to {@link #onStates} after merging entries. */
   long digest() {
     return roster.digest(0);
   }
 
-  /** Rows were taken in; the digest from before them. */
+  /** Schedules quick rounds if merged entries changed the digest from {@code before}. */
   void onStates(long before, long nowNanos) {
     if (before == digest()) {
       return;
@@ -83,7 +77,7 @@ final class AntiEntropy {
     }
   }
 
-  /** Rosters that differ are exchanged in full, once a second at most. */
+  /** Exchanges full rosters if the digests differ, at most once every two intervals. */
   void onDigest(RosterEntry peer, long digest, long nowNanos) {
     boolean due = nowNanos - exchangedNanos >= 2 * options.intervalNanos();
     if (due && digest != roster.digest(gossipSender.incarnation())) {
@@ -98,7 +92,7 @@ final class AntiEntropy {
     return Math.min(options.syncNanos(), Math.max(4 * options.intervalNanos(), afford));
   }
 
-  /** Up to an eighth more or less, so that nodes do not fall into step. */
+  /** Adds jitter of up to an eighth either way, so that nodes do not synchronise. */
   private long spread(long nanos) {
     return nanos - nanos / 8 + random.nextLong(nanos / 4);
   }

@@ -12,16 +12,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** How this node speaks: its own identity, its rumours, and to whom they go. */
+/** Holds this node's identity and pending rumours, and sends them to other nodes. */
 final class GossipSender {
   private static final int PIGGYBACK_BYTES_MAX = 400;
 
-  /** Rows of one frame over a connection: far below its limit whatever the names. */
+  /** Roster entries per TCP frame. Stays well below the size limit even with the longest names. */
   private static final int STREAM_ROWS_MAX = 600;
 
   /**
-   * What those who join get of a long roster over connections, at once and a second: when hundreds
-   * start together, each would get hundreds of rows. The others compare rosters soon.
+   * Burst limit for rosters sent to joining nodes over TCP. Without it, hundreds of nodes starting together would each get hundreds of entries. Anti-entropy soon fills the gaps.
    */
   private static final int JOINED_BYTES_MAX = 32_768;
 
@@ -80,20 +79,20 @@ final class GossipSender {
     return new Rumour.Alive(self, birth, incarnation);
   }
 
-  /** Returns after something was said of this node: what was said is void from now on. */
+  /** Refutes a rumour about this node by moving to a higher incarnation. */
   void outlive(long told, boolean ofAnotherLife) {
     incarnation = Math.max(incarnation + 1, told + 1);
     if (ofAnotherLife) {
       birth = incarnation;
     }
-    // Nobody knows the new life by its short name.
+    // Peers do not know the new incarnation's short name yet.
     for (PeerObservation watch : roster.watches()) {
       watch.acquainted = false;
       watch.introducedSequence = -1;
     }
   }
 
-  /** Tells those whom a mere accusation concerns: the observers, and slowly the others. */
+  /** Sends a rumour directly to this node's observers. Other nodes get it with later beats. */
   void tellObservers(Rumour rumour) {
     rumours.add(rumour, roster.expected(), MemberOptions.MENTION_FACTOR);
     for (RosterEntry observer : roster.observersOf(roster.self())) {
@@ -101,7 +100,7 @@ final class GossipSender {
     }
   }
 
-  /** Passes on what is no news to most: beats carry it, a few times. */
+  /** Queues a rumour that concerns few nodes, to piggyback on beats. */
   void mention(Rumour rumour) {
     rumours.add(rumour, roster.expected(), MemberOptions.MENTION_FACTOR);
   }
@@ -114,18 +113,20 @@ final class GossipSender {
     send(to, new Frame.Gossip(speaker(), health, List.of(what)));
   }
 
-  /** Tells everyone, in large clusters with the help of those told first. */
+  /** Broadcasts a rumour. In large clusters, the first recipients relay it. */
   void tellAll(Rumour rumour) {
     rumours.add(rumour, roster.expected());
     broadcast.add(rumour);
   }
 
-  /** Passes on what was heard: beats carry it. */
+  /** Queues a received rumour to piggyback on beats. */
   void passOn(Rumour rumour) {
     rumours.add(rumour, roster.expected());
   }
 
-  /** Passes on what was heard at once; in small clusters its author has told everybody. */
+  /**
+   * Relays an urgent rumour. Small clusters skip the broadcast, because the origin has already sent it to every node.
+   */
   void hurryOn(Rumour rumour) {
     rumours.add(rumour, roster.expected());
     if (!broadcast.isDirect()) {
@@ -133,7 +134,7 @@ final class GossipSender {
     }
   }
 
-  /** Sends what is to be told at once; call at the end of every input. */
+  /** Sends pending urgent rumours. Call after handling each input. */
   void flush(long nowNanos) {
     broadcast.flush(nowNanos);
   }
@@ -151,12 +152,14 @@ final class GossipSender {
         self, birth, incarnation, GossipedNodeState.ALIVE, AccusationKind.SILENCE);
   }
 
-  /** Answers a join of one that is known: what is held of both. */
+  /** Answers a known node's join with only its entry and this node's. */
   void replyShort(Endpoint to, RosterEntry joiner) {
     send(to, new Frame.JoinReply(speaker(), List.of(ownState(), Roster.state(joiner))));
   }
 
-  /** Answers a join; what does not fit into a datagram follows over a connection, if it may. */
+  /**
+   * Answers a join. Entries that do not fit in the datagram follow over TCP if the budget allows.
+   */
   void reply(Endpoint to, String joiner, long nowNanos) {
     List<RosterSyncEntry> first = new ArrayList<>();
     first.add(ownState());
@@ -185,13 +188,13 @@ final class GossipSender {
     }
   }
 
-  /** Sends the whole roster, this node first; a large one in several frames. */
+  /** Sends the whole roster, starting with this node. Splits a large roster into several frames. */
   void sync(Endpoint to, boolean answer) {
     sync(to, answer, 0);
   }
 
-  // Who was gone before this node came is told by those who saw it go, or such rows would be handed
-  // round for ever: each node keeps them for its own day.
+  // Skip nodes that were already gone when this node learned of them. Each node starts its own
+  // retention timer, so those entries would otherwise circulate forever.
   private void sync(Endpoint to, boolean answer, int firstRow) {
     List<RosterSyncEntry> states = new ArrayList<>();
     states.add(ownState());

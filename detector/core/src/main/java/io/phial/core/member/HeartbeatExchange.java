@@ -7,16 +7,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The beats of this node: when they are due, what they carry, and what comes back. A node that has
- * echoed a full beat knows this one's short name and gets short beats from then on.
+ * Sends this node's beats and handles their echoes. A peer that has echoed a full beat knows this node's short name and gets short beats from then on.
  */
 final class HeartbeatExchange {
   private static final int SENT_MAX = 64;
 
-  /** Short beats carry 16 bits of their number: after half of what these tell apart, ask anew. */
+  /**
+   * Short beats carry a 16-bit sequence number. After a gap this long, require a full beat to avoid ambiguity.
+   */
   private static final int TELLABLE_BEATS = 1 << 14;
 
-  /** Short names remembered at most; then all are forgotten and learned again. */
+  /** Maximum number of cached short names. The cache is cleared when it is full. */
   private static final int LIVES_MAX = 1024;
 
   private record Life(RosterEntry peer, Frame.Speaker speaker) {}
@@ -53,7 +54,7 @@ final class HeartbeatExchange {
     return sequence;
   }
 
-  /** Beats to all observers when it is time; a missed time is not made up for. */
+  /** Sends a beat to every observer if one is due. Does not catch up on missed beats. */
   void beat(long nowNanos) {
     if (nowNanos - dueNanos < 0) {
       return;
@@ -64,8 +65,8 @@ final class HeartbeatExchange {
     }
     sentNanos[(int) (sequence % SENT_MAX)] = nowNanos;
     List<RosterEntry> targets = assignments.targets();
-    // Rumours ride on beats, and chance lets a few nodes observe nobody: these ask one observer
-    // after the other for what it has to tell.
+    // Rumours piggyback on beats, but a node may happen to observe almost no peers. Such a node
+    // requests echoes from its observers in turn to get their rumours.
     boolean hearsFew = assignments.observed().size() <= 1;
     for (int i = 0; i < targets.size(); i++) {
       boolean asked = hearsFew && i == sequence % targets.size();
@@ -106,7 +107,9 @@ final class HeartbeatExchange {
     return health.isImpaired() || sequence - watch.echoedSequence > MemberOptions.ECHO_BEATS;
   }
 
-  /** The beat in full; null when its short name or number says nothing here. */
+  /**
+   * Expands a short beat, or returns null if its short name or sequence number cannot be resolved.
+   */
   Frame.@Nullable Beat expand(Frame.ShortBeat beat, long nowNanos) {
     Life life = lives.get(beat.life());
     PeerObservation watch = life == null ? null : life.peer.watch;
@@ -135,7 +138,7 @@ final class HeartbeatExchange {
         beat.rumours());
   }
 
-  /** From a full beat its sender's short name is learned. */
+  /** Caches the short name of a full beat's sender. */
   void learn(RosterEntry peer, Frame.Speaker speaker) {
     if (lives.size() >= LIVES_MAX) {
       lives.clear();
@@ -143,7 +146,7 @@ final class HeartbeatExchange {
     lives.put(Frame.ShortBeat.life(speaker), new Life(peer, speaker));
   }
 
-  /** Answers a beat of a node to which this one does not beat itself, now and then. */
+  /** Occasionally echoes a beat from a peer that gets no beats from this node. */
   void echo(RosterEntry peer, boolean wanted) {
     PeerObservation watch = roster.watch(peer);
     if (!peer.target && (wanted || watch.sequence % MemberOptions.ECHO_BEATS == 0)) {
@@ -155,7 +158,7 @@ final class HeartbeatExchange {
     }
   }
 
-  /** One of our beats came back. */
+  /** Handles the echo of one of this node's beats. */
   void onEcho(RosterEntry peer, long echoSequence, long holdNanos, long nowNanos) {
     if (echoSequence < 0 || echoSequence >= sequence) {
       return;

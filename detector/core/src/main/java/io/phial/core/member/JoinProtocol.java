@@ -7,7 +7,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** How a node finds others: by its seeds at first, and later whoever is missing. */
+/** Joins the cluster through the seeds, then keeps trying to reach missing nodes. */
 final class JoinProtocol {
   private static final int CALLS_MAX = 16;
 
@@ -28,7 +28,7 @@ final class JoinProtocol {
     this.random = random;
   }
 
-  /** Other seeds from now on; the own address among them is ignored. */
+  /** Replaces the seeds, ignoring this node's own address. */
   void seeds(Collection<Endpoint> now) {
     seeds = now.stream().filter(seed -> !seed.equals(gossipSender.self().gossip())).toList();
   }
@@ -49,7 +49,7 @@ final class JoinProtocol {
     reprobe(nowNanos);
   }
 
-  /** Alone, it tries all seeds, less and less often. */
+  /** Tries all seeds, with backoff, while this node is alone. */
   private void join(long nowNanos) {
     if (roster.expected() > 1 || nowNanos - joinNanos < 0) {
       return;
@@ -61,7 +61,7 @@ final class JoinProtocol {
     }
   }
 
-  /** Now and then tries one seed that is no member and one node that is DEAD: partitions heal. */
+  /** Periodically tries one non-member seed and one DEAD node, so that partitions heal. */
   private void reprobe(long nowNanos) {
     if (nowNanos - reprobeNanos < 0) {
       return;

@@ -4,23 +4,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether this node itself is fit to accuse others (Lifeguard, Dadgar, Phillips, Currey 2018, made
- * stricter: the accusations of the ill do not count at all).
+ * Decides whether this node is healthy enough to accuse others. Based on Lifeguard (Dadgar, Phillips, Currey 2018), but stricter: accusations from impaired nodes are ignored.
  */
 final class LocalHealth {
-  /** What ails; the code travels in beats. */
+  /** The kind of impairment. Beats carry its code. */
   enum Ill {
-    /** Nothing. */
+    /** The node is healthy. */
     NONE(0),
-    /** Just started: too little was heard. */
+    /** The node has just started and has received too few beats. */
     STARTING(1),
-    /** Stood still, or was cut off: must complete round trips with most first. */
+    /** The node stalled or was cut off, and must complete round trips with most observers. */
     RECOVERING(2),
-    /** Hears nobody at all. */
+    /** The node hears none of the peers it observes. */
     DEAF(3),
-    /** Loses more than half of what is sent to it. */
+    /** The node loses more than half of its incoming beats. */
     LOSSY(4),
-    /** Its beats come back from less than half of those that it hears. */
+    /** Fewer than half of the observers that the node hears echo its beats. */
     MUTE(5);
 
     final int code;
@@ -34,7 +33,7 @@ final class LocalHealth {
   private static final int LONELY_BEATS = 25;
   private static final int RECOVERING_BEATS = 6;
   private static final int HEARD_BEATS = 3;
-  // Echoes come every 16 beats, and with each beat once they are missed.
+  // Peers echo every 16th beat, or every beat once echoes are overdue.
   private static final int ECHO_LAG_MAX = MemberOptions.ECHO_BEATS + 8;
   private static final double LOSS_MAX = 0.55;
 
@@ -63,12 +62,12 @@ final class LocalHealth {
     return ill != Ill.NONE;
   }
 
-  /** True while what was sent to this node during a stall may still wait in its sockets. */
+  /** True while sockets may still hold frames that arrived during a stall. */
   boolean isDraining(long nowNanos) {
     return nowNanos - judgeNanos < 0;
   }
 
-  /** True when this node may accuse that one of silence. */
+  /** True if this node may accuse the peer of silence. */
   boolean mayAccuse(RosterEntry peer, long nowNanos) {
     return !isImpaired()
         && !isDraining(nowNanos)
@@ -83,7 +82,7 @@ final class LocalHealth {
                 >= MemberOptions.PATIENCE_BEATS * options.intervalNanos());
   }
 
-  /** A refutation is a sign of life; accusing again at once would only make a quarrel. */
+  /** A refutation proves the peer is alive. Accusing it again immediately would cause flapping. */
   private boolean hasJustDefended(RosterEntry peer, long nowNanos) {
     PeerObservation watch = peer.watch;
     return watch != null
@@ -97,15 +96,15 @@ final class LocalHealth {
     lonely = alone;
   }
 
-  /** A short hiccup: first read what waits, then judge. */
+  /** Delays judging after a short pause, so that queued frames are read first. */
   void hiccup(long nowNanos) {
-    // Hiccups in a row must not put off judgement for ever.
+    // Repeated pauses must not delay judging forever.
     if (nowNanos - judgeNanos >= options.intervalNanos()) {
       judgeNanos = nowNanos + 2 * options.tickNanos();
     }
   }
 
-  /** A stall: trust nothing until beats sent from now on have come back from most. */
+  /** Marks this node impaired after a stall, until most observers echo a new beat. */
   void recover(long nextSequence, long nowNanos) {
     recovering = true;
     recoverSequence = nextSequence;
@@ -114,7 +113,7 @@ final class LocalHealth {
     hiccup(nowNanos);
   }
 
-  /** Looks at everything again. */
+  /** Re-evaluates this node's health. */
   void update(long nextSequence, long nowNanos) {
     boolean deaf = isDeaf(nowNanos);
     if (wasDeaf && !deaf) {
@@ -147,7 +146,7 @@ final class LocalHealth {
     if (observed == 0) {
       return beats >= (lonely ? STARTING_BEATS : LONELY_BEATS);
     }
-    // The rest may be gone for good. When nobody is heard the node is deaf next, not starting.
+    // The remaining peers may never return. A node that hears none moves on from STARTING to DEAF.
     boolean most = 2 * (primed + 1) > observed + 1 || beats >= LONELY_BEATS;
     return beats >= STARTING_BEATS && most;
   }
@@ -162,14 +161,14 @@ final class LocalHealth {
     if (2 * (echoed + 1) > targets.size() + 1) {
       return true;
     }
-    // Most may be down for good. After some beats one round trip shows that it is not this node; a
-    // sole peer that is down never answers, and its silence is worth telling. To make anybody DEAD
-    // of silence takes a reachability check besides.
+    // Most peers may be down permanently. After a few beats, one round trip is enough to show that
+    // this node works. If the only peer is down, no echo will come, but its silence must still be
+    // reported. Declaring a silent node DEAD also requires a reachability check.
     boolean waited = nowNanos - recoverNanos >= RECOVERING_BEATS * options.intervalNanos();
     return waited && (echoed > 0 || targets.size() == 1);
   }
 
-  /** With a single peer one cannot tell which of both is ill. */
+  /** Needs two or more observed peers. With only one, either side could be at fault. */
   private boolean isDeaf(long nowNanos) {
     for (RosterEntry peer : assignments.observed()) {
       if (peer.silenceNanos(nowNanos) < options.suspectSilenceNanosMin()) {

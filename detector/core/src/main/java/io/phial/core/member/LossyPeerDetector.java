@@ -4,14 +4,7 @@ import io.phial.core.wire.Frame;
 import io.phial.core.wire.Rumour;
 
 /**
- * Finds nodes that live but are hard to reach. A node that loses four beats of five is silent for
- * seconds and then heard again, so silence alone would call it UNREACHABLE and ALIVE in turn.
- * Observers therefore tell each other when most of its beats get lost, and a majority of them, two
- * at least, makes it UNREACHABLE until most of its beats arrive again. Never DEAD: that takes
- * silence. What they agree on is said again while it lasts, and forgotten when nobody says it.
- *
- * <p>A single beat or a refutation does not end it (compare Rapid, Suresh et al. 2018, section 4.1,
- * whose observers count a share of failed probes).
+ * Detects nodes that are alive but lose most of their beats. <p>Judged by silence alone, such a node would flap between UNREACHABLE and ALIVE. Observers therefore report heavy loss to each other. If a majority (at least two) agrees, the node stays UNREACHABLE until most of its beats arrive again. Loss alone never makes a node DEAD. The verdict is a lease that expires unless the observers renew it. <p>A single beat or a refutation does not clear the verdict. Compare Rapid (Suresh et al. 2018, section 4.1), whose observers count the fraction of failed probes.
  */
 final class LossyPeerDetector {
   private static final int STATE_BEATS = 4;
@@ -38,7 +31,7 @@ final class LossyPeerDetector {
     this.judge = judge;
   }
 
-  /** Says what this node itself thinks of a subject's losses, then decides on what all say. */
+  /** Reports the loss this node sees for a subject, then evaluates all observers' reports. */
   void judge(RosterEntry subject, long nowNanos) {
     PeerObservation watch = subject.watch;
     if (watch == null || subject.isGone() || watch.lossState.isQuiet()) {
@@ -91,13 +84,14 @@ final class LossyPeerDetector {
       begin(subject, watch, NodeReasonText.lossy(percent(lossState), callers, eligible), nowNanos);
       gossipSender.tellAll(agreed);
     } else if (!enough && lossState.agreed && sinceNanos >= STATE_BEATS * options.intervalNanos()) {
-      // Not at once: others may have counted words that are still on their way to here.
+      // The delay allows for reports that other observers have counted but that are still in
+      // flight.
       gossipSender.tellAll(rumour(subject, watch, Math.max(1, eligible), 0));
       end(subject, watch, NodeReasonText.lossyNoMore(percent(lossState)), nowNanos);
     }
   }
 
-  /** The share lost here; at least 1, as 0 means that it is over. */
+  /** The locally measured loss in percent. At least 1, because 0 signals recovery. */
   private static int percent(PeerLossState lossState) {
     return Math.max(1, (int) Math.round(100 * lossState.loss));
   }
@@ -133,7 +127,7 @@ final class LossyPeerDetector {
     }
   }
 
-  /** Takes what somebody says of a subject's losses. */
+  /** Handles another node's loss report about a subject. */
   void onRumour(Frame.Speaker by, Rumour.Lossy rumour, RosterEntry subject, long nowNanos) {
     if (subject.isGone() || rumour.incarnation() < subject.birth) {
       return;
@@ -147,7 +141,7 @@ final class LossyPeerDetector {
       return;
     }
     boolean over = rumour.lossPercent() == 0;
-    // Of the same beat both may be said; then it is over.
+    // If loss and recovery are reported for the same beat, recovery wins.
     boolean newer =
         rumour.sequence() > lossState.sequence
             || (rumour.sequence() == lossState.sequence && over && lossState.agreed);

@@ -4,11 +4,10 @@ import io.phial.core.wire.NodeInfo;
 
 /**
  * One node as this node sees it now.
- *
- * @param node who and where
+ * @param node its identity and addresses
  * @param incarnation its incarnation
- * @param state the state held now
- * @param phi own suspicion when this node observes it, else the last fused one
+ * @param state its current state
+ * @param phi the local phi if this node observes it, otherwise the last fused phi
  * @param silenceNanos time since it was last heard directly; -1 when never
  * @param roundTripNanos last measured round trip; -1 when none
  * @param observed true when this node is one of its observers

@@ -3,20 +3,13 @@ package io.phial.core.member;
 import static io.phial.core.Bounds.check;
 
 /**
- * Settings of the membership. Everything else is derived from these; the derived values are methods
- * here, so that one place shows them all.
- *
- * @param tickNanos how often {@code onTick} is called. Shorter reacts sooner, longer costs less; at
- *     most a quarter of the interval
- * @param intervalNanos time between two beats to an observer. Shorter detects sooner, longer sends
- *     less: {@code observers} times 67 bytes per interval, headers and seal included
- * @param observers how many observers a node has at most; 4 to 8. More tolerate more sick
- *     observers, fewer cost less
- * @param suspectPhi an observer accuses at this phi. Lower accuses sooner and more often wrongly:
- *     about one living beat in 10^phi
- * @param unreachablePhi the fused phi of UNREACHABLE; about twice {@code suspectPhi}
- * @param stabilityNanos how long UNREACHABLE must last before DEAD; no pause shorter than this
- *     costs a node its membership
+ * Membership settings, with a method for each value derived from them.
+ * @param tickNanos time between calls to {@code onTick}, at most a quarter of the interval. Shorter ticks react sooner but cost more
+ * @param intervalNanos time between beats to an observer. Shorter intervals detect failures sooner but send more: {@code observers} times 67 bytes per interval, including headers and encryption
+ * @param observers maximum observers per node, 2 to 16, typically 4 to 8. Higher values tolerate more impaired observers but cost more
+ * @param suspectPhi the phi at which an observer accuses. Lower values accuse sooner but make more mistakes: about one per 10^phi beats
+ * @param unreachablePhi the fused phi at which a node becomes UNREACHABLE; about twice {@code suspectPhi}
+ * @param stabilityNanos how long a node must be UNREACHABLE before it is DEAD. A shorter pause never removes a node
  */
 public record MemberOptions(
     long tickNanos,
@@ -25,28 +18,28 @@ public record MemberOptions(
     double suspectPhi,
     double unreachablePhi,
     long stabilityNanos) {
-  /** Rows of the roster at most; who comes beyond that is not taken in and counted. */
+  /** Maximum roster size. Further nodes are rejected and counted. */
   public static final int NODES_MAX = 8192;
 
-  /** Rows of nodes that are DEAD or LEFT at most; the oldest goes first. */
+  /** Maximum number of DEAD or LEFT entries. The oldest is evicted first. */
   public static final int GONE_MAX = 256;
 
-  /** A node that is not beaten to in return has its beats answered this often. */
+  /** Beats between echoes to a peer that gets no beats from this node. */
   static final int ECHO_BEATS = 16;
 
-  /** Rumours waiting to be told at most; the oldest goes first. */
+  /** Maximum number of queued rumours. The oldest is dropped first. */
   public static final int RUMOURS_MAX = 256;
 
-  /** Each new rumour is told about this many times log2 of the nodes. */
+  /** Each new rumour is sent about this factor times log2(nodes) times. */
   static final int RUMOUR_FACTOR = 3;
 
-  /** The same for what concerns few. */
+  /** Like {@link #RUMOUR_FACTOR}, for rumours that concern few nodes. */
   static final int MENTION_FACTOR = 3;
 
-  /** Beats heard from a node before its silence says something. */
+  /** Beats to receive from a node before its silence counts. */
   static final int PRIMED_BEATS = 3;
 
-  /** Without an observed beat, how many beats of patience before silence says something. */
+  /** Intervals after which silence counts even if too few beats have arrived. */
   static final int PATIENCE_BEATS = 10;
 
   private static final long SECOND = 1_000_000_000L;
@@ -79,69 +72,68 @@ public record MemberOptions(
   }
 
   /**
-   * How late a beat may be without being missing: 2 ticks, as it waits for one of its sender's and
-   * travels. Observers judge silence as it was this long ago.
+   * How late a beat may be before it counts as missing: 2 ticks, to cover the sender's tick and the transit time. Observers subtract this from the silence.
    */
   public long latenessNanosMax() {
     return 2 * tickNanos;
   }
 
-  /** Nobody is accused of a shorter silence: 2 intervals. */
+  /** Minimum silence before an accusation: 2 intervals. */
   public long suspectSilenceNanosMin() {
     return 2 * intervalNanos;
   }
 
-  /** Nobody is UNREACHABLE after a shorter silence: 2.5 intervals. */
+  /** Minimum silence before UNREACHABLE: 2.5 intervals. */
   public long unreachableSilenceNanosMin() {
     return 5 * intervalNanos / 2;
   }
 
-  /** Nobody is DEAD of silence after a shorter one: the stability time and 4 intervals. */
+  /** Minimum silence before DEAD: the stability time plus 4 intervals. */
   public long deadSilenceNanosMin() {
     return stabilityNanos + 4 * intervalNanos;
   }
 
-  /** What one observer's silence adds to a fused phi at most, when there are several observers. */
+  /** Cap on one observer's contribution to the fused phi when there are several observers. */
   public double observerPhiMax() {
     return 0.8 * unreachablePhi;
   }
 
-  /** Statements kept about one node at most; those of further observers are dropped. */
+  /** Maximum votes kept per node. Votes from further observers are dropped. */
   public int votesMax() {
     return 4 * observers;
   }
 
-  /** What may be told to everybody at once: 16 kB. */
+  /** Burst limit for broadcasts: 16 kB. */
   int broadcastBytesMax() {
     return 16_384;
   }
 
-  /** What may be told to everybody in the long run: 4 kB a second; beats carry the rest. */
+  /** Sustained limit for broadcasts: 4 kB per second. Beats carry the rest. */
   int broadcastBytesPerSecond() {
     return 4_096;
   }
 
-  /** Accusations and vouches expire: 8 intervals. */
+  /** Lifetime of accusations and vouches: 8 intervals. */
   public long voteNanosMax() {
     return 8 * intervalNanos;
   }
 
-  /** An own input gap longer than this is a stall: 2 intervals. */
+  /** A gap between inputs longer than this counts as a local stall: 2 intervals plus a tick. */
   public long stallNanos() {
     return 2 * intervalNanos + tickNanos;
   }
 
-  /** Time between two exchanges of the full roster with a random node. */
+  /** Time between roster comparisons with a random node. */
   long syncNanos() {
     return 75 * intervalNanos;
   }
 
-  /** Time between two attempts to reach gone nodes and seeds again. */
+  /** Time between attempts to reach DEAD nodes and absent seeds. */
   long reprobeNanos() {
     return 25 * intervalNanos;
   }
 
-  /** How long a DEAD node is kept and tried: 24 hours. */
+  /** How long a DEAD node is remembered and retried: 24 hours. */
   static long deadNanosMax() {
     return 24 * 3600 * SECOND;
   }

@@ -1,15 +1,15 @@
 package io.phial.core.member;
 
-/** What a node holds another node to be. */
+/** The state of a node as seen by another node. */
 public enum MemberState {
-  /** It beats, or somebody vouches for it. */
+  /** The node sends beats, or an observer vouches for it. */
   ALIVE,
-  /** One observer accuses it; not yet corroborated. */
+  /** An observer accuses the node, but too few others have confirmed it. */
   SUSPECT,
-  /** Enough observers agree that it is silent: route around it. Reversible. */
+  /** Enough observers agree that the node is silent or lossy. Route around it until it recovers. */
   UNREACHABLE,
-  /** For good, until it returns with a higher incarnation. */
+  /** The node has failed. It can return only with a higher incarnation. */
   DEAD,
-  /** It said goodbye. */
+  /** The node said goodbye. */
   LEFT
 }

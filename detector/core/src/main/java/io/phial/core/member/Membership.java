@@ -15,11 +15,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gossip membership of one node: a deterministic state machine. Not thread-safe.
- *
- * <p>Inputs are frames, probe results, lost connections and ticks, each with the time of a
- * monotonic clock; outputs go to the {@link MembershipActions}. The same inputs give the same
- * outputs. {@code docs/how-it-works/membership.md} tells the whole story.
+ * One node's gossip membership, as a deterministic state machine. Not thread-safe. <p>Inputs are frames, probe results, lost connections and ticks, each with a monotonic timestamp. Outputs go to {@link MembershipActions}. See {@code docs/how-it-works/membership.md} for the protocol.
  */
 public final class Membership {
   private static final int GREETINGS_MAX = 16;
@@ -44,7 +40,7 @@ public final class Membership {
   private long lastInputNanos;
   private int greetings;
 
-  /** Creates it; starts nothing and sends nothing. */
+  /** Creates the state machine without starting it. */
   public Membership(
       MemberOptions options,
       NodeInfo self,
@@ -69,16 +65,14 @@ public final class Membership {
     joining = new JoinProtocol(options, roster, gossipSender, random);
   }
 
-  /** Begins to join by the given seeds (own address among them is ignored). */
+  /** Starts joining through the seeds, ignoring this node's own address. */
   public void start(Collection<Endpoint> seeds, long nowNanos) {
     start(seeds, false, nowNanos);
   }
 
   /**
-   * Begins to join by the given seeds.
-   *
-   * @param more others are expected although their addresses are not known yet, so this node does
-   *     not take itself for the only one; {@link #seeds} follows
+   * Starts joining through the seeds.
+   * @param more true if more addresses will follow through {@link #seeds}, so this node must not assume it is alone
    */
   public void start(Collection<Endpoint> seeds, boolean more, long nowNanos) {
     seeds(seeds);
@@ -91,12 +85,12 @@ public final class Membership {
     joining.start(nowNanos);
   }
 
-  /** Other seeds from now on (own address among them is ignored): their names mean others now. */
+  /** Replaces the seeds, for example after a DNS change. Ignores this node's own address. */
   public void seeds(Collection<Endpoint> now) {
     joining.seeds(now);
   }
 
-  /** Takes a frame that passed the seal; those of other parts of the node are ignored. */
+  /** Handles a verified frame. Ignores frames that are not about membership. */
   public void onFrame(Endpoint from, Frame frame, long nowNanos) {
     if (!running) {
       return;
@@ -145,7 +139,8 @@ public final class Membership {
       return;
     }
     if (peer.state == MemberState.UNREACHABLE && !peer.observed && !peer.isLossyOnly()) {
-      // Its observers may have changed their minds unheard; its own word settles it.
+      // This node may have missed an update from the peer's observers. Let the peer refute the
+      // verdict.
       tellOff(peer, from, nowNanos);
     }
     if (frame instanceof Frame.Beat beat) {
@@ -161,7 +156,7 @@ public final class Membership {
     }
   }
 
-  /** A node that starts asks who is there, and hears if another one lives under its id. */
+  /** Answers a starting node's inquiry, and reports whether a live node already has its id. */
   private void onInquiry(Endpoint from, Frame.Inquiry inquiry) {
     NodeInfo owner = null;
     if (inquiry.from().id().equals(gossipSender.self().id())) {
@@ -170,7 +165,7 @@ public final class Membership {
       RosterEntry known = roster.get(inquiry.from().id());
       boolean lives =
           known != null && (known.state == MemberState.ALIVE || known.state == MemberState.SUSPECT);
-      // An impaired node accuses nobody, so it may list crashed nodes as alive for ever.
+      // An impaired node makes no accusations, so it may list crashed nodes as alive indefinitely.
       owner = lives && !isImpaired() ? known.node : null;
     }
     Frame.InquiryReply reply =
@@ -187,14 +182,14 @@ public final class Membership {
     boolean stranger = known == null || by.birth() > known.birth;
     RosterEntry peer = news.onJoin(join.node(), by.birth(), by.incarnation(), nowNanos);
     if (peer != null && peer.watch != null) {
-      // It asks because it knows nobody, or does not know this node's short name.
+      // A join means the peer knows no other nodes, or lacks this node's short name.
       peer.watch.acquainted = false;
       peer.watch.introducedSequence = -1;
     }
     if (stranger || peer == null) {
       gossipSender.reply(peer == null ? from : peer.node.gossip(), by.id(), nowNanos);
     } else {
-      // Not to where it was: it may come from elsewhere, with a clock that went back.
+      // Do not use the stored address: the peer may have moved and had its clock set back.
       gossipSender.replyShort(join.node().gossip(), peer);
     }
     assignments.update(nowNanos);
@@ -209,7 +204,9 @@ public final class Membership {
     assignments.update(nowNanos);
   }
 
-  /** The row of who speaks, brought up to date; null when it must not be listened to now. */
+  /**
+   * Updates and returns the sender's roster entry, or returns null if the frame must be ignored.
+   */
   private @Nullable RosterEntry recognise(Endpoint from, Frame.Speaker by, long nowNanos) {
     RosterEntry peer = roster.get(by.id());
     if (peer == null) {
@@ -217,12 +214,12 @@ public final class Membership {
       return null;
     }
     if (by.incarnation() < peer.incarnation && by.birth() < peer.birth) {
-      // An earlier process of this name, or one whose clock went back.
+      // The sender is an earlier process with this id, or its clock was set back.
       gossipSender.tell(from, new Rumour.Alive(peer.node, peer.birth, peer.incarnation));
       return null;
     }
     if (by.birth() > peer.birth) {
-      // A new process of this name; its own introduction tells where it is reached.
+      // The sender is a new process with this id. Its reply will carry its addresses.
       greet(from);
       return null;
     }
@@ -237,7 +234,7 @@ public final class Membership {
     return peer;
   }
 
-  /** Makes this node known to a stranger, which answers with its roster. */
+  /** Sends a join to an unknown node, which replies with its roster. */
   private void greet(Endpoint to) {
     if (greetings < GREETINGS_MAX) {
       greetings++;
@@ -245,7 +242,7 @@ public final class Membership {
     }
   }
 
-  /** Someone held gone speaks: it is told at once, and can return. */
+  /** Sends a peer the verdict against it, so that it can refute it. */
   private void tellOff(RosterEntry peer, Endpoint to, long nowNanos) {
     PeerObservation watch = roster.watch(peer);
     if (!watch.told || nowNanos - watch.toldNanos >= options.intervalNanos() / 2) {
@@ -292,7 +289,7 @@ public final class Membership {
     }
     judge.withdraw(peer);
     if (peer.state == MemberState.UNREACHABLE && !peer.isLossyOnly()) {
-      // It tells everybody that it is back, those too who do not observe it.
+      // This prompts the peer to announce its return to all nodes, not only its observers.
       gossipSender.tell(from, RumourHandler.gone(peer));
     }
     if (peer.state != MemberState.ALIVE) {
@@ -306,7 +303,7 @@ public final class Membership {
     assignments.update(nowNanos);
   }
 
-  /** Takes the result of a probe. */
+  /** Handles the result of a probe. */
   public void onProbe(String nodeId, ProbeResult result, long nowNanos) {
     if (!running) {
       return;
@@ -326,7 +323,8 @@ public final class Membership {
   }
 
   private boolean mayAccuseOfRefusal() {
-    // A refusal is an answer: being deaf or lossy does not make it doubtful, having stalled does.
+    // A refused connection is reliable evidence even if this node is deaf or lossy, but not after a
+    // stall.
     LocalHealth.Ill ill = health.ill();
     return ill != LocalHealth.Ill.STARTING && ill != LocalHealth.Ill.RECOVERING;
   }
@@ -342,10 +340,8 @@ public final class Membership {
   }
 
   /**
-   * The connection kept open to an observed node has ended. A hint, never proof.
-   *
-   * @param closed in order, as when a process ends; false when it was reset or broke, which
-   *     firewalls do, too
+   * Handles the loss of the connection to an observed node. This is a hint, not proof of failure.
+   * @param closed true for a clean close, as on process exit; false for a reset or error, which a firewall can also cause
    */
   public void onConnectionLost(String nodeId, boolean closed, long nowNanos) {
     if (!running) {
@@ -357,7 +353,7 @@ public final class Membership {
       return;
     }
     PeerObservation watch = roster.watch(peer);
-    // After a silence it may be the idle connection of a node that is cut off.
+    // If the peer was already silent, this may only be an idle timeout during a partition.
     watch.closed = closed && watch.silenceNanos(nowNanos) < options.suspectSilenceNanosMin();
     watch.closedNanos = nowNanos;
     judge.probe(peer, nowNanos);
@@ -365,7 +361,7 @@ public final class Membership {
         peer, new Rumour.ProbeRequest(peer.id(), peer.incarnation, gossipSender.self().id()));
   }
 
-  /** Does what is due. Call every {@link MemberOptions#tickNanos}. */
+  /** Runs periodic work. Call every {@link MemberOptions#tickNanos}. */
   public void onTick(long nowNanos) {
     if (!running) {
       return;
@@ -379,7 +375,7 @@ public final class Membership {
     if (wasImpaired && !health.isImpaired()) {
       antiEntropy.hurry(nowNanos);
     }
-    // By index: a verdict may add to the list, and tidy() alone takes from it.
+    // Iterate by index: a verdict may append to the list.
     for (int i = 0; i < roster.watches().size(); i++) {
       RosterEntry peer = roster.watches().get(i).peer;
       judge.judge(peer, nowNanos);
@@ -393,7 +389,7 @@ public final class Membership {
     gossipSender.flush(nowNanos);
   }
 
-  /** Notices when this node itself stood still since its last input. */
+  /** Detects whether this node has stalled since its last input. */
   private void advance(long nowNanos) {
     long gap = nowNanos - lastInputNanos;
     lastInputNanos = nowNanos;
@@ -412,7 +408,7 @@ public final class Membership {
     }
   }
 
-  /** Says goodbye to everyone; afterwards it is silent. */
+  /** Sends a goodbye to all peers and stops. */
   public void leave(long nowNanos) {
     if (!running) {
       return;
@@ -426,7 +422,7 @@ public final class Membership {
     left = true;
   }
 
-  /** Every node known, itself included, sorted by id. */
+  /** All known nodes, including this one, sorted by id. */
   public List<Member> members(long nowNanos) {
     List<Member> members = new ArrayList<>();
     members.add(
@@ -455,32 +451,32 @@ public final class Membership {
     return members;
   }
 
-  /** This node's incarnation; grows when it refutes. */
+  /** This node's incarnation, which increases with each refutation. */
   public long incarnation() {
     return gossipSender.incarnation();
   }
 
-  /** True while this node must not accuse anyone: starting, just stalled, or hearing nobody. */
+  /** True while this node must not accuse others, for example during startup or after a stall. */
   public boolean isImpaired() {
     return health.isImpaired();
   }
 
-  /** True while none of several nodes that this one observes is heard. */
+  /** True while this node observes several peers and hears none of them. */
   public boolean isDeaf() {
     return health.ill() == LocalHealth.Ill.DEAF;
   }
 
-  /** True when a majority of the known roster is in reach. */
+  /** True if a majority of the roster is reachable. */
   public boolean hasMajority() {
     return reach.hasMajority(lastInputNanos);
   }
 
-  /** How many nodes were not taken in because the roster was full. */
+  /** Number of nodes rejected because the roster was full. */
   public long turnedAway() {
     return roster.turnedAway();
   }
 
-  /** How full its tables are. */
+  /** Returns the current table sizes. */
   public MembershipTableSizes tables() {
     int votes = 0;
     for (int i = 0; i < roster.watches().size(); i++) {

@@ -4,7 +4,9 @@ import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
 
-/** Everything a {@link Membership} wants done. Called inside its methods; must not call back. */
+/**
+ * The outputs of a {@link Membership}. Called synchronously; implementations must not call back into it.
+ */
 public interface MembershipActions {
   /** Sends a frame as one datagram; may be lost. */
   void datagram(Endpoint to, Frame frame);
@@ -19,8 +21,7 @@ public interface MembershipActions {
   void probe(String nodeId, Endpoint to);
 
   /**
-   * Says which nodes this one observes from now on; the transport keeps a connection open to each,
-   * so that a reset shows at once ({@link Membership#onConnectionLost}).
+   * Sets the nodes that this node observes. The transport keeps a connection open to each, to notice a crash immediately ({@link Membership#onConnectionLost}).
    */
   void observe(java.util.Map<String, Endpoint> subjects);
 
@@ -28,10 +29,9 @@ public interface MembershipActions {
   void event(MemberEvent event);
 
   /**
-   * A node that wants to start was told that its id is taken.
-   *
-   * @param holder the living node that has the id
-   * @param claimant the one that asked for it from another address
+   * Reports that a starting node claimed an id that is in use.
+   * @param holder the live node that has the id
+   * @param claimant the node that claimed it from another address
    */
   default void idTaken(NodeInfo holder, NodeInfo claimant) {}
 }

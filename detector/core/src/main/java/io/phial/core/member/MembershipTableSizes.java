@@ -1,17 +1,15 @@
 package io.phial.core.member;
 
 /**
- * How full the tables of a {@link Membership} are. Each has its bound.
- *
- * @param rows nodes in the roster, at most {@link MemberOptions#NODES_MAX} less this one
- * @param goneRows of these DEAD or LEFT, at most {@link MemberOptions#GONE_MAX}
- * @param rumours waiting to be told, at most {@link MemberOptions#RUMOURS_MAX}
- * @param watched rows about which more is kept, at most as many as there are
- * @param votesMax of these, the most statements about one node; at most one for each observer and
- *     some more while rosters differ: {@link MemberOptions#votesMax}
+ * Current sizes of the bounded tables in a {@link Membership}.
+ * @param rows other nodes in the roster, fewer than {@link MemberOptions#NODES_MAX}
+ * @param goneRows DEAD or LEFT entries, at most {@link MemberOptions#GONE_MAX}
+ * @param rumours queued rumours, at most {@link MemberOptions#RUMOURS_MAX}
+ * @param watched entries with observation state, at most {@code rows}
+ * @param votesMax the most votes about any one node, at most {@link MemberOptions#votesMax}. Can exceed the observer count while rosters differ
  */
 public record MembershipTableSizes(int rows, int goneRows, int rumours, int watched, int votesMax) {
-  /** True when each table respects its bound. */
+  /** True if every table is within its limit. */
   public boolean isInBounds(MemberOptions options) {
     return rows < MemberOptions.NODES_MAX
         && goneRows <= MemberOptions.GONE_MAX

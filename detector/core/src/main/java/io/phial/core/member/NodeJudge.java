@@ -8,23 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accuses, counts what observers say of a subject, and convicts. The rules, in order:
- *
- * <ol>
- *   <li>The newest statement of an observer counts, for a few intervals, if the observer itself is
- *       ALIVE and healthy and the statement is about the subject's present incarnation.
- *   <li>A vouch with beat q voids accusations by those who heard nothing after an earlier beat.
- *   <li>Any accusation that stands makes SUSPECT; none left makes ALIVE again.
- *   <li>A majority of the eligible observers (both of two, one only if there is but one), with a
- *       fused phi past the threshold and a silence past the minimum, makes UNREACHABLE.
- *   <li>UNREACHABLE for the stability time, still accused by two or more, with a majority of the
- *       roster in reach and this node healthy, makes DEAD.
- *   <li>Refused ports at all eligible observers (a majority if there are more than three) make DEAD
- *       without the stability time; at least two, except in a cluster of two nodes, where one
- *       observer must be refused twice. At once when its connection to this node was closed while
- *       it still beat. Otherwise a firewall between both may be what refuses: then it takes a
- *       majority of the roster in reach, as with silence.
- * </ol>
+ * Accuses silent nodes, counts observers' votes and decides verdicts. The rules, in order: <ol> <li>An observer's latest vote counts for a few intervals, provided the observer is ALIVE and healthy and the vote is about the subject's current incarnation. <li>A vouch for beat q cancels accusations from observers whose last beat is older than q. <li>Any remaining accusation makes the subject SUSPECT. With none left, it is ALIVE again. <li>The subject becomes UNREACHABLE when a majority of eligible observers accuses it, and both the fused phi and the silence reach their thresholds. <li>It becomes DEAD after being UNREACHABLE for the stability time, if at least two observers still accuse it. This node must be healthy and reach a majority of the roster. <li>The stability time is skipped if the subject's port refuses all eligible observers (a majority if there are more than three). This takes at least two observers, or two refusals in a two-node cluster. The subject is DEAD immediately if it closed its connection to this node while still sending beats. Otherwise a firewall may be the cause, so this node must first reach a majority of the roster. </ol>
  */
 final class NodeJudge {
   private static final int TINY = 3;
@@ -51,7 +35,7 @@ final class NodeJudge {
     this.outbox = outbox;
   }
 
-  /** Says what this node itself thinks of a subject, then decides on what all say. */
+  /** Casts this node's vote on a subject, then evaluates all votes. */
   void judge(RosterEntry subject, long nowNanos) {
     PeerObservation watch = subject.watch;
     if (watch == null || subject.isGone() || isCalm(subject, watch, nowNanos)) {
@@ -63,7 +47,7 @@ final class NodeJudge {
     decide(subject, watch, nowNanos);
   }
 
-  /** The usual case, at every tick: it beats and nobody says anything. */
+  /** Fast path for each tick: beats are arriving and there are no votes. */
   private boolean isCalm(RosterEntry subject, PeerObservation watch, long nowNanos) {
     if (!watch.votes.isEmpty() || subject.state == MemberState.SUSPECT) {
       return false;
@@ -104,7 +88,7 @@ final class NodeJudge {
     }
   }
 
-  /** This node has nothing against the subject any more. */
+  /** Withdraws this node's accusation. */
   void withdraw(RosterEntry subject) {
     PeerObservation watch = roster.watch(subject);
     watch.votes.remove(gossipSender.self().id());
@@ -113,7 +97,7 @@ final class NodeJudge {
     watch.refusals = 0;
   }
 
-  /** A silence that nobody explains: find out who is in reach at all. */
+  /** Requests a reachability check if the subject's silence persists. */
   private void doubt(RosterEntry subject, PeerObservation watch, long nowNanos) {
     long patience = options.unreachableSilenceNanosMin() + 2 * options.intervalNanos();
     boolean late = watch.silenceNanos(nowNanos) >= patience;
@@ -142,7 +126,7 @@ final class NodeJudge {
             phi,
             watch.sequence,
             Math.max(0, subject.silenceNanos(nowNanos)) / 1_000_000);
-    // The accused is told first, so that it can defend itself; if others hear it, no need.
+    // Notify the subject first so that it can refute, unless another observer vouches for it.
     if (!vouched) {
       gossipSender.tell(subject.node.gossip(), accusation);
     }
@@ -171,7 +155,7 @@ final class NodeJudge {
     }
   }
 
-  /** Tries the subject's port, not more often than once per interval. */
+  /** Probes the subject's port, at most once per interval. */
   void probe(RosterEntry subject, long nowNanos) {
     PeerObservation watch = roster.watch(subject);
     if (watch.probed && nowNanos - watch.probedNanos < options.intervalNanos()) {
@@ -182,7 +166,7 @@ final class NodeJudge {
     outbox.probe(subject.id(), subject.node.gossip());
   }
 
-  /** Nobody listens there, says the host or a firewall: a vote that needs no patience. */
+  /** Votes against the subject immediately, because its host or a firewall refused a probe. */
   void onRefused(RosterEntry subject, long nowNanos) {
     PeerObservation watch = roster.watch(subject);
     watch.refusals++;
@@ -194,7 +178,7 @@ final class NodeJudge {
             options.unreachablePhi(),
             watch.sequence,
             nowNanos));
-    // A new kind of evidence is told at once.
+    // The first refusal is new evidence, so report it immediately.
     watch.accused = watch.accused && watch.refusals > 1;
     if (roster.expected() == 2 && watch.refusals == 1) {
       outbox.probe(subject.id(), subject.node.gossip());
@@ -206,7 +190,8 @@ final class NodeJudge {
     Tally tally = tally(subject, watch, nowNanos);
     if (tally.names.isEmpty()) {
       if (tally.voucher == null && health.isImpaired()) {
-        // Its own word is withdrawn because this node is ill, not because the subject is well.
+        // The accusation was withdrawn because this node is impaired, not because the subject
+        // recovered.
         return;
       }
       if (subject.state == MemberState.SUSPECT
@@ -223,7 +208,7 @@ final class NodeJudge {
     } else if (subject.state == MemberState.UNREACHABLE) {
       if (watch.lossState.sole) {
         if (isUnreachable(subject, tally, nowNanos)) {
-          // Hard to reach, and now silent too: from here on it may die of it.
+          // The lossy subject is now silent too, so the stability time before DEAD starts here.
           watch.lossState.sole = false;
           subject.stateNanos = nowNanos;
         }
@@ -284,7 +269,7 @@ final class NodeJudge {
     roster.move(subject, to, tally.phi, reason, nowNanos);
   }
 
-  /** What stands against a subject. */
+  /** The counted votes against a subject. */
   static final class Tally {
     final List<String> names = new ArrayList<>();
     int eligible;
@@ -337,7 +322,7 @@ final class NodeJudge {
     return eligible >= 2 ? Math.min(vote.phi(), options.observerPhiMax()) : vote.phi();
   }
 
-  /** The newest beat that anyone who does not accuse has heard; -1 for none. */
+  /** The highest sequence number that an observer vouches for, or -1 if none. */
   private long vouched(RosterEntry subject, PeerObservation watch, Tally tally, long nowNanos) {
     String self = gossipSender.self().id();
     long best = -1;
@@ -348,7 +333,8 @@ final class NodeJudge {
     }
     for (var entry : watch.votes.entrySet()) {
       ObserverVote vote = entry.getValue();
-      // Sequences go on through incarnations of one birth, so a vouch outlives a refutation.
+      // Sequence numbers continue across a process's incarnations, so a vouch survives a
+      // refutation.
       boolean better = vote.isVouch() && vote.sequence() > best;
       RosterEntry observer = better ? roster.get(entry.getKey()) : null;
       if (observer != null && isEligible(observer, vote)) {
@@ -359,12 +345,12 @@ final class NodeJudge {
     return best;
   }
 
-  /** How many of so many observers must agree. */
+  /** Returns the quorum for this number of eligible observers. */
   static int needed(int eligible) {
     return eligible <= 2 ? Math.max(1, eligible) : eligible / 2 + 1;
   }
 
-  /** True when the word of this observer counts. */
+  /** True if this observer's vote counts. */
   boolean isEligible(RosterEntry observer) {
     return isEligible(observer, null);
   }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The sentences that explain verdicts. */
+/** Builds the human-readable reasons for node verdicts. */
 final class NodeReasonText {
   private static final String SAID_GOODBYE = "said goodbye";
 
@@ -14,7 +14,7 @@ final class NodeReasonText {
 
   static String accused(
       MemberOptions options, RosterEntry subject, NodeJudge.Tally tally, long nowNanos) {
-    return silence(options, subject, nowNanos) + "; " + accusers(tally, " accuses", " accuse");
+    return silence(options, subject, nowNanos) + "; " + accusers(tally, " suspects it", " suspect it");
   }
 
   static String convicted(
@@ -23,7 +23,7 @@ final class NodeReasonText {
     if (tally.refused == 0) {
       return silence(options, subject, nowNanos) + "; " + who + "; evidence: silence";
     }
-    return "port refused to "
+    return "port refused connections from "
         + tally.refused
         + " of "
         + tally.eligible
@@ -37,9 +37,9 @@ final class NodeReasonText {
   static String acquitted(
       RosterEntry subject, @Nullable String voucher, String self, long nowNanos) {
     if (voucher != null && !voucher.equals(self)) {
-      return voucher + " vouches for it" + quiet(subject, nowNanos);
+      return voucher + " still receives its beats" + quiet(subject, nowNanos);
     }
-    return voucher == null ? "nobody accuses it any more" : "beats are heard again";
+    return voucher == null ? "no observer suspects it any more" : "beats resumed";
   }
 
   private static String quiet(RosterEntry subject, long nowNanos) {
@@ -48,7 +48,7 @@ final class NodeReasonText {
   }
 
   static String beatsAgain(long silenceNanos) {
-    return "beats again after " + seconds(silenceNanos) + " of silence";
+    return "beats resumed after " + seconds(silenceNanos) + " of silence";
   }
 
   static String told(Rumour.Verdict verdict, String by) {
@@ -61,12 +61,12 @@ final class NodeReasonText {
         + verdict.observers()
         + " observers agree; evidence: "
         + name(verdict.kind())
-        + "; told by "
+        + "; reported by "
         + by;
   }
 
   static String held(String by, AccusationKind kind) {
-    return by + " holds it so; evidence: " + name(kind);
+    return by + " reported this state; evidence: " + name(kind);
   }
 
   private static String name(AccusationKind kind) {
@@ -75,7 +75,7 @@ final class NodeReasonText {
 
   static String lossy(int lossPercent, int callers, int eligible) {
     return lossPercent
-        + " % of its beats get lost here; "
+        + " % of its beats to this node are lost; "
         + callers
         + " of "
         + eligible
@@ -88,20 +88,20 @@ final class NodeReasonText {
         + rumour.lossPercent()
         + " % at "
         + rumour.observer()
-        + "; told by "
+        + "; reported by "
         + by;
   }
 
   static String lossyNoMore(int lossPercent) {
-    return "most of its beats arrive again, " + lossPercent + " % get lost here";
+    return "most of its beats arrive again, with " + lossPercent + " % loss at this node";
   }
 
   static String lossyNoMore(String by) {
-    return "most of its beats arrive again; told by " + by;
+    return "most of its beats arrive again; reported by " + by;
   }
 
   static String lossyForgotten() {
-    return "nobody says any more that its beats get lost";
+    return "observers no longer report lost beats";
   }
 
   static String joined(long birth) {
@@ -132,7 +132,7 @@ final class NodeReasonText {
     long missed = silence / options.intervalNanos();
     return String.format(
         Locale.ROOT,
-        "silent for %s, a beat every %d ms expected, %d missed",
+        "silent for %s, expected a beat every %d ms, %d missed",
         seconds(silence),
         options.intervalNanos() / 1_000_000,
         missed);

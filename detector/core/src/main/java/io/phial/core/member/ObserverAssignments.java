@@ -7,13 +7,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Whom this node observes and who observes it. After a change of the roster every row is looked at
- * again: most are done with after a glance at some dozens of others that draw better than this
- * node, the few that are left take a pass over the roster each. In large clusters this is done in
- * slices. Who beats here is looked at first.
+ * Tracks which nodes this node observes and which observe it. <p>A roster change triggers a recheck of every entry. Most are ruled out after a few dozen hash comparisons; the rest each need a full pass over the roster. Large clusters spread this work over several calls. A peer that sends a beat here is checked first.
  */
 final class ObserverAssignments {
-  /** Draws per slice. */
+  /** Hash computations per update. */
   private static final int DRAWS_MAX = 16_384;
 
   private final MemberOptions options;
@@ -34,12 +31,12 @@ final class ObserverAssignments {
     this.outbox = outbox;
   }
 
-  /** Whom this node observes. */
+  /** The nodes that this node observes. */
   List<RosterEntry> observed() {
     return observed;
   }
 
-  /** The observers of this node: where its beats go. */
+  /** This node's observers, which receive its beats. */
   List<RosterEntry> targets() {
     if (targetsVersion != roster.version()) {
       targetsVersion = roster.version();
@@ -54,7 +51,7 @@ final class ObserverAssignments {
     return targets;
   }
 
-  /** Starts and ends observations as the roster demands; publishes when they changed. */
+  /** Starts and stops observations to match the roster, and publishes any change. */
   void update(long nowNanos) {
     if (seenVersion != roster.version()) {
       seenVersion = roster.version();
@@ -80,7 +77,7 @@ final class ObserverAssignments {
     publish();
   }
 
-  /** Someone beats here: it holds this node for its observer. */
+  /** Checks a peer out of turn, because its beat shows that it considers this node an observer. */
   void lookAtOnce(RosterEntry peer, long nowNanos) {
     if (left > 0 && !peer.observed) {
       look(peer, nowNanos);
@@ -88,7 +85,7 @@ final class ObserverAssignments {
     }
   }
 
-  /** Returns how many draws it took. */
+  /** Rechecks whether to observe a peer, and returns the number of hashes computed. */
   private int look(RosterEntry peer, long nowNanos) {
     List<RosterEntry> all = roster.all();
     int max = options.observers();

@@ -4,15 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Who observes whom: the nodes that draw highest for a subject (rendezvous hashing, Thaler and
- * Ravishankar 1998), one of each zone before a second of any. Everyone computes the same from the
- * same roster, and a node that comes or goes changes only its own part. Stateless; one pass over
- * the roster.
+ * Chooses a node's observers by rendezvous hashing (Thaler and Ravishankar 1998). Every zone supplies one observer before any supplies a second. All nodes get the same result from the same roster, and a join or departure changes only the assignments involving that node. Stateless; takes one pass over the roster.
  */
 final class ObserverSelection {
   private ObserverSelection() {}
 
-  /** What a candidate draws for a subject: the smaller the better. */
+  /** A candidate's score for a subject. Lower is better. */
   static long draw(long candidate, long subject) {
     // The finaliser of SplitMix64 (Steele, Lea, Flood 2014): every bit depends on every bit.
     long mixed = candidate ^ Long.rotateLeft(subject * 0x9E3779B97F4A7C15L, 31);
@@ -41,11 +38,8 @@ final class ObserverSelection {
   }
 
   /**
-   * How many candidates, in their order, show that one of them is outdrawn for a subject by so many
-   * of its own zone that it cannot be an observer; all of them when they show nothing. Most need a
-   * glance: the expected number grows with the logarithm of the roster.
-   *
-   * @return the number looked at, negative when it is outdrawn
+   * Scans the candidates until {@code max} nodes in the same zone outrank {@code one}, which rules it out as an observer. The expected scan length is logarithmic in the roster size.
+   * @return the number of candidates scanned, negated if {@code one} was ruled out
    */
   static int outdrawnAfter(
       RosterEntry one, RosterEntry subject, List<RosterEntry> candidates, int max) {
@@ -76,7 +70,7 @@ final class ObserverSelection {
     return added;
   }
 
-  /** In round r every zone gives its r-th best, the best of them first. */
+  /** Adds each zone's candidate of rank {@code round}, best first. */
   private static void addRound(List<Best> zones, int round, List<RosterEntry> chosen, int max) {
     List<Best> giving = new ArrayList<>(zones.size());
     for (Best zone : zones) {
@@ -90,7 +84,7 @@ final class ObserverSelection {
     }
   }
 
-  /** The best of one zone. */
+  /** The best candidates in one zone. */
   private static final class Best {
     private final String name;
     private final RosterEntry[] peers;

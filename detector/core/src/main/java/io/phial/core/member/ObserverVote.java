@@ -4,13 +4,12 @@ import io.phial.core.wire.AccusationKind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one observer last said about a subject.
- *
- * @param kind on what it accuses; null when it vouches
- * @param incarnation of the subject
+ * An observer's latest vote on a subject.
+ * @param kind the evidence for an accusation; null for a vouch
+ * @param incarnation the subject's incarnation
  * @param phi the observer's own suspicion
  * @param sequence the last beat that it heard
- * @param atNanos when this was heard here
+ * @param atNanos when this node received the vote
  */
 record ObserverVote(
     @Nullable AccusationKind kind, long incarnation, double phi, long sequence, long atNanos) {

@@ -6,59 +6,42 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a node can see, from what gossip says of the others: when a cut begins, when it ends, and
- * whether what this node says of a client is the last word. Not thread-safe: one loop feeds it.
- *
- * <p>A node is <i>away</i> from SUSPECT on, and <i>lost</i> from UNREACHABLE on. DEAD by silence
- * and cut off look the same from here, so a lost node stays away until it is ALIVE again, has LEFT,
- * or is forgotten by the roster. A verdict about a client may be final only when
- *
- * <ol>
- *   <li>most of the roster is in reach, so that no larger side can know better;
- *   <li>the view in force is the one of the store, so that nobody else judges the client;
- *   <li>no node of that view is away or lost without the view having been changed for it;
- *   <li>the client is in sight: it was heard here since the newest cut began.
- * </ol>
- *
- * Otherwise the verdict is given all the same, since nobody else may be able to, and is partial.
+ * Uses gossip to track when partitions start and end, and whether this node's client verdicts are final. Not thread-safe. <p>A node is <i>away</i> once it is SUSPECT, and <i>lost</i> once it is UNREACHABLE. A silent DEAD node looks the same as a partitioned one, so a lost node stays away until it is ALIVE, has LEFT or drops off the roster. A client verdict is final only if: <ol> <li>a majority of the roster is reachable, so no larger side exists; <li>the current view comes from the shared store, so no other node judges the client; <li>every node in that view is reachable; <li>this node has heard the client since the latest partition began. </ol> Otherwise the verdict is marked partial. It is still published, because this may be the only node able to judge the client.
  */
 public final class PartitionTracker {
   private final Set<String> away = new HashSet<>();
   private final Set<String> lost = new HashSet<>();
 
   /**
-   * What changed.
-   *
+   * The changes caused by one update.
    * @param cut a node went away: clients may be cut off with it from now on
    * @param back a lost node is ALIVE again
-   * @param cleared a node that was away is not any more
+   * @param cleared a node is no longer away
    * @param whole no node is away
    */
   public record Step(boolean cut, boolean back, boolean cleared, boolean whole) {
-    /** True when there is something to tell the shards. */
+    /** True if the shards need to be notified. */
     public boolean isChange() {
       return cut || cleared;
     }
   }
 
   /**
-   * What a node stands on when it gives a verdict.
-   *
-   * @param majority most of the roster is in reach
-   * @param confirmed the view in force is the one of the store
-   * @param complete every node of that view is in reach
+   * The cluster conditions under which a node gives a verdict.
+   * @param majority a majority of the roster is reachable
+   * @param confirmed the current view comes from the shared store
+   * @param complete every node in that view is reachable
    */
   public record Footing(boolean majority, boolean confirmed, boolean complete) {
-    /** True when others may know better about a client. */
+    /** True if another node may have better information about the client. */
     public boolean isPartial(boolean outOfSight) {
       return outOfSight || !majority || !confirmed || !complete;
     }
   }
 
   /**
-   * Takes the states of all other nodes, this one left out.
-   *
-   * @param states by node id; who is missing is forgotten
+   * Updates the states of all other nodes.
+   * @param states states by node id; nodes missing from the map are forgotten
    */
   public Step onStates(Map<String, MemberState> states) {
     boolean cut = false;

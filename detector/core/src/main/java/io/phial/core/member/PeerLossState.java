@@ -2,35 +2,35 @@ package io.phial.core.member;
 
 import java.util.TreeMap;
 
-/** What is kept about a node whose beats get lost on the way. */
+/** Beat loss statistics and reports for one peer. */
 final class PeerLossState {
   private static final double DECAY = 1 / 16.0;
 
-  /** From this share of lost beats on an observer calls a node lossy: 65 %. */
+  /** Loss rate at which an observer starts to report a node as lossy. */
   private static final double LOSS_ENTER = 0.65;
 
-  /** Below this share it is not any more: 40 %. */
+  /** Loss rate below which the node has recovered. */
   private static final double LOSS_LEAVE = 0.4;
 
-  /** The share of beats that this observer lost, the newest counting most. */
+  /** Exponentially weighted loss rate at this observer. */
   double loss;
 
-  /** This observer calls it lossy. */
+  /** Whether this observer considers the peer lossy. */
   boolean lossy;
 
   boolean told;
   long toldNanos;
 
-  /** Observers that call it lossy, this one included, and when they last said so. */
+  /** Time of the latest loss report from each observer, including this one. */
   final TreeMap<String, Long> callers = new TreeMap<>();
 
-  /** Enough of them agreed: UNREACHABLE, whatever single beats say. */
+  /** A quorum agreed, so the peer stays UNREACHABLE even if some beats arrive. */
   boolean agreed;
 
-  /** The only reason why it is UNREACHABLE: it is not silent. */
+  /** The peer is UNREACHABLE only because of loss, not silence. */
   boolean sole;
 
-  /** When this was last said by somebody, and as of which beat. */
+  /** When the verdict was last confirmed. */
   long confirmedNanos;
 
   long sequence = -1;
@@ -48,14 +48,14 @@ final class PeerLossState {
     return !lossy && !agreed && callers.isEmpty();
   }
 
-  /** A new start of the observation. */
+  /** Resets the local measurement. */
   void restart() {
     loss = 0;
     lossy = false;
     told = false;
   }
 
-  /** Nothing that was said counts any more. */
+  /** Resets the local measurement and discards all reports. */
   void clear() {
     restart();
     callers.clear();
@@ -63,7 +63,7 @@ final class PeerLossState {
     sole = false;
   }
 
-  /** Another process: its beats count from zero. */
+  /** Resets for a new process, whose sequence numbers start at zero. */
   void reborn() {
     clear();
     sequence = -1;

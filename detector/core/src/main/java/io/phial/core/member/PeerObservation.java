@@ -8,49 +8,47 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is kept about a node that this one observes, is observed by, or that somebody accuses: beats
- * heard and echoed, the estimate, and what observers say.
+ * Detailed state for a peer: beats, echoes, the phi estimate and votes. Kept only for peers that this node observes, that observe this node, or that are accused.
  */
 final class PeerObservation {
   private static final double LOSS_DECAY = 1 / 32.0;
   private static final int LOST_MAX = 8;
-  // A path is remembered for about an hour of beats.
+  // The estimate covers about an hour of beats.
   private static final int MEMORY_BEATS = 10_000;
   // Scheduling noise of a busy machine.
   private static final long DEVIATION_NANOS_MIN = 20_000_000;
 
-  /** How often a node that returned is told of its death. */
+  /** How many times to notify a returning node that it was declared dead. */
   static final int EPITAPHS = 5;
 
   final RosterEntry peer;
 
-  /** What speaks for and against its links. */
   final PeerLossState lossState = new PeerLossState();
 
-  // What was heard from it.
+  // Beats received from the peer.
   long sequence = -1;
   long beatNanos;
   int beats;
   double loss;
 
-  // What came back of our own beats, and whether it knows our short name.
+  // Echoes of our beats, and whether the peer knows our short name.
   long echoedSequence = -1;
   long roundTripNanos = -1;
   boolean acquainted;
   long introducedSequence = -1;
 
-  // Observation; the estimate is there once this node has been one of its observers.
+  // The estimate is created when this node first observes the peer.
   long observedNanos;
   private @Nullable SingleSubjectPhi estimate;
   final TreeMap<String, ObserverVote> votes = new TreeMap<>();
   List<RosterEntry> observers = List.of();
   long observersVersion = -1;
 
-  // When it last defended itself by a higher incarnation: a sign of life.
+  // The peer's latest refutation, which proves it was alive.
   boolean defended;
   long defendedNanos;
 
-  // When something was last sent to or about it; 0 beats of patience at first.
+  // Rate limiting for messages to or about the peer.
   boolean accused;
   long accusedNanos;
   double accusedPhi;
@@ -63,7 +61,7 @@ final class PeerObservation {
   long probedNanos;
   int refusals;
 
-  // When it closed its connection in order while it still beat: what a process does that ends.
+  // The peer closed its connection cleanly while still sending beats, as an exiting process does.
   boolean closed;
   long closedNanos;
 
@@ -71,7 +69,7 @@ final class PeerObservation {
     this.peer = peer;
   }
 
-  /** True when nothing would be lost with it. */
+  /** True if this state can be discarded. */
   boolean isIdle() {
     boolean quiet =
         !peer.observed
@@ -109,7 +107,7 @@ final class PeerObservation {
     lossState.restart();
   }
 
-  /** Another process under this name: nothing heard so far says anything about it. */
+  /** Discards the history because a new process has taken this id. */
   void reborn() {
     votes.clear();
     lossState.reborn();
@@ -127,7 +125,7 @@ final class PeerObservation {
     closed = false;
   }
 
-  /** Takes a statement; beyond the bound those of new observers are dropped. */
+  /** Records a vote. At the limit, drops votes from new observers. */
   void vote(String observer, ObserverVote vote, int votesMax) {
     if (votes.size() < votesMax || votes.containsKey(observer)) {
       votes.put(observer, vote);

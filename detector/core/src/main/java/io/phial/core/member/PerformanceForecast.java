@@ -3,19 +3,12 @@ package io.phial.core.member;
 import static io.phial.core.Bounds.check;
 
 /**
- * What a cluster with given settings can be expected to do, from closed formulas over the very same
- * settings that the state machine uses. Pure; the simulator confirms the formulas.
- *
+ * Predicts a cluster's detection times, error rates and bandwidth from its membership settings. The simulator verifies these closed-form estimates.
  * @param expectedUnreachableMillis mean time from a hang to UNREACHABLE at every other node, ms
- * @param expectedDeadMillis mean time from a hang to DEAD at every other node, ms; infinite in a
- *     cluster of two, where silence never kills
- * @param mistakesPerYear how often per year of the whole cluster independent loss alone makes an
- *     observer suspect a healthy node (the mistakes of Chen, Toueg, Aguilera 2002); each is over
- *     within milliseconds, as others vouch and the accused refutes
- * @param unreachablePerYearMax how often at most such mistakes fall together so that a healthy node
- *     is UNREACHABLE for a moment: as if nobody vouched or refuted
- * @param bytesPerSecondPerNode what one node sends per second in calm times, all headers and the
- *     seal counted
+ * @param expectedDeadMillis mean time from a hang to DEAD at every other node, ms; infinite for two nodes, where silence never leads to DEAD
+ * @param mistakesPerYear how often per year, across the cluster, independent loss makes an observer suspect a healthy node (Chen, Toueg, Aguilera 2002). A vouch or refutation corrects each mistake within milliseconds
+ * @param unreachablePerYearMax upper bound on how often such mistakes coincide and briefly make a healthy node UNREACHABLE; ignores vouches and refutations
+ * @param bytesPerSecondPerNode steady-state traffic sent by one node, including headers and encryption
  */
 public record PerformanceForecast(
     double expectedUnreachableMillis,
@@ -28,15 +21,14 @@ public record PerformanceForecast(
   /** How late a beat must be, in intervals, until its loss counts in full. */
   private static final double LATENESS = 0.1;
 
-  /** A share of losses that was never seen is not believed. */
+  /** Minimum assumed loss rate, even if no loss was observed. */
   private static final double LOSS_SEEN_MIN = 0.005;
 
   private static final double YEAR_SECONDS = 365.25 * 86_400;
 
   /**
-   * Plans.
-   *
-   * @param nodes of the cluster, 2 to {@link MemberOptions#NODES_MAX}
+   * Computes the forecast.
+   * @param nodes cluster size, 2 to {@link MemberOptions#NODES_MAX}
    * @param options the settings
    * @param loss share of datagrams lost, independently, 0 to 0.5
    * @throws IllegalArgumentException when a number is out of bounds
@@ -74,14 +66,12 @@ public record PerformanceForecast(
     return silence - ageNanos(options, loss) + lagNanos(options);
   }
 
-  /**
-   * How old the last beat heard is when a node stops: half an interval, more when some got lost.
-   */
+  /** Mean age of the last received beat when a node stops: half an interval, or more under loss. */
   private static double ageNanos(MemberOptions options, double loss) {
     return options.intervalNanos() * (0.5 + loss / (1 - loss));
   }
 
-  /** Half a tick until somebody looks, and the way of the verdict. */
+  /** Mean wait for the next tick. */
   private static double lagNanos(MemberOptions options) {
     return options.tickNanos() / 2.0;
   }
@@ -96,12 +86,12 @@ public record PerformanceForecast(
     return -Math.log10(Math.max(loss, LOSS_SEEN_MIN));
   }
 
-  /** The phi that each of just enough observers needs. */
+  /** The phi that each observer in a minimal quorum must reach. */
   private static double eachPhi(int observers, MemberOptions options) {
     return Math.max(options.suspectPhi(), options.unreachablePhi() / NodeJudge.needed(observers));
   }
 
-  /** How likely the latest beats are lost, as many as make an observer reach this phi. */
+  /** Probability of losing enough consecutive beats for an observer to reach this phi. */
   private static double run(double phi, MemberOptions options, double loss) {
     int beats = (int) Math.ceil(1.0 * options.suspectSilenceNanosMin() / options.intervalNanos());
     double sum = 0;
@@ -116,8 +106,7 @@ public record PerformanceForecast(
   }
 
   /**
-   * In what share of gaps so many missing beats reach phi. Where the threshold lies between the
-   * level of these and that of one more, a draw decides (docs/how-it-works/phi.md, plateaus).
+   * Fraction of gaps in which this many missed beats reach phi. If the threshold lies between two plateaus, a random draw decides (see docs/how-it-works/phi.md).
    */
   private static double enough(double phi, int beats, double loss) {
     double threshold = Math.pow(10, -phi) / Math.pow(loss, beats);
@@ -125,8 +114,7 @@ public record PerformanceForecast(
   }
 
   /**
-   * How likely the accusations of enough observers stand at the same time: each while its observer
-   * misses beats, and after that for as long as the word that it hears them again gets lost.
+   * Probability that a quorum of accusations overlaps. An accusation lasts while its observer misses beats, and longer if the retraction is lost.
    */
   private static double agreed(int observers, MemberOptions options, double loss) {
     double silent = Math.min(1, run(eachPhi(observers, options), options, loss) * (1 + loss));
@@ -147,7 +135,7 @@ public record PerformanceForecast(
 
   private static double bytes(int nodes, int observers, MemberOptions options) {
     double beats = 1e9 / options.intervalNanos() * observers;
-    // Who beats to me and is not beaten to gets an echo now and then.
+    // Peers that send beats here but get none back receive occasional echoes.
     double oneSided = Math.max(0, 1 - (double) observers / (nodes - 1));
     double echoes = beats * oneSided / MemberOptions.ECHO_BEATS;
     double digests = 1e9 / options.syncNanos();

@@ -11,15 +11,13 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node finds out before it takes part: which other nodes of its cluster it can talk to, and
- * whether its id is free. It asks its seeds again and again, and answers others that start at the
- * same time. {@link Membership} takes over from it. Not thread-safe.
+ * Finds reachable nodes and checks that this node's id is free before it joins. Polls the seeds and answers other nodes that are starting at the same time. {@link Membership} takes over afterwards. Not thread-safe.
  */
 public final class PreJoinDiscovery {
-  /** Time between two rounds of questions. */
+  /** Time between rounds of inquiries. */
   static final long PAUSE_NANOS = 200_000_000L;
 
-  /** An answer that the id is taken counts for this long, so that it has to be repeated. */
+  /** A reply that the id is taken expires after this long unless repeated. */
   static final long TAKEN_NANOS = 5 * PAUSE_NANOS;
 
   private static final int FOUND_MAX = 1_024;
@@ -35,10 +33,9 @@ public final class PreJoinDiscovery {
   private long takenNanos;
 
   /**
-   * Creates it; sends nothing.
-   *
+   * Creates the discovery without sending anything.
    * @param self this node
-   * @param incarnation the one that it will join with
+   * @param incarnation the incarnation this node will join with
    * @param send sends a frame as a datagram, which may be lost
    */
   public PreJoinDiscovery(NodeInfo self, long incarnation, BiConsumer<Endpoint, Frame> send) {
@@ -47,17 +44,17 @@ public final class PreJoinDiscovery {
     this.send = send;
   }
 
-  /** Whom to ask from now on; this node's own address among them is ignored. */
+  /** Replaces the seeds, ignoring this node's own address. */
   public void seeds(Collection<Endpoint> now) {
     seeds = now.stream().filter(seed -> !seed.equals(self.gossip())).toList();
   }
 
-  /** True when there is somebody to ask. */
+  /** True if there is at least one seed. */
   public boolean hasSeeds() {
     return !seeds.isEmpty();
   }
 
-  /** Asks when it is time; call several times a second. */
+  /** Sends inquiries when due. Call several times a second. */
   public void onTick(long nowNanos) {
     if (asked && nowNanos - askedNanos < PAUSE_NANOS) {
       return;
@@ -67,7 +64,7 @@ public final class PreJoinDiscovery {
     seeds.forEach(seed -> send.accept(seed, new Frame.Inquiry(speaker, self)));
   }
 
-  /** Takes a frame that passed the seal; all but questions and their answers are ignored. */
+  /** Handles a verified frame. Ignores everything except inquiries and their replies. */
   public void onFrame(Endpoint from, Frame frame, long nowNanos) {
     if (frame instanceof Frame.Inquiry inquiry) {
       if (!inquiry.node().gossip().equals(self.gossip())) {
@@ -90,7 +87,9 @@ public final class PreJoinDiscovery {
     }
   }
 
-  /** Of two that start at once under one id the first keeps it, or else the lower address. */
+  /**
+   * If two starting nodes share an id, the earlier one keeps it. The lower address breaks a tie.
+   */
   private boolean isBefore(Frame.Inquiry other) {
     if (!other.from().id().equals(speaker.id())) {
       return false;
@@ -100,20 +99,19 @@ public final class PreJoinDiscovery {
     return order < 0 || (order == 0 && own.compareTo(other.node().gossip().toString()) < 0);
   }
 
-  /** Gossip addresses of the nodes of this cluster that were heard. */
+  /** Gossip addresses of the nodes discovered so far. */
   public Set<Endpoint> found() {
     return Set.copyOf(found);
   }
 
-  /** The living node elsewhere that has this node's id; null when nobody says so. */
+  /** The live node at another address that has this node's id, or null if none was reported. */
   public @Nullable NodeInfo holder(long nowNanos) {
     return holder != null && nowNanos - takenNanos < TAKEN_NANOS ? holder : null;
   }
 
   /**
-   * Answers a question in the name of a node that takes part.
-   *
-   * @param owner the living node that has the asker's id, or null
+   * Builds a member's reply to an inquiry.
+   * @param owner the live node that has the sender's id, or null
    */
   static Frame.InquiryReply answer(
       Frame.Speaker speaker, NodeInfo self, Frame.Inquiry inquiry, @Nullable NodeInfo owner) {

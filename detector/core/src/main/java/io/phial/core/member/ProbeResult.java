@@ -1,11 +1,11 @@
 package io.phial.core.member;
 
-/** What came of a TCP connection attempt to a node's gossip port. */
+/** The result of a TCP connection attempt to a node's gossip port. */
 public enum ProbeResult {
-  /** Somebody accepted. */
+  /** The connection was accepted. */
   ACCEPTED,
-  /** The host answers and nobody listens: the process is gone. */
+  /** The connection was refused, which suggests that the process is gone. */
   REFUSED,
-  /** No answer in time, or another error: says nothing. */
+  /** The attempt timed out or failed in another way. Inconclusive. */
   NO_ANSWER
 }

@@ -7,21 +7,16 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Finds out who is in reach, when it matters: before a silent node is given up.
- *
- * <p>An observer hears a handful of nodes, which says little about the rest: in a partition the
- * smaller side would take everybody it does not observe for reachable, and believe itself to be the
- * majority. So it calls all others (a sample in large clusters), three times one interval apart,
- * and whoever does not answer has missed the call until it is heard again.
+ * Checks which nodes are reachable before a silent node is declared DEAD. <p>An observer hears only a few nodes. Without this check, the minority side of a partition would assume the rest were reachable and consider itself the majority. The check calls all other nodes (a sample in large clusters) three times, one interval apart. A node that does not answer counts as unreachable until it is heard again.
  */
 final class ReachabilityCheck {
   /** Larger clusters are sampled. */
   static final int CALLED_MAX = 64;
 
-  /** So many when the sample does not tell, as in a partition close to even. */
+  /** Size of the second sample if the first is inconclusive, as in a nearly even split. */
   private static final int CALLED_MORE_MAX = 512;
 
-  /** At most one sample in 50,000 is as far from a half as this on the wrong side. */
+  /** At most one sample in 50,000 lands this far on the wrong side of one half. */
   private static final double CLEAR = 0.25;
 
   private static final int ROUNDS = 3;
@@ -37,12 +32,14 @@ final class ReachabilityCheck {
   private boolean ever;
   private boolean extended;
 
-  /** Some did not answer though nobody holds them silent: ask again, ever less often. */
+  /**
+   * The last check found no majority, or missed nodes thought to be reachable. Retry with backoff.
+   */
   private boolean doubtful;
 
   private long startNanos;
 
-  /** When the last call that ended had begun. */
+  /** Start time of the last completed check. */
   private long begunNanos;
 
   private long endNanos;
@@ -60,33 +57,30 @@ final class ReachabilityCheck {
     pauseNanos = options.stabilityNanos();
   }
 
-  /** Somebody's fate depends on it, whose state is as old as this. */
+  /** Requests a check unless a recent one, started since {@code sinceNanos}, found a majority. */
   void want(long sinceNanos, long nowNanos) {
     wanted |= !isMajoritySince(sinceNanos, nowNanos);
   }
 
   /**
-   * True when a call has begun at this time or later and come to its end not too long ago, and more
-   * than half answered it. One that was under way does not count: its answers may be older than the
-   * cut that raises the question. Being spoken to since does not count either: when a partition
-   * heals, some are heard before others, and those are no reason to convict these.
+   * True if a recent check started at or after {@code nanos} and more than half answered. <p>An earlier check does not count, because its answers may predate the partition. Other traffic does not count either: when a partition heals, some nodes are heard first, and that is no evidence against the rest.
    */
   boolean isMajoritySince(long nanos, long nowNanos) {
     boolean fresh = nowNanos - endNanos <= 2 * options.stabilityNanos();
     return ever && fresh && begunNanos - nanos >= 0 && answered > 0.5;
   }
 
-  /** The share of those called that answered the last call; 1 before any. */
+  /** Fraction of called nodes that answered the last check; 1 before the first. */
   double answered() {
     return answered;
   }
 
-  /** True when the cluster is too large to call everybody. */
+  /** True if the cluster is too large to call every node. */
   boolean isSample() {
     return roster.expected() - 1 > CALLED_MAX;
   }
 
-  /** A call of somebody, or the answer to one of this node's. */
+  /** Handles a peer's call, or its answer to this node's call. */
   void onCall(RosterEntry peer, boolean answer, long nowNanos) {
     if (answer) {
       peer.answered = true;
@@ -103,7 +97,7 @@ final class ReachabilityCheck {
       }
     } else {
       boolean due = !ever || nowNanos - nextNanos >= 0;
-      // With a majority at the last call a new question is worth a new call at once.
+      // Skip the backoff for a new request if the last check found a majority.
       if ((wanted && (due || answered > 0.5)) || (doubtful && due)) {
         begin(nowNanos);
       }
@@ -146,8 +140,8 @@ final class ReachabilityCheck {
     }
     round++;
     if (round == ROUNDS) {
-      // Who is still silent gets a last question while a majority is in reach, or the call says
-      // nothing: when a partition heals during a call, some are heard before others.
+      // The majority must be reachable before the final round. If a partition heals mid-check, this
+      // gives the slower nodes one more chance to answer.
       answeredEarly = share();
     }
     nextNanos = nowNanos + options.intervalNanos();
@@ -159,9 +153,8 @@ final class ReachabilityCheck {
   }
 
   private boolean hasAnswered(RosterEntry peer) {
-    // To be spoken to is not enough: with a link that works in one direction only, the larger side
-    // still
-    // tells the smaller one what it holds of it.
+    // Only an answer proves that both directions work. Over a one-way link, the minority still
+    // receives the majority's verdicts.
     return peer.answered && peer.answeredNanos - startNanos >= 0;
   }
 
@@ -182,13 +175,13 @@ final class ReachabilityCheck {
       nextNanos = nowNanos;
       pauseNanos = options.stabilityNanos();
     } else {
-      // In a long partition ever less often.
+      // Back off during a long partition.
       nextNanos = nowNanos + pauseNanos;
       pauseNanos = Math.min(2 * pauseNanos, options.reprobeNanos());
     }
   }
 
-  /** The share of those called that have answered, this node counted in; 1 when nobody was. */
+  /** Fraction of called nodes that have answered, counting this node; 1 if none were called. */
   private double share() {
     int count = 0;
     for (RosterEntry peer : called) {

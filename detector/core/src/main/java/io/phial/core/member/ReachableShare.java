@@ -2,7 +2,7 @@ package io.phial.core.member;
 
 import java.util.List;
 
-/** How much of the expected roster is in reach of this node. */
+/** Determines whether this node can reach a majority of the roster. */
 final class ReachableShare {
   private final MemberOptions options;
   private final Roster roster;
@@ -14,7 +14,7 @@ final class ReachableShare {
     this.call = call;
   }
 
-  /** Somebody's fate depends on it, whose state is as old as this: find out. */
+  /** Requests a reachability check for a node whose state changed at {@code sinceNanos}. */
   void want(long sinceNanos, long nowNanos) {
     call.want(sinceNanos, nowNanos);
   }
@@ -25,8 +25,7 @@ final class ReachableShare {
   }
 
   /**
-   * True when more than half of all expected nodes are in reach, this one included, as far as is
-   * known: a node that nobody holds silent and that missed no call is taken to be.
+   * True if more than half of the expected nodes, including this one, appear reachable. A node counts as reachable unless it is considered silent or missed a check.
    */
   boolean hasMajority(long nowNanos) {
     int reached = 1;

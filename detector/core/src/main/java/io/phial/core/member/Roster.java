@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** All nodes that are known, in the order in which they were met. */
+/** All known nodes, in order of discovery. */
 final class Roster {
   private final MemberOptions options;
   private final MembershipActions outbox;
@@ -18,10 +18,10 @@ final class Roster {
   private final Map<String, RosterEntry> byId = new HashMap<>();
   private final Map<Endpoint, RosterEntry> byAddress = new HashMap<>();
 
-  /** Itself first, then all others. */
+  /** All entries, starting with this node's. */
   private final List<RosterEntry> all = new ArrayList<>();
 
-  /** Others about which more than the row is kept. */
+  /** Observation state for the peers that need it. */
   private final List<PeerObservation> watches = new ArrayList<>();
 
   private int expected = 1;
@@ -36,17 +36,17 @@ final class Roster {
     all.add(self);
   }
 
-  /** This node's own row: for drawing observers only. */
+  /** This node's entry, used only for observer selection. */
   RosterEntry self() {
     return self;
   }
 
-  /** Itself first, then all others. */
+  /** All entries, starting with this node's. */
   List<RosterEntry> all() {
     return all;
   }
 
-  /** All others. */
+  /** All entries except this node's. */
   List<RosterEntry> peers() {
     return all.subList(1, all.size());
   }
@@ -59,7 +59,7 @@ final class Roster {
     return byId.get(id);
   }
 
-  /** Nodes that take part or should, this one included. */
+  /** Number of nodes that are neither DEAD nor LEFT, including this one. */
   int expected() {
     return expected;
   }
@@ -68,17 +68,17 @@ final class Roster {
     return gone;
   }
 
-  /** Grows whenever somebody comes or goes. */
+  /** Increases whenever a node joins, departs or changes address. */
   long version() {
     return version;
   }
 
-  /** How many nodes were not taken in because the roster was full. */
+  /** Number of nodes rejected because the roster was full. */
   long turnedAway() {
     return turnedAway;
   }
 
-  /** A new row; null when the roster is full. */
+  /** Adds an entry, or returns null if the roster is full. */
   @Nullable RosterEntry add(NodeInfo node, long birth, long incarnation, long nowNanos) {
     if (all.size() >= MemberOptions.NODES_MAX) {
       turnedAway++;
@@ -92,13 +92,13 @@ final class Roster {
     return peer;
   }
 
-  /** A newly met node takes part from now on. */
+  /** Publishes the event for a newly discovered node. */
   void introduce(RosterEntry peer) {
     outbox.event(
         new MemberEvent(peer.node, peer.incarnation, null, MemberState.ALIVE, 0, peer.reason()));
   }
 
-  /** It is not silent: ALIVE, unless it is too hard to reach. */
+  /** Marks a peer that is no longer silent as ALIVE, unless it is lossy. */
   void relent(RosterEntry peer, double phi, String reason, long nowNanos) {
     PeerObservation watch = peer.watch;
     if (peer.state == MemberState.UNREACHABLE && watch != null && watch.lossState.agreed) {
@@ -108,7 +108,7 @@ final class Roster {
     }
   }
 
-  /** A node was met that is gone already: no news. */
+  /** Marks a newly discovered node as already gone, without publishing an event. */
   void bury(RosterEntry peer, MemberState as, String reason) {
     peer.state = as;
     peer.reason = reason;
@@ -140,9 +140,8 @@ final class Roster {
   }
 
   /**
-   * Whoever is reached where this one is now.
-   *
-   * @return who held the address before and still does by what is known here, or null
+   * Records the peer as the holder of its gossip address.
+   * @return another entry that still has the same address, or null
    */
   @Nullable RosterEntry settle(RosterEntry peer) {
     RosterEntry before = byAddress.put(peer.node.gossip(), peer);
@@ -150,7 +149,7 @@ final class Roster {
     return same || !before.node.gossip().equals(peer.node.gossip()) ? null : before;
   }
 
-  /** A node is reached elsewhere now. */
+  /** Updates a peer's addresses. */
   void moveTo(RosterEntry peer, NodeInfo node) {
     if (byAddress.get(peer.node.gossip()) == peer) {
       byAddress.remove(peer.node.gossip());
@@ -159,7 +158,7 @@ final class Roster {
     version++;
   }
 
-  /** More than the row is kept about this one from now on. */
+  /** Returns the peer's observation state, creating it if needed. */
   PeerObservation watch(RosterEntry peer) {
     PeerObservation current = peer.watch;
     if (current == null) {
@@ -189,7 +188,7 @@ final class Roster {
     return own;
   }
 
-  /** Drops what is no longer of use. */
+  /** Discards idle observation state. */
   void tidy() {
     watches.removeIf(
         watch -> {
@@ -201,7 +200,7 @@ final class Roster {
         });
   }
 
-  /** What is told of a node. */
+  /** Converts an entry to the form sent to other nodes. */
   static RosterSyncEntry state(RosterEntry peer) {
     GossipedNodeState standing =
         switch (peer.state) {
@@ -213,7 +212,7 @@ final class Roster {
     return new RosterSyncEntry(peer.node, peer.birth, peer.incarnation, standing, peer.evidence);
   }
 
-  /** A digest of who takes part, the same for the same roster whatever its order. */
+  /** An order-independent digest of the active nodes and their incarnations. */
   long digest(long ownIncarnation) {
     long sum = mix(self.hash, ownIncarnation);
     for (int i = 1; i < all.size(); i++) {
@@ -229,7 +228,7 @@ final class Roster {
     return ObserverSelection.draw(hash, incarnation);
   }
 
-  /** Forgets nodes that are gone for too long. */
+  /** Removes DEAD and LEFT nodes after their retention time. */
   void forget(long nowNanos) {
     for (RosterEntry peer : List.copyOf(peers())) {
       long keep =
@@ -242,7 +241,9 @@ final class Roster {
     }
   }
 
-  /** Makes room when too many are gone; the latest is still spoken of. */
+  /**
+   * Evicts the oldest DEAD or LEFT entry when over the limit. Keeps {@code latest}, which is still in use.
+   */
   private void forgetOldestBut(RosterEntry latest) {
     if (gone <= MemberOptions.GONE_MAX) {
       return;
@@ -254,7 +255,7 @@ final class Roster {
       oldest = peer.isGone() && peer != latest && older ? peer : oldest;
     }
     if (oldest == null) {
-      throw new IllegalStateException("gone=" + gone + " but no row is");
+      throw new IllegalStateException("gone=" + gone + " but no entry is DEAD or LEFT");
     }
     remove(oldest);
   }

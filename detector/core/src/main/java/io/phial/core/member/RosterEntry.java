@@ -6,45 +6,44 @@ import io.phial.core.wire.Xxh64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One row of the roster: who it is and what is held of it. Thousands of these are kept, so whatever
- * only an observer or an observed node needs lives in a {@link PeerObservation} of its own.
+ * A node's identity and state in the roster. There can be thousands of entries, so state needed only for observation is in {@link PeerObservation}.
  */
 final class RosterEntry {
-  // Identity; a higher birth is another process under the same name.
+  // A higher birth means a new process with the same id.
   NodeInfo node;
   long birth;
   long incarnation;
 
-  /** What it draws with for every subject. */
+  /** Hash of the id, used for observer selection. */
   final long hash;
 
-  // What is held of it; without a reason it has just joined.
+  // Current state. A null reason means the node has just joined.
   MemberState state = MemberState.ALIVE;
   long stateNanos;
   @Nullable String reason;
   AccusationKind evidence = AccusationKind.SILENCE;
   float fusedPhi;
 
-  /** It was gone already when this node was first told of it. */
+  /** The peer was already DEAD or LEFT when this node learned of it. */
   boolean hearsay;
 
-  // What was heard from it.
+  // The last direct contact.
   boolean heard;
   byte health;
   long heardNanos;
 
-  /** It did not answer the last reachability check that reached it, nor was it heard since. */
+  /** The peer missed its last reachability check and has not been heard since. */
   boolean missedCall;
 
-  /** When it last answered a call: the one proof that both directions work. */
+  /** Whether the peer has answered a call, the only proof that both directions work. */
   boolean answered;
 
   long answeredNanos;
 
-  /** This node is one of its observers. */
+  /** This node observes the peer. */
   boolean observed;
 
-  /** It is one of this node's observers. */
+  /** The peer observes this node. */
   boolean target;
 
   @Nullable PeerObservation watch;
@@ -75,7 +74,7 @@ final class RosterEntry {
     return watch != null && watch.lossState.sole;
   }
 
-  /** Accusations of an earlier incarnation or state say nothing any more. */
+  /** Clears accusations about an earlier incarnation or state. */
   void acquit() {
     if (watch != null) {
       watch.acquit();
@@ -83,12 +82,12 @@ final class RosterEntry {
     }
   }
 
-  /** Silence as the estimate counts it: own stalls taken out; -1 when not observed. */
+  /** The peer's silence, excluding local stalls; -1 if not observed. */
   long silenceNanos(long nowNanos) {
     return observed && watch != null ? watch.silenceNanos(nowNanos) : -1;
   }
 
-  /** Own suspicion; 0 when not observed. */
+  /** The local phi for the peer; 0 if not observed. */
   double phi(long nowNanos) {
     return observed && watch != null ? watch.phi(nowNanos) : 0;
   }

@@ -9,7 +9,7 @@ import io.phial.core.wire.RosterSyncEntry;
 import io.phial.core.wire.Rumour;
 import org.jspecify.annotations.Nullable;
 
-/** What is said about nodes: who comes and returns, verdicts, accusations and vouches. */
+/** Applies incoming rumours: joins, refutations, verdicts, accusations and vouches. */
 final class RumourHandler {
   private final MemberOptions options;
   private final Roster roster;
@@ -34,7 +34,6 @@ final class RumourHandler {
     this.outbox = outbox;
   }
 
-  /** Takes a rumour as told by a node. */
   void onRumour(Frame.Speaker by, Endpoint from, Rumour rumour, long nowNanos) {
     if (rumour instanceof Rumour.Alive alive) {
       onAlive(alive.node(), alive.birth(), alive.incarnation(), nowNanos);
@@ -48,7 +47,7 @@ final class RumourHandler {
     }
   }
 
-  /** Takes a row of somebody's roster. */
+  /** Merges an entry from another node's roster. */
   void onState(Frame.Speaker by, RosterSyncEntry state, long nowNanos) {
     boolean gone =
         state.standing() == GossipedNodeState.DEAD || state.standing() == GossipedNodeState.LEFT;
@@ -56,7 +55,7 @@ final class RumourHandler {
     if (id.equals(gossipSender.self().id())) {
       onOwnState(state, gone);
     } else if (!gone && roster.get(id) == null) {
-      // The rows of a whole roster are no news to others: rumours of each would fill all beats.
+      // Other nodes already have these entries, and a rumour for each would fill every beat.
       meet(state.node(), state.birth(), state.incarnation(), false, nowNanos);
     } else if (!gone) {
       onAlive(state.node(), state.birth(), state.incarnation(), nowNanos);
@@ -69,10 +68,12 @@ final class RumourHandler {
     }
   }
 
-  /** An unknown node that is gone: no news, but it is tried again now and then. */
+  /**
+   * Records an unknown node that is already gone, so that it can be retried. Publishes no event.
+   */
   private void rememberGone(Frame.Speaker by, RosterSyncEntry state, long nowNanos) {
     if (roster.gone() >= MemberOptions.GONE_MAX) {
-      // Hearsay does not push out what was seen here.
+      // Second-hand entries must not evict first-hand ones.
       return;
     }
     RosterEntry peer = roster.add(state.node(), state.birth(), state.incarnation(), nowNanos);
@@ -93,7 +94,7 @@ final class RumourHandler {
     }
   }
 
-  /** Something was said about this node itself. */
+  /** Handles a rumour about this node. */
   private void onOwn(Rumour rumour, Endpoint from) {
     boolean concernsOthers =
         rumour instanceof Rumour.Vouch
@@ -107,8 +108,7 @@ final class RumourHandler {
             && verdict.standing() != GossipedNodeState.UNREACHABLE;
     if (rumour.incarnation() < gossipSender.incarnation()) {
       if (gone && rumour.incarnation() >= gossipSender.birth()) {
-        // It was outlived by refuting a milder word first; its clients were taken over all the
-        // same.
+        // This node already refuted a milder rumour, but its clients were still taken over.
         learnOwnDeath(rumour.incarnation());
       }
       gossipSender.tell(from, gossipSender.alive());
@@ -132,7 +132,7 @@ final class RumourHandler {
     }
   }
 
-  /** Tells the host once of each incarnation that others held dead. */
+  /** Publishes one event for each incarnation of this node that others declared dead. */
   private void learnOwnDeath(long incarnation) {
     if (incarnation > buriedIncarnation) {
       buriedIncarnation = incarnation;
@@ -143,11 +143,11 @@ final class RumourHandler {
               MemberState.DEAD,
               MemberState.ALIVE,
               0,
-              "was held dead by others, " + NodeReasonText.returned(gossipSender.incarnation())));
+              "was declared dead by other nodes, " + NodeReasonText.returned(gossipSender.incarnation())));
     }
   }
 
-  /** A node introduces itself here: the others shall know at once. */
+  /** Handles a join, and broadcasts it if the node is new. */
   @Nullable RosterEntry onJoin(NodeInfo node, long birth, long incarnation, long nowNanos) {
     boolean known = roster.get(node.id()) != null;
     RosterEntry peer = onAlive(node, birth, incarnation, nowNanos);
@@ -157,7 +157,9 @@ final class RumourHandler {
     return peer;
   }
 
-  /** A node is announced, refutes, or has returned; null when it was not taken in. */
+  /**
+   * Handles a node's announcement, refutation or return. Returns null for this node or if the roster is full.
+   */
   @Nullable RosterEntry onAlive(NodeInfo node, long birth, long incarnation, long nowNanos) {
     if (node.id().equals(gossipSender.self().id())) {
       onOwnState(
@@ -189,11 +191,11 @@ final class RumourHandler {
     return peer;
   }
 
-  /** A higher incarnation: all that was said is void. */
+  /** Moves a peer to a higher incarnation, which cancels earlier accusations and verdicts. */
   private void renew(RosterEntry peer, NodeInfo node, long birth, long incarnation, long nowNanos) {
     boolean reborn = birth != peer.birth;
     if (peer.isGone() && !reborn) {
-      // Nobody tells a node held dead that it is until it speaks, and it may not know.
+      // The peer may not know that it was declared dead, so notify it.
       PeerObservation watch = roster.watch(peer);
       watch.epitaph = gone(peer);
       watch.epitaphsLeft = PeerObservation.EPITAPHS;
@@ -239,7 +241,7 @@ final class RumourHandler {
   }
 
   /**
-   * Tells a node that returned of its death, some times over: its sockets are full when it wakes.
+   * Notifies a returning node that it was declared dead. Repeats, because its socket buffers are full after a pause.
    */
   void tellEpitaph(RosterEntry peer) {
     PeerObservation watch = peer.watch;
@@ -250,7 +252,7 @@ final class RumourHandler {
     }
   }
 
-  /** Addresses get reused: who had this one before is gone. */
+  /** Declares the previous holder of a reused address DEAD. */
   private void evict(RosterEntry owner, long nowNanos) {
     RosterEntry before = roster.settle(owner);
     if (before == null || before.isGone()) {
@@ -284,7 +286,7 @@ final class RumourHandler {
     }
   }
 
-  /** Somebody speaks of an incarnation that is no more. */
+  /** Answers an accusation against an outdated incarnation with the current one. */
   private void correct(Endpoint from, Rumour rumour, RosterEntry subject) {
     if (rumour instanceof Rumour.Accusation && !subject.isGone()) {
       gossipSender.tell(from, new Rumour.Alive(subject.node, subject.birth, subject.incarnation));
@@ -314,7 +316,9 @@ final class RumourHandler {
     gossipSender.hurryOn(verdict);
   }
 
-  /** Own ears say otherwise: vouch, and let the subject defend itself. */
+  /**
+   * Vouches for a subject that this node still hears, and forwards the verdict for it to refute.
+   */
   private void contradict(Endpoint from, Rumour.Verdict verdict, RosterEntry subject) {
     gossipSender.tell(subject.node.gossip(), verdict);
     gossipSender.tell(
@@ -328,7 +332,7 @@ final class RumourHandler {
     return watch == null ? 0 : Math.max(0, watch.sequence);
   }
 
-  /** True when its own ears speak for the subject; not when its own probe was refused since. */
+  /** True if this node receives the subject's beats and has not had a probe refused since. */
   private boolean isHeard(RosterEntry subject, long nowNanos) {
     PeerObservation watch = subject.watch;
     if (watch == null) {
@@ -376,7 +380,7 @@ final class RumourHandler {
     judge.judge(subject, nowNanos);
   }
 
-  /** Tells a node (or others) what is held of it. */
+  /** Builds a verdict rumour from the peer's current state. */
   static Rumour gone(RosterEntry peer) {
     GossipedNodeState standing =
         switch (peer.state) {

@@ -8,8 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Rumours still to be told. Each is told a bounded number of times, the newest first; a newer one
- * on the same topic replaces the older. Bounded: beyond the bound the oldest goes.
+ * A bounded queue of rumours to piggyback, newest first. Each is sent a limited number of times. A new rumour replaces an older one on the same topic. When the queue is full, the oldest is dropped.
  */
 final class RumourQueue {
   private static final int RUMOURS_MAX = MemberOptions.RUMOURS_MAX;
@@ -27,12 +26,12 @@ final class RumourQueue {
   /** Oldest first. */
   private final Map<String, Entry> entries = new LinkedHashMap<>();
 
-  /** Adds a rumour to be told about {@code RUMOUR_FACTOR * log2} of the number of nodes. */
+  /** Queues a rumour to be sent about {@code RUMOUR_FACTOR * log2(nodes)} times. */
   void add(Rumour rumour, int nodes) {
     add(rumour, nodes, MemberOptions.RUMOUR_FACTOR);
   }
 
-  /** Adds a rumour to be told {@code factor * log2} of the number of nodes. */
+  /** Queues a rumour to be sent about {@code factor * log2(nodes)} times. */
   void add(Rumour rumour, int nodes, int factor) {
     entries.remove(rumour.topic());
     int sends = factor * (32 - Integer.numberOfLeadingZeros(nodes));
@@ -44,7 +43,7 @@ final class RumourQueue {
     }
   }
 
-  /** The newest rumours that fit; counts as telling each once. */
+  /** Returns the newest rumours that fit, and counts one send for each. */
   List<Rumour> take(int bytesMax) {
     if (entries.isEmpty()) {
       return List.of();

@@ -1,8 +1,7 @@
 package io.phial.core.member;
 
 /**
- * What may be sent of one kind: so much at once, and so much a second in the long run. What is sent
- * may overdraw it; then nothing goes until it is made good.
+ * Limits bytes sent to a burst size and a sustained rate. A send may overdraw the bucket, which then stays closed until the balance is positive.
  */
 final class TokenBucket {
   private final double bytesMax;
@@ -17,7 +16,7 @@ final class TokenBucket {
     left = bytesMax;
   }
 
-  /** True when there is something left. */
+  /** Refills the bucket and returns true if the balance is positive. */
   boolean isOpen(long nowNanos) {
     if (filled) {
       double seconds = (nowNanos - filledNanos) / 1e9;

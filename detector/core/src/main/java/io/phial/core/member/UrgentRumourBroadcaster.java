@@ -7,16 +7,10 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Tells everybody at once, within a budget of bytes.
- *
- * <p>In a small cluster the author tells each node itself. In a larger one whoever hears an urgent
- * rumour for the first time passes it on to some random nodes and to the next few on a ring of all
- * nodes: random pushes reach nearly all in log n steps, and the ring those that chance has missed.
- * What the budget does not allow now waits for the next tick and goes with the rest in one frame;
- * beats carry it too.
+ * Broadcasts urgent rumours within a bandwidth budget. <p>In a small cluster, the origin sends to every node. In a larger one, each node relays a new rumour to a few random nodes and to its successors on a hash ring. Random pushes reach nearly all nodes in log n steps, and the ring covers the rest. Rumours over the budget wait for a later tick and are batched into one frame. Beats carry them too.
  */
 final class UrgentRumourBroadcaster {
-  /** Up to this many nodes besides itself the author tells each one. */
+  /** With up to this many peers, the origin sends to each directly. */
   static final int DIRECT_MAX = 16;
 
   private static final int RANDOM = 4;
@@ -40,12 +34,12 @@ final class UrgentRumourBroadcaster {
     allowance = new TokenBucket(options.broadcastBytesMax(), options.broadcastBytesPerSecond());
   }
 
-  /** True when the author of a rumour tells each node itself. */
+  /** True if a rumour's origin sends it to every node directly. */
   boolean isDirect() {
     return roster.expected() - 1 <= DIRECT_MAX;
   }
 
-  /** Takes what everybody shall hear; a newer word on the same topic replaces the older. */
+  /** Queues a rumour, replacing an older one on the same topic. */
   void add(Rumour rumour) {
     for (int i = 0; i < pending.size(); i++) {
       if (pending.get(i).topic().equals(rumour.topic())) {
@@ -58,7 +52,7 @@ final class UrgentRumourBroadcaster {
     }
   }
 
-  /** Sends what waits, if the budget allows. */
+  /** Sends pending rumours if the budget allows. */
   void flush(long nowNanos) {
     if (pending.isEmpty() || !allowance.isOpen(nowNanos)) {
       return;
@@ -70,7 +64,7 @@ final class UrgentRumourBroadcaster {
     pending.removeAll(told);
   }
 
-  /** What fits into one datagram, the newest first. */
+  /** The pending rumours that fit in one datagram, newest first. */
   private List<Rumour> fitting() {
     List<Rumour> told = new ArrayList<>();
     int bytes = FrameCodec.ENVELOPE_BYTES_MAX;
@@ -116,7 +110,7 @@ final class UrgentRumourBroadcaster {
     return chosen;
   }
 
-  /** The next nodes on the ring of hashes, those that are gone left out. */
+  /** This node's successors on the hash ring, skipping DEAD and LEFT nodes. */
   private List<RosterEntry> ring() {
     if (ringVersion != roster.version()) {
       ringVersion = roster.version();

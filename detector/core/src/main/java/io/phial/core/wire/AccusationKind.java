@@ -1,10 +1,10 @@
 package io.phial.core.wire;
 
-/** On what an accusation of a node rests. */
+/** The evidence behind an accusation against a node. */
 public enum AccusationKind {
-  /** It has not beaten for longer than a living node would. */
+  /** The node has been silent for longer than a live node would be. */
   SILENCE(0),
-  /** Its host answers that nobody listens on its port: the process is gone. */
+  /** The node's port refuses connections, which suggests that the process is gone. */
   REFUSED(1);
 
   private final int code;
@@ -13,7 +13,7 @@ public enum AccusationKind {
     this.code = code;
   }
 
-  /** Its number on the wire. */
+  /** The wire code. */
   int code() {
     return code;
   }

@@ -10,17 +10,7 @@ import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 
 /**
- * The seal of AES-GCM (NIST SP 800-38D) under a {@link KeyRing}. Nobody without a key can read,
- * make or change a frame, and no frame is taken twice ({@link ReplayGuard}).
- *
- * <p>In clear: key id (1 byte), the sender's salt (8), counter (varint). Then the sealed body and a
- * tag of 12 bytes, which also covers everything in clear and the cluster label. The nonce is not
- * sent on top: it is salt and counter. A salt stands for one life of one sender: the supplier must
- * never give the same one twice under one key. The counter never repeats in a life; when it would
- * pass 32 bits, a new salt is taken.
- *
- * <p>Not thread-safe: one seal belongs to one event loop, which reuses its ciphers. A key is
- * expanded when it comes into the ring, not per frame.
+ * Encrypts and authenticates frames with AES-GCM (NIST SP 800-38D) and a {@link KeyRing}. A {@link ReplayGuard} rejects replayed frames. <p>The key id (1 byte), sender's salt (8) and counter (varint) are unencrypted. The encrypted body and a 12-byte tag follow. The tag also covers the unencrypted fields and the cluster label. Salt and counter form the nonce, so the supplier must never repeat a salt for the same key. The seal takes a new salt before the counter exceeds 32 bits. <p>Not thread-safe: each seal belongs to one event loop and reuses its ciphers. Keys are expanded once, not per frame.
  */
 public final class AesGcmSeal implements FrameSeal {
   /** The kind of this seal. */
@@ -42,12 +32,10 @@ public final class AesGcmSeal implements FrameSeal {
 
   /**
    * Creates a seal.
-   *
-   * @param clusterLabel is sealed in: a frame of another cluster never opens, even under one key
+   * @param clusterLabel authenticated with each frame, so another cluster's frames fail even with the same key
    * @param ring the keys
-   * @param salts a number that was never given before under any of these keys, each time it is
-   *     asked
-   * @param guard remembers what was seen; seals that open the same senders' frames share one
+   * @param salts supplies salts that have never been used with any of these keys
+   * @param guard detects replays; share it between seals that receive from the same senders
    */
   public AesGcmSeal(String clusterLabel, KeyRing ring, LongSupplier salts, ReplayGuard guard) {
     this.label = clusterLabel.getBytes(StandardCharsets.UTF_8);
@@ -57,9 +45,7 @@ public final class AesGcmSeal implements FrameSeal {
     ring(ring);
   }
 
-  /**
-   * From now on seals with the first of these keys and opens with any; what was seen stays seen.
-   */
+  /** Replaces the keys and keeps the replay history. The first key encrypts; any key decrypts. */
   public void ring(KeyRing next) {
     keys = GcmKey.all(next, keys);
     usedId = next.usedId();
@@ -90,14 +76,14 @@ public final class AesGcmSeal implements FrameSeal {
       throw new IllegalStateException("usedId=" + usedId + " keys=" + keys.keySet());
     }
     try {
-      // Spent even if the rest fails: a nonce must never be used twice.
+      // Advance the counter even if encryption fails: a nonce must never be reused.
       Cipher cipher = key.sealing(salt, counter++);
       addClear(cipher, frame, frameStart, bodyStart);
       byte[] sealed = cipher.doFinal(body, 0, length);
       frame.position(bodyStart);
       frame.put(sealed);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("sealing failed with key " + usedId, e);
+      throw new IllegalStateException("encryption failed with key " + usedId, e);
     }
   }
 
@@ -116,8 +102,7 @@ public final class AesGcmSeal implements FrameSeal {
     if (length < TAG_BYTES) {
       throw new MalformedFrameException("truncated");
     }
-    // Known frames are turned away before any cipher runs; unknown ones are entered only when
-    // authentic.
+    // Reject replays before decrypting. Record a new frame only after authenticating it.
     if (!guard.isNew(life, number)) {
       throw new MalformedFrameException(Kind.REPLAYED, "seen before");
     }
@@ -142,7 +127,7 @@ public final class AesGcmSeal implements FrameSeal {
     } catch (AEADBadTagException e) {
       throw new MalformedFrameException(Kind.WRONG_KEY, "broken seal");
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("opening failed", e);
+      throw new IllegalStateException("decryption failed", e);
     }
   }
 

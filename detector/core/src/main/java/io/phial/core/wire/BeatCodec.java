@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * beat           session 4, counter 2, MAC 4                   10 bytes
- * quiet beat     the same, its MAC says so                     10 bytes
+ * quiet beat     the same, distinct MAC                        10 bytes
  * goodbye        session 4, counter 2, MAC 8                   14 bytes
  * beat, payload  session 4, counter 2, MAC 8, payload 1 to 64  15 to 78 bytes
- * announcement   session 4, counter 2, MAC 8, silence in ms 4  18 bytes, its MAC says so
+ * announcement   session 4, counter 2, MAC 8, silence in ms 4  18 bytes, distinct MAC
  * ack            session 4, info 2, MAC 4                      10 bytes
  * </pre>
  *
- * <p>What could do more harm than hide one silence (a goodbye, a payload, an announced silence)
- * carries the whole MAC.
+ * <p>Forging a goodbye, payload or announcement does more harm than forging one beat, so these
+ * carry the full MAC.
  */
 public final class BeatCodec {
   /** Length of a beat: {@value}. */
@@ -25,7 +25,7 @@ public final class BeatCodec {
   /** Length of a goodbye: {@value}. */
   public static final int GOODBYE_BYTES = 14;
 
-  /** Length of an acknowledgement: {@value}, never more than what it answers. */
+  /** Length of an acknowledgement: {@value}, never longer than the request. */
   public static final int ACK_BYTES = 10;
 
   /** Length of an announcement of silence: {@value}. */
@@ -37,10 +37,10 @@ public final class BeatCodec {
   /** Longest payload of a beat: {@value}. */
   public static final int PAYLOAD_BYTES_MAX = 64;
 
-  /** Flag of an ack: this session is not known (any more), register again. */
+  /** Ack flag: the session is unknown, so the client must register again. */
   public static final int REGISTER_AGAIN = 1;
 
-  /** Flag of an ack: this node is about to leave, use another one. */
+  /** Ack flag: this node is leaving, so the client should use another. */
   public static final int GO_ELSEWHERE = 2;
 
   private static final int DOMAIN_BEAT = 0x01;
@@ -50,7 +50,7 @@ public final class BeatCodec {
   private static final int DOMAIN_ANNOUNCEMENT = 0x05;
   private static final byte DOMAIN_ACK = 0x11;
 
-  /** What a datagram is by its length and first bytes alone; nothing is checked yet. */
+  /** A datagram's type, inferred from its length and first bytes before authentication. */
   public enum Kind {
     /** A beat of exactly {@value #BEAT_BYTES} bytes. */
     BEAT,
@@ -58,15 +58,15 @@ public final class BeatCodec {
     GOODBYE,
     /** A beat with a payload. */
     PAYLOAD_BEAT,
-    /** Session 0, which is never given out: a registration message. */
+    /** A registration message, marked by the reserved session 0. */
     REGISTRATION,
-    /** None of them. */
+    /** An unrecognised datagram. */
     MALFORMED
   }
 
   private BeatCodec() {}
 
-  /** Tells what a datagram from a client claims to be. */
+  /** Classifies a client datagram without authenticating it. */
   public static Kind kindOf(byte[] data, int length) {
     if (length < BEAT_BYTES) {
       return Kind.MALFORMED;
@@ -94,7 +94,7 @@ public final class BeatCodec {
     return (int) ByteArrayNumbers.get(data, 4, 2);
   }
 
-  /** True when the MAC of a datagram of this kind is right under its session's key. */
+  /** True if the datagram's MAC is valid for this kind and session key. */
   public static boolean isAuthentic(Kind kind, SessionKey key, byte[] data, int length) {
     int session = session(data);
     int counter = counter(data);
@@ -110,8 +110,7 @@ public final class BeatCodec {
   }
 
   /**
-   * True for an authentic beat that is to be answered only when the node has something to say. It
-   * is never authentic as a beat that wants an answer.
+   * True for an authentic quiet beat, which the node acknowledges only if it has an update for the client. Its MAC differs from that of an ordinary beat.
    */
   public static boolean isQuietBeat(SessionKey key, byte[] data) {
     return (int) mac(key, DOMAIN_QUIET, session(data), counter(data))
@@ -119,10 +118,8 @@ public final class BeatCodec {
   }
 
   /**
-   * How long the client of an authentic announcement is going to be silent. By its length alone it
-   * could be a beat with a payload, which it is never authentic as.
-   *
-   * @return 0 to {@value #SILENCE_MILLIS_MAX} ms, or -1 when the datagram is no announcement
+   * Returns the duration in an authentic silence announcement. Only the MAC distinguishes an announcement from a beat with a payload.
+   * @return 0 to {@value #SILENCE_MILLIS_MAX} ms, or -1 if the datagram is not an announcement
    */
   public static int silenceMillis(SessionKey key, byte[] data, int length) {
     if (length != ANNOUNCEMENT_BYTES
@@ -134,9 +131,8 @@ public final class BeatCodec {
   }
 
   /**
-   * Encodes the announcement of a silence, which counts as a beat.
-   *
-   * @param silenceMillis from now on, 0 to {@value #SILENCE_MILLIS_MAX}; 0 ends one
+   * Encodes a silence announcement, which also counts as a beat.
+   * @param silenceMillis duration from now, 0 to {@value #SILENCE_MILLIS_MAX}; 0 ends an announced silence
    */
   public static byte[] announcement(SessionKey key, int session, int counter, int silenceMillis) {
     if (silenceMillis < 0 || silenceMillis > SILENCE_MILLIS_MAX) {
@@ -155,7 +151,7 @@ public final class BeatCodec {
     return beat(key, session, counter, DOMAIN_BEAT);
   }
 
-  /** Encodes a beat that is to be answered only when the node has something to say. */
+  /** Encodes a beat that the node acknowledges only if it has an update for the client. */
   public static byte[] quietBeat(SessionKey key, int session, int counter) {
     return beat(key, session, counter, DOMAIN_QUIET);
   }
@@ -186,11 +182,10 @@ public final class BeatCodec {
   }
 
   /**
-   * Encodes the answer to a beat or goodbye.
-   *
-   * @param counter the whole counter of what is answered; only 4 bits travel, the MAC covers all
+   * Encodes the acknowledgement of a beat or goodbye.
+   * @param counter the acknowledged counter; only 4 bits are sent, but the MAC covers all 16
    * @param flags {@link #REGISTER_AGAIN}, {@link #GO_ELSEWHERE}
-   * @param intervalMillis the interval to keep from now on, or 0 to say nothing about it
+   * @param intervalMillis the client's new interval, or 0 for no change
    */
   public static byte[] ack(
       SessionKey key, int session, int counter, int flags, int intervalMillis) {
@@ -221,13 +216,12 @@ public final class BeatCodec {
 
   /**
    * An authentic acknowledgement.
-   *
-   * @param registerAgain the session is not known (any more)
+   * @param registerAgain the session is unknown
    * @param goElsewhere the node is about to leave
-   * @param info the 16 bits as they travelled
+   * @param info the raw 16-bit info field
    */
   public record Ack(boolean registerAgain, boolean goElsewhere, int info) {
-    /** The interval to keep, encoded as {@link IntervalCode}; {@link IntervalCode#NONE} if none. */
+    /** The requested interval as an {@link IntervalCode}, or {@link IntervalCode#NONE}. */
     public int intervalCode() {
       return info & 0x3ff;
     }

@@ -8,20 +8,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arguments of a {@code HEARTBEAT} line: {@code <id> [interval=30s] [incarnation=7]
- * [payload=text] [can=ping,moved,interval] [quiet=5m] [key=value …]}. Keys that are not known are
- * for later versions and skipped, and so are unknown words of {@code can}.
- *
+ * The arguments of a {@code HEARTBEAT} line: {@code <id> [interval=30s] [incarnation=7] [payload=text] [can=ping,moved,interval] [quiet=5m] [key=value …]}. Unknown keys and {@code can} values are ignored for forward compatibility.
  * @param id a valid client id, or empty: the connection stays anonymous
- * @param intervalMillis the declared interval, or 0 when none was
- * @param incarnation the declared incarnation, or 0 when none was
- * @param payload what the client says about itself, 1 to {@value #PAYLOAD_CHARACTERS_MAX} printable
- *     ASCII characters without blanks, or empty when it says nothing
+ * @param intervalMillis the declared interval, or 0 if absent
+ * @param incarnation the declared incarnation, or 0 if absent
+ * @param payload the client's status, 1 to {@value #PAYLOAD_CHARACTERS_MAX} printable ASCII characters without spaces; empty if absent
  * @param canPing true when the client answers {@code PING} with {@code PONG}
  * @param canMove true when the client understands {@code MOVED}
- * @param canFollow true when the client keeps the interval that an {@link IntervalLine} tells
- * @param usage its kind and how it is used
- * @param silenceMillis how long nothing will be heard of the client, or 0 when it announces nothing
+ * @param canFollow true when the client obeys an {@link IntervalLine}
+ * @param usage the client's traits
+ * @param silenceMillis the announced silence, or 0 if absent
  */
 public record BeatLine(
     String id,
@@ -33,24 +29,24 @@ public record BeatLine(
     boolean canFollow,
     ClientTraits usage,
     int silenceMillis) {
-  /** Characters of a payload at most: {@value}. */
+  /** Maximum payload length in characters: {@value}. */
   public static final int PAYLOAD_CHARACTERS_MAX = 64;
 
-  /** A line without a payload, of a client that understands no words of the node's own. */
+  /** Creates a line with no payload, capabilities or traits. */
   public BeatLine(String id, int intervalMillis, long incarnation) {
     this(id, intervalMillis, incarnation, "", false, false, false, ClientTraits.NONE, 0);
   }
 
-  /** True for a text that can be a payload; the empty one says nothing. */
+  /** True if the text is a valid payload or empty. */
   public static boolean isPayload(String text) {
     return text.length() <= PAYLOAD_CHARACTERS_MAX
         && text.chars().allMatch(c -> c > ' ' && c < 127);
   }
 
-  /** Words in a line at most: {@value}. */
+  /** Maximum number of words in a line: {@value}. */
   public static final int WORDS_MAX = 16;
 
-  /** The line as a client writes it, without its end. */
+  /** Encodes the line without a line terminator. */
   public String encode() {
     StringBuilder line = new StringBuilder("HEARTBEAT");
     if (!id.isEmpty()) {
@@ -100,7 +96,7 @@ public record BeatLine(
     }
   }
 
-  /** Either the arguments, or what is wrong with them. */
+  /** The parsed arguments or an error message. */
   record Parsed(@Nullable BeatLine line, String error) {}
 
   private static final Pattern BLANKS = Pattern.compile(" +");
@@ -110,7 +106,7 @@ public record BeatLine(
   private static final Parsed BAD_SILENCE =
       bad("quiet must be 10ms to 24h, as in 500ms, 30s, 5m or 1h");
 
-  /** Reads what follows the word {@code HEARTBEAT}; blanks around it must be gone. */
+  /** Parses the trimmed text after {@code HEARTBEAT}. */
   static Parsed parse(String arguments) {
     String[] words = BLANKS.split(arguments, WORDS_MAX + 1);
     if (words.length > WORDS_MAX) {
@@ -182,7 +178,7 @@ public record BeatLine(
     return new Parsed(null, error);
   }
 
-  /** Digits and one of ms, s, m, h in milliseconds, or a negative number. */
+  /** Parses a duration with unit ms, s, m or h into milliseconds; negative if invalid. */
   static long millis(String text) {
     int unitFrom = 0;
     while (unitFrom < text.length() && isDigit(text.charAt(unitFrom))) {

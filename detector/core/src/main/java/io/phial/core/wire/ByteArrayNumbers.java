@@ -1,6 +1,8 @@
 package io.phial.core.wire;
 
-/** Numbers in byte arrays: network order but for hashes, whose canonical order is little-endian. */
+/**
+ * Reads and writes numbers in byte arrays. Uses network byte order, except for hashes, which are little-endian.
+ */
 final class ByteArrayNumbers {
   private ByteArrayNumbers() {}
 

@@ -1,11 +1,11 @@
 package io.phial.core.wire;
 
-/** What clients may call themselves and how often they may promise to beat. */
+/** Validates client ids and declared intervals. */
 public final class ClientIds {
   /** Longest id, in characters: {@value}. */
   public static final int LENGTH_MAX = 128;
 
-  /** Anonymous connections are named by nodes with this prefix; nobody else may use it. */
+  /** Prefix reserved for the ids that nodes give to anonymous connections. */
   public static final String ANONYMOUS_PREFIX = "tcp:";
 
   /** Shortest interval that may be declared, in milliseconds: {@value}. */
@@ -32,7 +32,7 @@ public final class ClientIds {
     return true;
   }
 
-  /** True for an interval within the bounds, and for 0: to be learned from the beats. */
+  /** True if the interval is in range or is 0, which means the node learns it from the beats. */
   public static boolean isInterval(long intervalMillis) {
     return intervalMillis == 0
         || (intervalMillis >= INTERVAL_MILLIS_MIN && intervalMillis <= INTERVAL_MILLIS_MAX);

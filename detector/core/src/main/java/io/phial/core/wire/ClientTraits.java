@@ -1,40 +1,35 @@
 package io.phial.core.wire;
 
 /**
- * What a client says about its kind, how it is used and where, so that the node can choose its
- * interval and tell its death from that of its surroundings.
- *
- * @param profile name of its profile, up to {@value #PROFILE_CHARS_MAX} of a-z, 0-9 and -; empty
- *     when it does not say
- * @param mode whether anybody looks at it
- * @param natLimitSeconds silence after which its path to the node is closed, 1 to {@value
- *     #NAT_SECONDS_MAX}; 0 when it knows of no limit, {@value #UNSAID} when it does not say
- * @param zone failure domain that it shares with others, up to {@value #ZONE_CHARS_MAX} of A-Z,
- *     a-z, 0-9 and . _ -; empty when it does not say
+ * Properties that a client declares. The node uses them to choose an interval and to distinguish a client failure from a wider outage.
+ * @param profile profile name, up to {@value #PROFILE_CHARS_MAX} characters from a-z, 0-9 and -; empty if unspecified
+ * @param mode foreground or background
+ * @param natLimitSeconds idle timeout of the path to the node, 1 to {@value #NAT_SECONDS_MAX}; 0 for no known limit, {@value #UNSAID} if unspecified
+ * @param zone failure domain, up to {@value #ZONE_CHARS_MAX} characters from A-Z, a-z, 0-9 and . _ -; empty if unspecified
  */
 public record ClientTraits(String profile, Mode mode, int natLimitSeconds, String zone) {
-  /** Longest name of a profile. */
+  /** Maximum length of a profile name. */
   public static final int PROFILE_CHARS_MAX = 16;
 
-  /** Longest zone. */
+  /** Maximum length of a zone name. */
   public static final int ZONE_CHARS_MAX = 64;
 
-  /** Longest limit. */
+  /** Maximum NAT timeout. */
   public static final int NAT_SECONDS_MAX = 65_535;
 
-  /** Of a limit: nothing was said. */
+  /** Marks an unspecified NAT timeout. */
   public static final int UNSAID = -1;
 
-  /** Nothing is said. */
+  /** Traits with every field unspecified. */
   public static final ClientTraits NONE = new ClientTraits("", Mode.UNSAID, UNSAID);
 
-  /** Whether anybody looks at the client. */
+  /** Whether the client is in active use. */
   public enum Mode {
-    /** Nothing was said: as before, at first in the foreground. */
+    /** Unspecified. Keeps the previous mode, which is initially foreground. */
     UNSAID,
     /** In use. */
     FOREGROUND,
-    /** Nobody looks; the battery counts more than quick detection. */
+    /** Not in use. Battery life matters more than fast detection. */
     BACKGROUND
   }
 
@@ -54,22 +49,22 @@ public record ClientTraits(String profile, Mode mode, int natLimitSeconds, Strin
     }
   }
 
-  /** A client that says no zone. */
+  /** Creates traits without a zone. */
   public ClientTraits(String profile, Mode mode, int natLimitSeconds) {
     this(profile, mode, natLimitSeconds, "");
   }
 
-  /** The same in a zone. */
+  /** Returns a copy with the given zone. */
   public ClientTraits withZone(String value) {
     return new ClientTraits(profile, mode, natLimitSeconds, value);
   }
 
-  /** True when anything is said. */
+  /** True if any field is specified. */
   public boolean isSaid() {
     return !equals(NONE);
   }
 
-  /** This, and what was said before where this says nothing. */
+  /** Returns these traits with unspecified fields filled in from {@code before}. */
   public ClientTraits after(ClientTraits before) {
     if (equals(NONE)) {
       return before;
@@ -81,14 +76,14 @@ public record ClientTraits(String profile, Mode mode, int natLimitSeconds, Strin
         zone.isEmpty() ? before.zone : zone);
   }
 
-  /** True for a text that can name a zone. */
+  /** True if the text is a valid zone name. */
   public static boolean isZone(String text) {
     return !text.isEmpty()
         && text.length() <= ZONE_CHARS_MAX
         && text.chars().allMatch(WirePrimitives::isIdCharacter);
   }
 
-  /** True for a text that can name a profile. */
+  /** True if the text is a valid profile name. */
   public static boolean isProfile(String text) {
     return !text.isEmpty()
         && text.length() <= PROFILE_CHARS_MAX

@@ -3,8 +3,7 @@ package io.phial.core.wire;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's {@link ClientTraits} as keys and values of text: {@code profile}, {@code mode}, {@code
- * nat}, {@code zone}.
+ * Parses {@link ClientTraits} from the text keys {@code profile}, {@code mode}, {@code nat} and {@code zone}.
  */
 public final class ClientTraitsText {
   private static final String PROFILE = "profile";
@@ -14,12 +13,12 @@ public final class ClientTraitsText {
 
   private ClientTraitsText() {}
 
-  /** True for a key that says something about the usage. */
+  /** True if the key names a trait. */
   public static boolean isKey(String key) {
     return key.equals(PROFILE) || key.equals(MODE) || key.equals(NAT) || key.equals(ZONE);
   }
 
-  /** What a value must be, a sentence for the client. */
+  /** Returns the error message that describes a key's valid values. */
   public static String bound(String key) {
     return switch (key) {
       case PROFILE -> "profile must be 1 to 16 of a-z 0-9 -";
@@ -29,7 +28,7 @@ public final class ClientTraitsText {
     };
   }
 
-  /** What one key says, or null when the value is out of its bound. */
+  /** Parses one trait, or returns null if the value is invalid. */
   public static @Nullable ClientTraits parse(String key, String value) {
     return switch (key) {
       case PROFILE ->

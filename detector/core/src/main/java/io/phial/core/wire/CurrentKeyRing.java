@@ -3,36 +3,33 @@ package io.phial.core.wire;
 import java.util.function.LongSupplier;
 
 /**
- * The keys between nodes as they are now: whoever seals or opens asks for them each time, since
- * they may change while the node runs. Thread-safe.
+ * Holds the current cluster keys. They can change at runtime, so callers fetch them for each use. Thread-safe.
  */
 public final class CurrentKeyRing {
   private final LongSupplier salts;
   private volatile KeyRing ring;
 
   /**
-   * Creates it.
-   *
-   * @param ring the keys at the start
-   * @param salts a number that was never given before under any of these keys, each time it is
-   *     asked; any thread
+   * Creates the holder.
+   * @param ring the initial keys
+   * @param salts a thread-safe supplier of salts that have never been used with any of these keys
    */
   public CurrentKeyRing(KeyRing ring, LongSupplier salts) {
     this.ring = ring;
     this.salts = salts;
   }
 
-  /** The keys in force. */
+  /** The current keys. */
   public KeyRing ring() {
     return ring;
   }
 
-  /** Puts other keys in force. */
+  /** Replaces the keys. */
   public void ring(KeyRing next) {
     ring = next;
   }
 
-  /** A salt for one seal, to be used by nobody else. */
+  /** Returns a new salt for the exclusive use of one seal. */
   public long newSalt() {
     return salts.getAsLong();
   }

@@ -4,9 +4,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One beat with a payload that arrived at one node and belongs to another. The array belongs to the
- * frame; nobody writes to it.
- *
+ * A beat with a payload, forwarded to the client's owner. Do not modify the array.
  * @param sender the node that forwards
  * @param session the client's session
  * @param sequence the low 16 bits of its counter

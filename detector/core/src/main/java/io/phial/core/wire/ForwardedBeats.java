@@ -4,17 +4,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Beats of clients that arrived at one node and belong to another: one datagram of them. The arrays
- * have the same length and belong to the frame; nobody writes to them.
- *
+ * A batch of client beats forwarded to their owner in one datagram. The arrays have equal lengths and must not be modified.
  * @param sender the node that forwards
  * @param sessions the clients' sessions
  * @param sequences the low 16 bits of their counters
- * @param goodbyes true where the client said goodbye, false where it beat
+ * @param goodbyes true for a goodbye, false for a beat
  */
 public record ForwardedBeats(String sender, int[] sessions, char[] sequences, boolean[] goodbyes)
     implements Frame {
-  /** Most beats in one frame, so that it fits into a datagram whatever the sender's name. */
+  /** Maximum beats per frame. Fits in a datagram even with the longest sender id. */
   public static final int BEATS_MAX = 200;
 
   /** Checks the lengths. */
@@ -32,7 +30,7 @@ public record ForwardedBeats(String sender, int[] sessions, char[] sequences, bo
     }
   }
 
-  /** How many there are. */
+  /** The number of beats. */
   public int count() {
     return sessions.length;
   }

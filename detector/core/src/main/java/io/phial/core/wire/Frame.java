@@ -12,27 +12,26 @@ public sealed interface Frame
         ForwardedSilenceAnnouncement,
         UnknownSessions,
         NewIntervals {
-  /** Most rumours in one frame. */
+  /** Maximum rumours per frame. */
   int RUMOURS_MAX = 64;
 
-  /** Most rows of a roster in one frame. */
+  /** Maximum roster entries per frame. */
   int STATES_MAX = 1024;
 
-  /** A frame of the membership; its sender names the life that speaks. */
+  /** A membership frame that carries its sender's full identity. */
   sealed interface Spoken extends Frame {
-    /** Who speaks. */
+    /** The sender. */
     Speaker from();
   }
 
   /** A frame that carries rumours. */
   sealed interface Gossiping extends Spoken {
-    /** What is told besides, at most {@value #RUMOURS_MAX}. */
+    /** The piggybacked rumours, at most {@value #RUMOURS_MAX}. */
     List<Rumour> rumours();
   }
 
   /**
-   * Who speaks.
-   *
+   * The identity of a frame's sender.
    * @param id the node's name
    * @param birth the incarnation with which its process started
    * @param incarnation its incarnation now, at least its birth
@@ -40,13 +39,12 @@ public sealed interface Frame
   record Speaker(String id, long birth, long incarnation) {}
 
   /**
-   * A heartbeat of a node to one of its observers.
-   *
-   * @param sequence grows by one with every beat of this birth, the same to all observers
-   * @param intervalNanos until the next beat; whole milliseconds travel
+   * A heartbeat from a node to one of its observers.
+   * @param sequence increases by one with each beat from this process; the same for all observers
+   * @param intervalNanos time until the next beat, encoded in milliseconds
    * @param echoSequence the last beat heard from the receiver, -1 for none
-   * @param echoHoldNanos how long ago it was heard; whole microseconds travel
-   * @param health the sender's own ills, 0 (none) to 15; accusations of the ill do not count
+   * @param echoHoldNanos time since that beat arrived, encoded in microseconds
+   * @param health the sender's impairment code, 0 (healthy) to 15; accusations from impaired nodes are ignored
    */
   record Beat(
       Speaker from,
@@ -59,12 +57,11 @@ public sealed interface Frame
       implements Gossiping {}
 
   /**
-   * A heartbeat between acquainted nodes: the sender's short name instead of its identity.
-   *
+   * A compact heartbeat for a receiver that already knows the sender's short name.
    * @param life the sender's short name: a hash of its id, birth and incarnation
    * @param sequence the low 16 bits
    * @param echoSequence the low 8 bits of the last beat heard from the receiver, -1 for none
-   * @param echoHoldNanos how long ago it was heard; units of 64 microseconds travel, up to 4 s
+   * @param echoHoldNanos time since that beat arrived, encoded in units of 64 microseconds, up to 4 s
    * @param health as in {@link Beat}
    * @param wanted true when the sender wants each beat echoed for now
    */
@@ -77,17 +74,17 @@ public sealed interface Frame
       boolean wanted,
       List<Rumour> rumours)
       implements Frame {
-    /** Longest time held that travels; a longer one arrives as this. */
+    /** Maximum encodable hold time. Longer times are clamped. */
     public static final long HOLD_NANOS_MAX = 0xFFFFL * 64_000;
 
-    /** The short name of a node's life. */
+    /** Returns the short name for a node's incarnation. */
     public static int life(Speaker speaker) {
       long seed = speaker.birth() * 31 + speaker.incarnation();
       return (int) Xxh64.hash(speaker.id(), seed);
     }
   }
 
-  /** Answers a beat of a node to which the receiver does not itself beat. */
+  /** Acknowledges a beat when there is no beat in the other direction to carry the echo. */
   record Echo(Speaker from, long echoSequence, long echoHoldNanos, int health, List<Rumour> rumours)
       implements Gossiping {}
 
@@ -95,27 +92,24 @@ public sealed interface Frame
   record Gossip(Speaker from, int health, List<Rumour> rumours) implements Gossiping {}
 
   /**
-   * Asks whether the receiver is in reach, or answers that it is.
-   *
+   * A reachability request or its answer.
    * @param answer true for the answer
    */
   record Call(Speaker from, boolean answer) implements Spoken {}
 
   /**
-   * The sender's roster in short, so that equal ones need not be exchanged.
-   *
-   * @param digest of every node that takes part and its incarnation
+   * A digest of the sender's roster, used to avoid exchanging identical rosters.
+   * @param digest covers every active node and its incarnation
    */
   record Digest(Speaker from, long digest) implements Spoken {}
 
-  /** Asks who is there, before the sender takes part; nobody takes it in for that. */
+  /** Discovers nodes before joining. Does not add the sender to any roster. */
   record Inquiry(Speaker from, NodeInfo node) implements Spoken {}
 
   /**
    * Answers an inquiry.
-   *
    * @param node the node that answers
-   * @param holder the living node that has the asker's id at another address; null when it is free
+   * @param holder the live node that has the requested id at another address; null if the id is free
    */
   record InquiryReply(Speaker from, NodeInfo node, @Nullable NodeInfo holder) implements Spoken {}
 
@@ -136,6 +130,6 @@ public sealed interface Frame
    */
   record Sync(Speaker from, boolean answer, List<RosterSyncEntry> states) implements Spoken {}
 
-  /** The sender goes for good. */
+  /** The sender's goodbye. */
   record Leave(Speaker from) implements Spoken {}
 }

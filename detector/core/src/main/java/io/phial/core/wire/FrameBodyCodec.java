@@ -20,7 +20,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Type and body of each frame, inside the seal. Numbers are varints unless said otherwise. */
+/** Encodes and decodes each frame's type and body. Numbers are varints unless noted. */
 final class FrameBodyCodec {
   private static final int BEAT = 1;
   private static final int ECHO = 2;
@@ -40,7 +40,7 @@ final class FrameBodyCodec {
   private static final int INQUIRY = 15;
   private static final int INQUIRY_REPLY = 16;
 
-  // A short beat says the rest in the lower bits of its type.
+  // A short beat packs its flags and health into the low bits of the type.
   private static final int SHORT_BEAT = 0x80;
   private static final int SHORT_RUMOURS = 0x40;
   private static final int SHORT_ECHO = 0x20;
@@ -234,11 +234,11 @@ final class FrameBodyCodec {
     return new Inquiry(from, readNodeOf(from, in));
   }
 
-  /** What a speaker tells of itself. */
+  /** Reads the sender's node info and checks that the id matches. */
   private static NodeInfo readNodeOf(Speaker from, ByteBuffer in) throws MalformedFrameException {
     NodeInfo node = NodeInfoCodec.read(in);
     if (!node.id().equals(from.id())) {
-      throw new MalformedFrameException("a node speaks for another one");
+      throw new MalformedFrameException("node info does not match the sender's id");
     }
     return node;
   }
@@ -255,7 +255,7 @@ final class FrameBodyCodec {
     return new Speaker(id, incarnation - WirePrimitives.readNumber(in, incarnation), incarnation);
   }
 
-  /** Writes an incarnation and how far it is past its birth: usually one byte. */
+  /** Writes an incarnation and its offset from the birth. The offset usually takes one byte. */
   static void writeLife(long birth, long incarnation, ByteBuffer out) {
     WirePrimitives.writeNumber(incarnation, out);
     WirePrimitives.writeNumber(incarnation - birth, out);

@@ -7,29 +7,19 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frames between nodes as bytes, and back.
- *
- * <p>Layout, big-endian: format (1 byte: kind of seal in the upper half, version in the lower),
- * fence (2 bytes, the upper quarter of the XXH64 of the cluster label), what the seal needs, and
- * under the seal: type (1) and body. A reader checks in this order: size, fence, format, seal,
- * type, body; whatever fails, nothing of the frame is used. It throws nothing but {@link
- * MalformedFrameException}, whose kind says what was wrong. A later version may add types freely; a
- * changed body takes a new version, which a release must be able to read before another one writes
- * it.
- *
- * <p>Thread-safe if its seals are; the plain one is.
+ * Encodes and decodes frames between nodes. <p>Layout, big-endian: format (1 byte: seal kind in the high nibble, version in the low), fence (the top 2 bytes of the cluster label's XXH64), the seal's header, then the sealed type (1) and body. The decoder checks size, fence, format, seal, type and body, in that order. Any failure rejects the whole frame with a {@link MalformedFrameException}. <p>New frame types can be added freely. Changing a body requires a new version, which one release must be able to read before a later release writes it. <p>Thread-safe if its seals are, as the plain seal is.
  */
 public final class FrameCodec {
-  /** Frames sent as datagrams are no larger, so that no usual path fragments them. */
+  /** Maximum size of a UDP frame, chosen to avoid fragmentation on typical networks. */
   public static final int DATAGRAM_BYTES_MAX = 1400;
 
-  /** Frames sent over connections are no larger. */
+  /** Maximum size of a TCP frame. */
   public static final int STREAM_BYTES_MAX = 512 * 1024;
 
-  /** What a gossip frame needs besides its rumours, or a reply besides its rows, at most. */
+  /** Maximum size of a frame excluding its rumours or roster entries. */
   public static final int ENVELOPE_BYTES_MAX = 160;
 
-  /** The version of the bodies that is written. */
+  /** The format version that this codec writes. */
   static final int VERSION = 1;
 
   private static final int HEADER_BYTES = 3;
@@ -45,10 +35,9 @@ public final class FrameCodec {
   }
 
   /**
-   * A codec with another seal.
-   *
-   * @param seal for what is written; accepted in what is read, too
-   * @param alsoAccepted further seals to accept, each of another kind
+   * Creates a codec with the given seals.
+   * @param seal used for encoding and accepted when decoding
+   * @param alsoAccepted additional seals to accept, each of a different kind
    */
   public FrameCodec(String clusterLabel, FrameSeal seal, FrameSeal... alsoAccepted) {
     this.fence = (short) (Xxh64.hash(clusterLabel, 0) >>> 48);
@@ -59,7 +48,9 @@ public final class FrameCodec {
     accepted[seal.kind()] = seal;
   }
 
-  /** The plain seal of a cluster: keeps out accidents, not attackers. Thread-safe. */
+  /**
+   * Returns a cluster's checksum seal, which detects corruption but does not stop attackers. Thread-safe.
+   */
   public static FrameSeal plainSeal(String clusterLabel) {
     return new ChecksumSeal(clusterLabel);
   }
@@ -88,8 +79,7 @@ public final class FrameCodec {
   }
 
   /**
-   * Reads the frame between the buffer's position and limit; afterwards nothing remains in it.
-   *
+   * Decodes a frame, consuming all remaining bytes in the buffer.
    * @throws MalformedFrameException when the bytes are not a frame for this node
    */
   public Frame decode(ByteBuffer in) throws MalformedFrameException {
@@ -124,7 +114,7 @@ public final class FrameCodec {
     }
     FrameSeal found = accepted[kind];
     if (found == null) {
-      throw new MalformedFrameException(Kind.UNSEALED, "a seal that is not accepted");
+      throw new MalformedFrameException(Kind.UNSEALED, "seal kind not accepted");
     }
     return found;
   }

@@ -3,16 +3,14 @@ package io.phial.core.wire;
 import java.nio.ByteBuffer;
 
 /**
- * Protects the body of a frame. What is before it is in clear, and is protected from change too.
- * Not necessarily thread-safe: one seal per codec, one codec per event loop.
+ * Protects a frame's body. The header stays unencrypted but is covered by the integrity check. Implementations need not be thread-safe: use one seal per codec and one codec per event loop.
  */
 public interface FrameSeal {
-  /** Which seal it is, 0 to 15; frames carry it in clear. */
+  /** The seal's kind, 0 to 15, as written in the frame header. */
   int kind();
 
   /**
-   * Writes what a reader needs to open the body, at the buffer's position; the body follows.
-   *
+   * Writes the seal's header at the buffer's position, before the body.
    * @throws java.nio.BufferOverflowException when the buffer has no room for it
    */
   void begin(ByteBuffer frame);
@@ -27,11 +25,10 @@ public interface FrameSeal {
   void seal(ByteBuffer frame, int frameStart, int bodyStart);
 
   /**
-   * Opens what lies between {@code sealStart} and the buffer's limit.
-   *
+   * Verifies and unwraps the bytes from {@code sealStart} to the buffer's limit.
    * @param sealStart index of the first byte that {@link #begin} wrote
-   * @return the plain body, from position to limit, good until the next call
-   * @throws MalformedFrameException when the seal is broken, foreign or seen before
+   * @return the plain body, valid until the next call
+   * @throws MalformedFrameException if the frame is corrupt, foreign or replayed
    */
   ByteBuffer open(ByteBuffer frame, int frameStart, int sealStart) throws MalformedFrameException;
 }

@@ -9,12 +9,10 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * One key of a ring, ready for AES-GCM (NIST SP 800-38D) in both directions: it is expanded when it
- * comes into the ring, not per use. The nonce is a salt of 8 bytes and a counter of 4. Not
- * thread-safe.
+ * A key with reusable AES-GCM (NIST SP 800-38D) ciphers, so that it is not expanded for each use. The nonce is an 8-byte salt and a 4-byte counter. Not thread-safe.
  */
 final class GcmKey {
-  /** Length of the tag, of 12 to 16 that SP 800-38D (section 5.2.1.2) recommends. */
+  /** Tag length. SP 800-38D, section 5.2.1.2, recommends 12 to 16 bytes. */
   static final int TAG_BYTES = 12;
 
   static final int SALT_BYTES = 8;
@@ -40,7 +38,7 @@ final class GcmKey {
     }
   }
 
-  /** The keys of a ring by their ids; those that are known already are taken over. */
+  /** Maps a ring's keys by id, reusing unchanged entries from {@code known}. */
   static Map<Integer, GcmKey> all(KeyRing ring, Map<Integer, GcmKey> known) {
     Map<Integer, GcmKey> ready = new HashMap<>();
     for (KeyRing.Key next : ring.keys()) {
@@ -54,12 +52,12 @@ final class GcmKey {
     return Map.copyOf(ready);
   }
 
-  /** A cipher that seals under this nonce, which must never have been used with this key. */
+  /** Returns an encrypting cipher. The nonce must never have been used with this key. */
   Cipher sealing(long salt, long counter) throws GeneralSecurityException {
     return ready(sealing, Cipher.ENCRYPT_MODE, salt, counter);
   }
 
-  /** A cipher that opens what was sealed under this nonce. */
+  /** Returns a decrypting cipher for this nonce. */
   Cipher opening(long salt, long counter) throws GeneralSecurityException {
     return ready(opening, Cipher.DECRYPT_MODE, salt, counter);
   }

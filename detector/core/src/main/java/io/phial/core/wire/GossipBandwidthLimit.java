@@ -1,21 +1,18 @@
 package io.phial.core.wire;
 
 /**
- * How many bytes of membership a node sends per second, and what gives way when that is not enough:
- * first the exchange of rosters, then rumours, never beats. Beats are bounded already, by observers
- * and interval, and a node that saves its beats looks dead; they are charged, so the others wait
- * for them. A token bucket that holds one second's worth. Not thread-safe.
+ * Limits a node's outgoing membership traffic with a token bucket that holds one second's budget. Not thread-safe. <p>When the budget runs low, roster exchanges are dropped first, then rumours. Beats count against the budget but are never dropped, because the node would look dead. The observer count and interval already limit them.
  */
 public final class GossipBandwidthLimit {
-  /** What a frame is for, in the order in which they give way, the last first. */
+  /** A frame's traffic class. Membership classes are listed from highest to lowest priority. */
   public enum Share {
-    /** Beats, echoes and goodbyes: always go. */
+    /** Beats, echoes and goodbyes. Always sent. */
     BEATS,
-    /** Rumours and joins: go while there is anything left. */
+    /** Rumours and joins. Sent if the budget covers them. */
     RUMOURS,
-    /** Rosters: go while half of a second's worth is left after them. */
+    /** Rosters. Sent if half of the budget would remain. */
     EXCHANGE,
-    /** Clients' beats for other nodes: not of the membership, bounded elsewhere, not charged. */
+    /** Forwarded client traffic. Limited elsewhere and not counted here. */
     CLIENTS
   }
 
@@ -27,9 +24,8 @@ public final class GossipBandwidthLimit {
   private boolean filled;
 
   /**
-   * A full bucket.
-   *
-   * @param bytesPerSecond what may be sent on average, and at once, 1 or more
+   * Creates a full bucket.
+   * @param bytesPerSecond the sustained rate and burst size, 1 or more
    */
   public GossipBandwidthLimit(long bytesPerSecond) {
     if (bytesPerSecond < 1) {
@@ -39,7 +35,7 @@ public final class GossipBandwidthLimit {
     this.left = bytesPerSecond;
   }
 
-  /** Which share a frame belongs to. */
+  /** Returns a frame's traffic class. */
   public static Share shareOf(Frame frame) {
     if (frame instanceof Frame.Gossip || frame instanceof Frame.Join) {
       return Share.RUMOURS;
@@ -57,11 +53,10 @@ public final class GossipBandwidthLimit {
   }
 
   /**
-   * Takes what a frame costs.
-   *
+   * Charges a frame to the budget.
    * @param bytes its length, headers of IP and UDP included
-   * @param nowNanos of a monotonic clock
-   * @return false when it has to give way; nothing was taken then
+   * @param nowNanos the monotonic time
+   * @return false if the frame must be dropped, in which case nothing is charged
    */
   public boolean take(Share share, int bytes, long nowNanos) {
     refill(nowNanos);
@@ -69,7 +64,7 @@ public final class GossipBandwidthLimit {
         switch (share) {
           case BEATS, CLIENTS -> true;
           case RUMOURS -> left >= bytes;
-          // A roster larger than half a second's worth must go some time, too.
+          // A full bucket admits any roster, so that large ones are not starved.
           case EXCHANGE -> left - bytes >= bytesPerSecond / 2 || left >= bytesPerSecond;
         };
     if (goes && share != Share.CLIENTS) {

@@ -6,21 +6,19 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a node why its frames are not taken. Whoever is set up wrongly cannot open any other
- * answer, so this one is in plain text: {@value #MAGIC}, then one byte for the reason. Anybody can
- * forge it, so a node that has met others only reports it.
+ * Tells a node why its frames are rejected. A misconfigured node cannot decode a sealed reply, so this one is unencrypted: {@value #MAGIC}, then one byte for the reason. It can be forged, so a node that has already found peers only reports it.
  */
 public final class GossipRefusalReply {
   private static final String MAGIC = "PHIAL-NO";
   private static final byte[] PREFIX = MAGIC.getBytes(StandardCharsets.US_ASCII);
   private static final Kind[] REASONS = {Kind.FOREIGN, Kind.WRONG_KEY, Kind.UNSEALED};
 
-  /** Its length. */
+  /** Length of the reply. */
   public static final int BYTES = 9;
 
   private GossipRefusalReply() {}
 
-  /** The bytes for a reason; null when it is not one that the sender's settings can cause. */
+  /** Encodes a reply, or returns null if the reason is not a configuration mismatch. */
   public static byte @Nullable [] encode(Kind reason) {
     int code = Arrays.asList(REASONS).indexOf(reason);
     if (code < 0) {
@@ -31,7 +29,7 @@ public final class GossipRefusalReply {
     return bytes;
   }
 
-  /** The reason, or null when the bytes are no refusal. */
+  /** Decodes the reason, or returns null if the bytes are not a refusal. */
   public static @Nullable Kind decode(byte[] bytes) {
     boolean refusal =
         bytes.length == BYTES && Arrays.equals(bytes, 0, BYTES - 1, PREFIX, 0, PREFIX.length);

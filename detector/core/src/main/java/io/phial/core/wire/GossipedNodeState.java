@@ -1,8 +1,8 @@
 package io.phial.core.wire;
 
-/** What nodes tell each other about a node; mere suspicion travels as accusations instead. */
+/** The node states sent in gossip. Suspicion is sent as accusations instead. */
 public enum GossipedNodeState {
-  /** Takes part. */
+  /** The node is an active member. */
   ALIVE(0),
   /** Enough observers agreed that it is silent. Reversible. */
   UNREACHABLE(1),
@@ -17,7 +17,7 @@ public enum GossipedNodeState {
     this.code = code;
   }
 
-  /** Its number on the wire. */
+  /** The wire code. */
   int code() {
     return code;
   }
@@ -28,7 +28,7 @@ public enum GossipedNodeState {
       case 1 -> UNREACHABLE;
       case 2 -> DEAD;
       case 3 -> LEFT;
-      default -> throw new MalformedFrameException("unknown standing");
+      default -> throw new MalformedFrameException("unknown node state");
     };
   }
 }

@@ -1,11 +1,10 @@
 package io.phial.core.wire;
 
 /**
- * An interval in 10 bits, for acknowledgements: {@code unit << 8 | count} with the units 10 ms, 100
- * ms, 1 s and 10 s. Exact for every interval that people choose; others are rounded down.
+ * Encodes an interval in 10 bits for acknowledgements: {@code unit << 8 | count}, with units of 10 ms, 100 ms, 1 s and 10 s. Common intervals are exact; others are rounded down.
  */
 public final class IntervalCode {
-  /** Nothing is said about the interval. */
+  /** No interval is specified. */
   public static final int NONE = 0;
 
   /** The longest interval that fits, in milliseconds: {@value}. */
@@ -13,7 +12,7 @@ public final class IntervalCode {
 
   private IntervalCode() {}
 
-  /** Encodes; {@link #NONE} for what does not fit. */
+  /** Encodes an interval, or returns {@link #NONE} if it is out of range. */
   public static int encode(int intervalMillis) {
     if (intervalMillis < 10 || intervalMillis > MILLIS_MAX) {
       return NONE;

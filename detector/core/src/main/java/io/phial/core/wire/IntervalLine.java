@@ -1,20 +1,19 @@
 package io.phial.core.wire;
 
 /**
- * The line that tells a client with a connection the interval to keep from now on, {@code INTERVAL
- * 2000ms}. Only for those that said {@code can=interval}.
+ * The line that sets a connected client's interval, such as {@code INTERVAL 2000ms}. Sent only to clients that declared {@code can=interval}.
  */
 public final class IntervalLine {
   private static final String WORD = "INTERVAL ";
 
   private IntervalLine() {}
 
-  /** The line as a node writes it, without its end. */
+  /** Encodes the line without a line terminator. */
   public static String encode(int intervalMillis) {
     return WORD + intervalMillis + "ms";
   }
 
-  /** What a line tells, in milliseconds; 0 when it is another one, or out of bounds. */
+  /** Returns the interval in milliseconds, or 0 if this is not a valid interval line. */
   public static int decode(String line) {
     long millis = line.startsWith(WORD) ? BeatLine.millis(line.substring(WORD.length())) : 0;
     return millis > 0 && ClientIds.isInterval(millis) ? (int) millis : 0;

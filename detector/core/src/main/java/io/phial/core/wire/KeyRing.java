@@ -9,19 +9,16 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * The keys that seal what nodes tell each other: the first one seals, every one opens. So a key can
- * be replaced while all nodes run: add the new one last everywhere, make it the first everywhere,
- * drop the old one everywhere. Beside them a random id of the cluster, which stays. Immutable and
- * thread-safe; never shows a key or the id in text.
+ * The keys that protect traffic between nodes, plus a permanent random cluster id. The first key encrypts; any key decrypts. <p>To rotate without downtime, finish each step on all nodes: append the new key, move it to the front, then remove the old key. <p>Immutable and thread-safe. Error messages and {@link #toString} never reveal a key or the cluster id.
  */
 public final class KeyRing {
-  /** Most keys in a ring: {@value}. */
+  /** Maximum number of keys: {@value}. */
   public static final int KEYS_MAX = 16;
 
-  /** Ids are 1 to this: {@value}. They travel in clear, as one byte. */
+  /** Highest key id: {@value}. Ids start at 1 and are sent as one unencrypted byte. */
   public static final int ID_MAX = 255;
 
-  /** Most characters of a ring as text: {@value}. */
+  /** Maximum length of the text form: {@value}. */
   public static final int TEXT_CHARS_MAX = 8192;
 
   /** Bytes of a cluster's id: {@value}. */
@@ -31,9 +28,8 @@ public final class KeyRing {
 
   /**
    * One AES key.
-   *
    * @param id names it in frames and logs, 1 to {@value #ID_MAX}
-   * @param bytes 16 or 32 secret bytes; belongs to the ring, nobody writes to it
+   * @param bytes 16 or 32 secret bytes; must not be modified
    */
   record Key(int id, byte[] bytes) {
     @Override
@@ -50,17 +46,14 @@ public final class KeyRing {
     this.clusterId = clusterId;
   }
 
-  /** A ring of one key, copied, without an id of the cluster. */
+  /** Creates a ring with a copy of one key and no cluster id. */
   public static KeyRing of(int id, byte[] key) {
     return new KeyRing(checked(List.of(key(id, key.clone()))), "");
   }
 
   /**
-   * Reads keys as people write them: {@code id: base64}, one per line or separated by commas, the
-   * one to use first, and {@code cluster: } with 32 hexadecimal digits, once at most. Blank lines
-   * and what follows a {@code #} are skipped.
-   *
-   * @throws IllegalArgumentException when it is anything else; the message never quotes the text
+   * Parses {@code id: base64} entries separated by newlines or commas, with the encryption key first. One optional {@code cluster: } entry holds 32 hexadecimal digits. Ignores blank lines and {@code #} comments.
+   * @throws IllegalArgumentException if the text is invalid; the message never quotes it
    */
   public static KeyRing parse(String text) {
     if (text.length() > TEXT_CHARS_MAX) {
@@ -87,7 +80,7 @@ public final class KeyRing {
 
   private static String clusterId(String text) {
     if (!text.matches(CLUSTER + "\\s*:\\s*[0-9a-f]{32}")) {
-      throw new IllegalArgumentException("cluster must be followed by a colon and 32 of 0-9a-f");
+      throw new IllegalArgumentException("cluster must be followed by a colon and 32 lowercase hex digits");
     }
     return text.substring(text.length() - 2 * CLUSTER_BYTES);
   }
@@ -117,22 +110,22 @@ public final class KeyRing {
   private static List<Key> checked(List<Key> keys) {
     check(!keys.isEmpty() && keys.size() <= KEYS_MAX, "keys", "1 to 16", keys.size());
     if (keys.stream().map(Key::id).distinct().count() < keys.size()) {
-      throw new IllegalArgumentException("ids of keys must differ");
+      throw new IllegalArgumentException("key ids must be unique");
     }
     return keys;
   }
 
-  /** The keys, the one to use first. */
+  /** All keys, starting with the encryption key. */
   List<Key> keys() {
     return keys;
   }
 
-  /** The id of the key that seals. */
+  /** The id of the encryption key. */
   public int usedId() {
     return keys.get(0).id();
   }
 
-  /** The ids of all keys, the one that seals first. */
+  /** All key ids, starting with the encryption key's. */
   public List<Integer> ids() {
     return keys.stream().map(Key::id).toList();
   }
@@ -142,13 +135,13 @@ public final class KeyRing {
     return clusterId;
   }
 
-  /** The same keys with another id of the cluster, {@value #CLUSTER_BYTES} random bytes. */
+  /** Returns a copy with the given cluster id of {@value #CLUSTER_BYTES} random bytes. */
   public KeyRing withCluster(byte[] id) {
     check(id.length == CLUSTER_BYTES, "cluster", "16 bytes", id.length);
     return new KeyRing(keys, HexFormat.of().formatHex(id));
   }
 
-  /** The id of the cluster and the keys, a line each, as {@link #parse} reads them. Secret. */
+  /** Formats the cluster id and keys for {@link #parse}. The result is secret. */
   public String text() {
     StringBuilder text = new StringBuilder();
     if (!clusterId.isEmpty()) {
@@ -161,7 +154,7 @@ public final class KeyRing {
     return text.toString();
   }
 
-  /** The same ring with one more key, which opens but does not seal. */
+  /** Returns a copy with an additional key, used only for decryption. */
   public KeyRing with(int id, byte[] key) {
     List<Key> more = new ArrayList<>(keys);
     more.add(key(id, key.clone()));
@@ -187,7 +180,7 @@ public final class KeyRing {
     return ids().hashCode();
   }
 
-  /** Tells the ids only. */
+  /** Shows only the key ids. */
   @Override
   public String toString() {
     return "KeyRing" + ids();

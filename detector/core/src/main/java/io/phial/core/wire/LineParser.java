@@ -4,35 +4,25 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Reads the plain TCP protocol from a stream of bytes, however it was cut into chunks. Holds at
- * most {@value #LINE_BYTES_MAX} bytes; never throws for what the bytes are. Not thread-safe.
- *
- * <p>A plain program sends the nine bytes {@code HEARTBEAT} and no line end, so they count as a
- * whole message when anything but a blank follows, and also when a chunk ends right after them: the
- * sender waits for its answer. If a line end follows later, it only completes the answer. If a
- * blank follows, the message goes on as a line with arguments that has been answered in part. So
- * what is answered to a valid stream does not depend on its chunks; only the calls do, by one
- * {@link LineParserListener#onBeat} that precedes its {@link LineParserListener#onBeatLine}.
- *
- * <p>A point at the beginning of a message is a whole beat of its own, once the stream has beaten.
+ * Parses the plain TCP protocol from arbitrarily chunked input. Buffers at most {@value #LINE_BYTES_MAX} bytes and never throws on invalid input. Not thread-safe. <p>A simple client sends {@code HEARTBEAT} without a newline and waits for the reply. These nine bytes therefore count as a message if the chunk ends there or anything but a space follows. A later newline only completes the reply. A later space continues the message as a line with arguments. Replies to valid input never depend on chunking, but the listener may get an extra {@link LineParserListener#onBeat} before {@link LineParserListener#onBeatLine}. <p>After the first beat, a dot at the start of a message is a complete beat.
  */
 public final class LineParser {
-  /** Longest line without its end: {@value}. */
+  /** Maximum line length, excluding the newline: {@value}. */
   public static final int LINE_BYTES_MAX = 512;
 
-  /** How a program's end was seen is told in at most {@value} characters. */
+  /** Maximum length of the reason after {@code GONE}: {@value}. */
   public static final int GONE_CHARACTERS_MAX = 100;
 
   private static final byte[] BEAT = "HEARTBEAT".getBytes(StandardCharsets.US_ASCII);
 
-  /** The one-byte beat of a client that has beaten before. */
+  /** The one-byte beat, valid after a full beat. */
   private static final byte SHORT_BEAT = '.';
 
   private static final int LINE_BYTES_MIN = 16;
   private static final byte[] NOTHING = {};
 
   private final int errorsMax;
-  // Grows with the line, and goes with it: most connections are silent most of the time.
+  // Grown on demand and released after each line, because connections are mostly idle.
   private byte[] line = NOTHING;
   private int length;
   private boolean acked;
@@ -45,8 +35,7 @@ public final class LineParser {
 
   /**
    * Creates a parser at the start of a stream.
-   *
-   * @param errorsMax the stream ends with this error, at least 1
+   * @param errorsMax the number of errors that ends the stream, at least 1
    */
   public LineParser(int errorsMax) {
     if (errorsMax < 1) {
@@ -63,22 +52,20 @@ public final class LineParser {
   }
 
   /**
-   * True between the messages of a stream that has beaten and made no error: nothing has to be kept
-   * of it, and {@link #resumed} reads on.
+   * True between messages, after at least one beat and no errors. The parser can then be discarded and replaced with {@link #resumed}.
    */
   public boolean isAtRest() {
     return greeted && errors == 0 && isBetweenMessages() && !ended;
   }
 
   /**
-   * True when the last message is over and answered, so that what is said now stands on a line of
-   * its own. Never so after a bare {@code HEARTBEAT}, whose line end may follow.
+   * True if no partial message is pending, so that the node can start a new line. False after a bare {@code HEARTBEAT}, whose newline may still arrive.
    */
   public boolean isBetweenMessages() {
     return length == 0 && !lineEndOwed && !discarding;
   }
 
-  /** True when the stream ended with one error too many. */
+  /** True if the stream reached the error limit. */
   public boolean hasFailed() {
     return errors >= errorsMax;
   }
@@ -121,12 +108,14 @@ public final class LineParser {
     }
   }
 
-  /** Beyond the limit nothing is kept, and every further limit's worth is another error. */
+  /**
+   * Discards the rest of an oversized line, counting an error for each further maximum line length.
+   */
   private void discard(byte b, LineParserListener sink) {
     if (b == '\n') {
       discarding = false;
     } else if (++discarded % LINE_BYTES_MAX == 0) {
-      fail("the line goes on", true, sink);
+      fail("the line is still too long", true, sink);
     }
   }
 

@@ -1,45 +1,40 @@
 package io.phial.core.wire;
 
-/** What a {@link LineParser} found, in the order of the stream. */
+/** Receives a {@link LineParser}'s messages in stream order. */
 public interface LineParserListener {
-  /** A bare heartbeat: answer {@code ACK}, without a line end. */
+  /** Handles a bare heartbeat. Reply with {@code ACK} and no newline. */
   void onBeat();
 
-  /** The last bare heartbeat turns out to be a line: answer a line end. */
+  /** Handles a newline after a bare heartbeat. Reply with a newline. */
   void onLineEnd();
 
   /**
-   * A heartbeat with arguments.
-   *
-   * @param acked true when its first word arrived alone and {@link #onBeat} was called for it: only
-   *     a line end is left to answer; else answer {@code ACK} and a line end
+   * Handles a heartbeat with arguments.
+   * @param acked true if {@link #onBeat} was already called for this line, so only a newline is due; otherwise reply with {@code ACK} and a newline
    */
   void onBeatLine(BeatLine line, boolean acked);
 
-  /** A heartbeat of one byte: answer one point, without a line end. */
+  /** Handles a one-byte heartbeat. Reply with a dot and no newline. */
   void onShortBeat();
 
-  /** {@code PONG}: the answer to a {@code PING} of the node, after a heartbeat at least. */
+  /** Handles the {@code PONG} reply to the node's {@code PING}. Valid only after a heartbeat. */
   void onPong();
 
-  /** {@code PING}: answer {@code PONG} and a line end. */
+  /** Handles {@code PING}. Reply with {@code PONG} and a newline. */
   void onPing();
 
-  /** {@code BYE}: nothing after it is read. */
+  /** Handles {@code BYE}, which ends the stream. */
   void onGoodbye();
 
   /**
-   * {@code GONE}: who sends this beats for a program and has seen that it is gone; nothing after it
-   * is read.
-   *
-   * @param how it was seen, a few printable words; may be empty
+   * Handles {@code GONE}, an agent's report that its program is gone. Ends the stream.
+   * @param how a short printable reason; may be empty
    */
   void onGone(String how);
 
   /**
-   * A line that means nothing: answer {@code ERR}, a blank, the reason and a line end.
-   *
-   * @param oversized true when the line was too long, or went on being so
+   * Handles an invalid line. Reply with {@code ERR}, a space, the reason and a newline.
+   * @param oversized true if the line was too long
    */
   void onError(String reason, boolean oversized);
 }

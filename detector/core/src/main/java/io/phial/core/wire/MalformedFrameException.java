@@ -1,23 +1,22 @@
 package io.phial.core.wire;
 
 /**
- * The bytes are not what they should be. Normal for input from a network: count it and drop the
- * input; nothing has changed. Has no stack trace, so that floods of garbage stay cheap.
+ * Signals invalid network input. This is routine and changes no state: count it and drop the input. Has no stack trace, so that floods of garbage stay cheap.
  */
 public final class MalformedFrameException extends Exception {
-  /** What to do about the bytes. */
+  /** Why the input was rejected. */
   public enum Kind {
     /** Broken or hostile: no node of any version sends this. */
     MALFORMED,
-    /** Larger than any frame may be; nothing of it was read. */
+    /** Over the size limit, so not parsed. */
     TOO_BIG,
-    /** From another cluster: not for us. */
+    /** Sent by another cluster. */
     FOREIGN,
-    /** Sealed with a key that is not ours, or changed on its way. */
+    /** Encrypted with an unknown key, or modified in transit. */
     WRONG_KEY,
     /** Seen before, or too old to tell. */
     REPLAYED,
-    /** In a seal that this node is not set to accept, such as plain text. */
+    /** Uses a seal that this node is not configured to accept, such as plain text. */
     UNSEALED,
     /** A newer version or an unknown type: ignore it, its sender is not at fault. */
     UNKNOWN
@@ -25,7 +24,7 @@ public final class MalformedFrameException extends Exception {
 
   private final Kind kind;
 
-  /** Creates it. */
+  /** Creates an exception of the given kind. */
   public MalformedFrameException(Kind kind, String message) {
     super(message, null, false, false);
     this.kind = kind;
@@ -36,7 +35,7 @@ public final class MalformedFrameException extends Exception {
     this(Kind.MALFORMED, message);
   }
 
-  /** What to do about the bytes. */
+  /** Why the input was rejected. */
   public Kind kind() {
     return kind;
   }

@@ -5,17 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers {@link ForwardedBeats}: intervals that the owner wants its clients to be told with their
- * next acknowledgement. The arrays belong to the frame; nobody writes to them.
- *
+ * The owner's reply to {@link ForwardedBeats}, with intervals to include in the clients' next acknowledgements. Do not modify the arrays.
  * @param sender the node that owns their slots
  * @param sessions the sessions
- * @param sequences of each the counter of the beat that is answered: what is told is for the next
- * @param codes of each an interval as {@link IntervalCode} has it
+ * @param sequences the counter of each answered beat; the interval is for the following beat
+ * @param codes each interval as an {@link IntervalCode}
  */
 public record NewIntervals(String sender, int[] sessions, char[] sequences, char[] codes)
     implements Frame {
-  /** Most sessions in one frame. */
+  /** Maximum sessions per frame. */
   public static final int SESSIONS_MAX = 150;
 
   /** Checks the lengths. */

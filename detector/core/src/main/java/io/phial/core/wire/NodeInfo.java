@@ -1,9 +1,7 @@
 package io.phial.core.wire;
 
 /**
- * What a node tells about itself: its identity in the cluster and where it is reached. Travels in
- * rumours and in the view.
- *
+ * A node's identity and addresses, as carried in rumours and the view.
  * @param id the node's own name, 1 to 64 characters of [A-Za-z0-9._-]; never an address
  * @param zone failure domain, may be empty
  * @param gossip UDP and TCP endpoint for other nodes

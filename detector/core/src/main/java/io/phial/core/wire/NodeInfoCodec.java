@@ -22,7 +22,7 @@ public final class NodeInfoCodec {
   /** Largest capacity. */
   public static final int CAPACITY_MAX = 1000;
 
-  /** No {@link NodeInfo} takes more. */
+  /** Maximum encoded size of a {@link NodeInfo}. */
   public static final int BYTES_MAX =
       1 + ID_CHARS_MAX + 1 + ZONE_CHARS_MAX + 2 + 4 * (1 + 1 + HOST_CHARS_MAX + 2);
 

@@ -8,17 +8,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads what {@link RegistrationMessage} writes; strict, so that there is one encoding of each
- * message.
- */
+/** Decodes {@link RegistrationMessage}s. Accepts only the canonical encoding of each message. */
 final class RegistrationCodec {
   private static final int MAGIC = 'P' << 8 | 'H';
   private static final int USAGE_BYTES = 4;
   private static final int SAID = 0x80;
   private static final int LIMIT = 0x40;
   private static final int ZONE = 0x20;
-  // By their codes on the wire.
+  // Indexed by wire code.
   private static final List<ClientTraits.Mode> MODES =
       List.of(ClientTraits.Mode.UNSAID, ClientTraits.Mode.FOREGROUND, ClientTraits.Mode.BACKGROUND);
 
@@ -80,13 +77,15 @@ final class RegistrationCodec {
         : null;
   }
 
-  /** Bytes that a usage takes at the end of a hello. */
+  /** Encoded size of the traits at the end of a hello. */
   static int usageBytes(ClientTraits usage) {
     int zone = usage.zone().isEmpty() ? 0 : 1 + usage.zone().length();
     return usage.isSaid() ? USAGE_BYTES + usage.profile().length() + zone : 0;
   }
 
-  /** Marks and mode 1, limit 2, length of the profile 1, profile; length of the zone 1, zone. */
+  /**
+   * Writes flags and mode (1 byte), NAT timeout (2), profile length (1), profile, zone length (1) and zone.
+   */
   static void writeUsage(ClientTraits usage, byte[] data, int at) {
     if (usage.isSaid()) {
       byte[] profile = usage.profile().getBytes(StandardCharsets.US_ASCII);
@@ -105,7 +104,7 @@ final class RegistrationCodec {
     }
   }
 
-  /** The usage at the end of a hello, or null when it is malformed. */
+  /** Reads the traits at the end of a hello; null if malformed. */
   private static @Nullable ClientTraits usage(byte[] data, int at, int length) {
     if (at >= length || data[at] == 0) {
       return ClientTraits.NONE;
@@ -138,7 +137,7 @@ final class RegistrationCodec {
     return usage.isSaid() ? usage : null;
   }
 
-  /** The zone behind a profile, or null when it is malformed. */
+  /** Reads the zone after the profile; null if malformed. */
   private static @Nullable String zone(byte[] data, int at, int length) {
     int zoneLength = at < length ? data[at] : 0;
     if (zoneLength <= 0 || at + 1 + zoneLength > length) {

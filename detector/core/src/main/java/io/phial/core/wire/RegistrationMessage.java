@@ -4,12 +4,10 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The datagrams that lead to a session. Each begins with session 0 (which is never given out), the
- * letters PH, the version and the type, and echoes the client's nonce, so that nobody who does not
- * read the client's traffic can answer in a node's name.
+ * The datagrams that set up a session. Each starts with the reserved session 0, the letters PH, the version and the type. Replies echo the client's nonce, so an off-path attacker cannot forge them.
  */
 public sealed interface RegistrationMessage {
-  /** The version that this code speaks: {@value}. */
+  /** The protocol version: {@value}. */
   int VERSION = 1;
 
   /** A hello is padded to this length; no answer is longer: {@value}. */
@@ -19,31 +17,29 @@ public sealed interface RegistrationMessage {
   int HELLO_BYTES_MAX =
       42 + ClientIds.LENGTH_MAX + ClientTraits.PROFILE_CHARS_MAX + ClientTraits.ZONE_CHARS_MAX;
 
-  /** Chosen at random by the client, anew for each registration. */
+  /** A random value that the client chooses for each registration. */
   long nonce();
 
-  /** The datagram. */
+  /** Encodes the message as a datagram. */
   byte[] encode();
 
   /**
-   * A client wants a session.
-   *
+   * A client's request for a session.
    * @param cookie from the challenge, or 0
-   * @param incarnation grows with every start of the client; 0 when it does not know
-   * @param intervalMillis the time between its beats, or 0 when it is to be learned
+   * @param incarnation increases with each client start; 0 if unknown
+   * @param intervalMillis the time between beats, or 0 to let the node learn it
    * @param id a valid client id
-   * @param usage its kind and how it is used; nodes of a version before this was there drop a hello
-   *     that says anything here
+   * @param usage the client's traits; nodes that predate this field drop a hello that sets it
    */
   record Hello(
       long nonce, long cookie, long incarnation, int intervalMillis, String id, ClientTraits usage)
       implements RegistrationMessage {
-    /** A client that says nothing about itself. */
+    /** Creates a hello without traits. */
     public Hello(long nonce, long cookie, long incarnation, int intervalMillis, String id) {
       this(nonce, cookie, incarnation, intervalMillis, id, ClientTraits.NONE);
     }
 
-    /** The same with the cookie of a challenge. */
+    /** Returns a copy with the cookie from a challenge. */
     public Hello withCookie(long given) {
       return new Hello(nonce, given, incarnation, intervalMillis, id, usage);
     }
@@ -78,12 +74,10 @@ public sealed interface RegistrationMessage {
   }
 
   /**
-   * The client is registered.
-   *
+   * Confirms a registration.
    * @param session never 0
-   * @param intervalMillis the interval to keep, never 0
-   * @param firstBeatMillis when the first beat is due, from now; -1 to leave that to the client.
-   *     Only for clients whose hello says something about their usage: others would not read it
+   * @param intervalMillis the interval to use, never 0
+   * @param firstBeatMillis delay before the first beat, or -1 to let the client choose. Set only if the hello had traits, because other clients cannot parse it
    */
   record Welcome(long nonce, int session, SessionKey key, int intervalMillis, int firstBeatMillis)
       implements RegistrationMessage {
@@ -106,8 +100,7 @@ public sealed interface RegistrationMessage {
   }
 
   /**
-   * Not now.
-   *
+   * Rejects a registration for now.
    * @param retryAfterMillis when to try again
    * @param reason printable ASCII; cut to {@value #REASON_BYTES_MAX} characters on the wire
    */

@@ -4,16 +4,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Remembers which counters of which sender's life were seen, so that a recorded frame is taken once
- * at most. Per life a sliding window of {@value #WINDOW_BITS} counters (RFC 6479, section 2): what
- * is older than the window counts as seen. Bounded to {@value #LIVES_MAX} lives; beyond, the one
- * that was silent for longest is forgotten and counted. Not thread-safe.
+ * Detects replayed frames. Keeps a sliding window of {@value #WINDOW_BITS} counters for each sender salt (RFC 6479, section 2) and treats anything older as a replay. Beyond {@value #LIVES_MAX} salts, it evicts the least recently used and counts the eviction. Not thread-safe.
  */
 public final class ReplayGuard {
   /** How far behind the newest counter a frame may arrive: {@value}. */
   static final int WINDOW_BITS = 1024;
 
-  /** Lives that are remembered: {@value}. */
+  /** Maximum number of tracked salts: {@value}. */
   static final int LIVES_MAX = 4096;
 
   // One block more than the window: the newest block is only partly filled.
@@ -36,7 +33,7 @@ public final class ReplayGuard {
     return counter > window.highest - WINDOW_BITS && (word(window, counter) & bit(counter)) == 0;
   }
 
-  /** Takes a counter that {@link #isNew}; only for frames that proved authentic. */
+  /** Records a counter that passed {@link #isNew}. Call only for authenticated frames. */
   void see(long life, long counter) {
     Window window = lives.get(life);
     if (window == null) {
@@ -79,12 +76,12 @@ public final class ReplayGuard {
     return 1L << (counter % Long.SIZE);
   }
 
-  /** How many lives are remembered. */
+  /** Number of tracked salts. */
   public int lives() {
     return lives.size();
   }
 
-  /** How many lives were forgotten because of the bound. */
+  /** Number of salts evicted because the table was full. */
   public long forgotten() {
     return forgotten;
   }

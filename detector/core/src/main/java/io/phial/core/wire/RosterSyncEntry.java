@@ -1,13 +1,12 @@
 package io.phial.core.wire;
 
 /**
- * One row of a node's roster as it is exchanged in full.
- *
- * @param node who and where
+ * One entry in a roster exchange.
+ * @param node the node's identity and addresses
  * @param birth the incarnation with which its process started; another birth is another process
  * @param incarnation its incarnation now, at least its birth
- * @param standing what the sender holds it to be
- * @param evidence on what that rests, when it is worse than alive; else silence
+ * @param standing its state according to the sender
+ * @param evidence the evidence for that state; SILENCE if the node is alive
  */
 public record RosterSyncEntry(
     NodeInfo node,

@@ -1,28 +1,26 @@
 package io.phial.core.wire;
 
 /**
- * A statement about one node, carried by beats and by gossip. Statements about an incarnation lower
- * than the known one are void.
+ * A statement about one node, carried by beats and gossip. Rumours about an outdated incarnation are ignored.
  */
 public sealed interface Rumour {
-  /** Whom it is about. */
+  /** The id of the node this rumour is about. */
   String subject();
 
-  /** The incarnation that it is about. */
+  /** The subject's incarnation. */
   long incarnation();
 
   /** An upper bound of its encoded size. */
   int bytesMax();
 
-  /** A newer rumour of the same topic says all that this one says. */
+  /** The deduplication key. A newer rumour with the same topic supersedes this one. */
   default String topic() {
     return subject();
   }
 
   /**
-   * A node announces or defends itself; a higher incarnation refutes all that was said before.
-   *
-   * @param node who and where
+   * Announces that a node is alive. A higher incarnation refutes earlier accusations and verdicts.
+   * @param node the node's identity and addresses
    * @param birth the incarnation with which its process started
    * @param incarnation its incarnation now
    */
@@ -39,12 +37,11 @@ public sealed interface Rumour {
   }
 
   /**
-   * Observers agreed on a standing, or the node itself said goodbye.
-   *
+   * Reports that observers agreed on a state, or that the node said goodbye.
    * @param standing UNREACHABLE, DEAD or LEFT
    * @param phi the fused suspicion, in steps of 0.01
    * @param observers how many agreed
-   * @param kind the hardest evidence among theirs
+   * @param kind the strongest evidence from any observer
    * @param silenceMillis how long it was silent
    */
   record Verdict(
@@ -63,10 +60,9 @@ public sealed interface Rumour {
   }
 
   /**
-   * One observer's accusation. Counted, never passed on.
-   *
-   * @param observer who accuses
-   * @param kind on what it rests
+   * One observer's accusation. Receivers count it but never relay it.
+   * @param observer the accusing node
+   * @param kind the evidence
    * @param phi the observer's own suspicion, in steps of 0.01
    * @param lastSequence the last beat that the observer heard, -1 for none
    * @param silenceMillis how long ago that was
@@ -87,9 +83,8 @@ public sealed interface Rumour {
   }
 
   /**
-   * One observer has heard the subject: accusations that rest on earlier beats are void.
-   *
-   * @param observer who vouches
+   * Reports that an observer heard the subject, which cancels accusations based on earlier beats.
+   * @param observer the vouching node
    * @param sequence the last beat that it heard
    */
   record Vouch(String subject, long incarnation, String observer, long sequence) implements Rumour {
@@ -100,9 +95,8 @@ public sealed interface Rumour {
   }
 
   /**
-   * An observer lost its connection to the subject and asks the others to probe it at once.
-   *
-   * @param observer who asks
+   * Asks other observers to probe the subject immediately, after a lost connection.
+   * @param observer the requesting node
    */
   record ProbeRequest(String subject, long incarnation, String observer) implements Rumour {
     @Override
@@ -112,15 +106,12 @@ public sealed interface Rumour {
   }
 
   /**
-   * The subject beats, but most of its beats get lost on the way. A refutation does not void it:
-   * the subject lives, and is hard to reach all the same.
-   *
-   * @param incarnation of the subject; only its process counts, not what it refuted since
-   * @param observer who says so
-   * @param sequence the last beat heard: what is said of a later one is newer
-   * @param observers how many observers agreed, then it is passed on; 0 for the word of one, which
-   *     is only counted
-   * @param lossPercent the share lost, 1 to 100; 0 when it is over
+   * Reports that most of the subject's beats are lost. A refutation does not cancel this, because a live node can still be hard to reach.
+   * @param incarnation identifies the subject's process; later refutations do not matter
+   * @param observer the reporting node
+   * @param sequence the last beat received, used to order reports
+   * @param observers how many observers agreed; 0 for a single observer's report, which is counted but not relayed
+   * @param lossPercent the loss rate, 1 to 100; 0 signals recovery
    */
   record Lossy(
       String subject,
@@ -130,7 +121,7 @@ public sealed interface Rumour {
       int observers,
       int lossPercent)
       implements Rumour {
-    /** Checks the share. */
+    /** Validates the loss rate. */
     public Lossy {
       if (lossPercent < 0 || lossPercent > 100) {
         throw new IllegalArgumentException("lossPercent must be 0 to 100, was " + lossPercent);
@@ -144,7 +135,7 @@ public sealed interface Rumour {
 
     @Override
     public String topic() {
-      // Not a word about life and death: it must not replace one in a queue.
+      // Use a separate topic so that this never replaces a queued liveness rumour.
       return "frail " + subject;
     }
   }

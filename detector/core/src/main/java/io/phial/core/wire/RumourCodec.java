@@ -11,7 +11,7 @@ import io.phial.core.wire.Rumour.Verdict;
 import io.phial.core.wire.Rumour.Vouch;
 import java.nio.ByteBuffer;
 
-/** Rumours as bytes: one byte of type, then the parts in the order of the record. */
+/** Encodes and decodes rumours: one type byte, then the record's fields in order. */
 final class RumourCodec {
   private static final int ALIVE = 1;
   private static final int VERDICT = 2;
@@ -109,7 +109,7 @@ final class RumourCodec {
       throws MalformedFrameException {
     GossipedNodeState standing = readStanding(in);
     if (standing == GossipedNodeState.ALIVE) {
-      throw new MalformedFrameException("nobody but the node itself says that it is alive");
+      throw new MalformedFrameException("a verdict must not be ALIVE");
     }
     return new Verdict(
         subject,
@@ -127,7 +127,7 @@ final class RumourCodec {
     int observers = (int) WirePrimitives.readNumber(in, OBSERVERS_MAX);
     int lossPercent = readByte(in);
     if (lossPercent > 100) {
-      throw new MalformedFrameException("more than all beats are lost");
+      throw new MalformedFrameException("loss exceeds 100 percent");
     }
     return new Lossy(subject, incarnation, observer, sequence, observers, lossPercent);
   }

@@ -22,7 +22,7 @@ public record SessionKey(long k0, long k1) {
     ByteArrayNumbers.putLittleEndian(data, from + 8, k1, 8);
   }
 
-  /** Tells nothing: keys do not belong into logs. */
+  /** Hides the key to keep it out of logs. */
   @Override
   public String toString() {
     return "SessionKey[hidden]";

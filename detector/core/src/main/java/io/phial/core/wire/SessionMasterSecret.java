@@ -6,18 +6,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * The secret that all nodes of a cluster share for their clients' datagrams: session keys and
- * cookies follow from it, so any node can check any datagram without keeping anything. Immutable
- * and thread-safe.
+ * The cluster-wide secret from which session keys and cookies are derived. It lets any node verify any client datagram without per-client state. Immutable and thread-safe.
  */
 public final class SessionMasterSecret {
   /** Length in bytes: {@value}. */
   public static final int BYTES = 16;
 
-  /** A cookie is good for one to two of these, in milliseconds: {@value}. */
+  /**
+   * Length of a cookie time bucket in milliseconds: {@value}. A cookie is valid for one to two buckets.
+   */
   public static final long COOKIE_BUCKET_MILLIS = 30_000;
 
-  // Each use of the secret hashes another first byte, so that no output serves another purpose.
+  // Domain separation: each use of the secret hashes a different first byte.
   private static final int DOMAIN_KEY_LOW = 0x21;
   private static final int DOMAIN_KEY_HIGH = 0x22;
   private static final byte DOMAIN_COOKIE = 0x31;
@@ -33,8 +33,7 @@ public final class SessionMasterSecret {
   }
 
   /**
-   * Takes the secret's bytes.
-   *
+   * Creates a secret from its bytes.
    * @throws IllegalArgumentException when there are not exactly {@value #BYTES}
    */
   public static SessionMasterSecret of(byte[] secret) {
@@ -44,14 +43,13 @@ public final class SessionMasterSecret {
   }
 
   /**
-   * The same beside others: keys made with those are good as well, so that a secret can be changed
-   * while clients beat.
+   * Returns a copy that also accepts keys derived from other secrets, to allow rotation without interrupting clients.
    */
   public SessionMasterSecret beside(List<SessionMasterSecret> accepted) {
     return new SessionMasterSecret(k0, k1, accepted);
   }
 
-  /** Others whose keys are good; usually none. */
+  /** The other accepted secrets; usually empty. */
   public List<SessionMasterSecret> others() {
     return others;
   }
@@ -65,8 +63,7 @@ public final class SessionMasterSecret {
   }
 
   /**
-   * The proof that a client reads what is sent to its address.
-   *
+   * Returns a cookie that a client echoes to prove it receives traffic at its address.
    * @param address the client's address and port as the node sees them
    * @return never 0, which stands for no cookie
    */
@@ -74,7 +71,7 @@ public final class SessionMasterSecret {
     return cookieOfBucket(address, id, Math.floorDiv(nowEpochMillis, COOKIE_BUCKET_MILLIS));
   }
 
-  /** True for a cookie of this or the previous bucket of time. */
+  /** True if the cookie is from the current or previous time bucket. */
   public boolean isCookie(long cookie, String address, String id, long nowEpochMillis) {
     long bucket = Math.floorDiv(nowEpochMillis, COOKIE_BUCKET_MILLIS);
     return cookie == cookieOfBucket(address, id, bucket)
@@ -94,7 +91,7 @@ public final class SessionMasterSecret {
     return cookie == 0 ? 1 : cookie;
   }
 
-  /** Tells nothing: secrets do not belong into logs. */
+  /** Hides the secret to keep it out of logs. */
   @Override
   public String toString() {
     return "SessionMasterSecret[hidden]";

@@ -4,14 +4,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers {@link ForwardedBeats}: sessions that their owner does not know, so that these clients
- * are told to register again. The array belongs to the frame; nobody writes to it.
- *
+ * The owner's reply to {@link ForwardedBeats}, listing unknown sessions whose clients must register again. Do not modify the array.
  * @param sender the node that owns their slots
  * @param sessions the sessions
  */
 public record UnknownSessions(String sender, int[] sessions) implements Frame {
-  /** Most sessions in one frame. */
+  /** Maximum sessions per frame. */
   public static final int SESSIONS_MAX = 300;
 
   /** Checks the length. */

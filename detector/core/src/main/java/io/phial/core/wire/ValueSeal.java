@@ -9,17 +9,7 @@ import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 
 /**
- * Seals single values with AES-GCM for one place each: a value that somebody changed or moved to
- * another place does not open. An older value of the same place does.
- *
- * <p>Layout, big-endian: version (8 bytes, readable by anybody), id of the key (1), salt (8),
- * counter (4), the sealed value, tag (12). The nonce is salt and counter; a salt belongs to one
- * seal, and a new one is taken when the counter is used up, after some five days at 10,000 values a
- * second. The tag also covers the cluster's name, the place and all that is readable. After the
- * name comes a zero byte, where frames of {@link AesGcmSeal} have their format: neither can stand
- * for the other.
- *
- * <p>Thread-safe: one at a time.
+ * Encrypts values with AES-GCM and binds each to a location. A modified or moved value fails to decrypt, but an older value from the same location still decrypts. <p>Layout, big-endian: version (8 bytes, unencrypted), key id (1), salt (8), counter (4), ciphertext, tag (12). Salt and counter form the nonce. Each seal has its own salt and replaces it when the counter runs out, after about five days at 10,000 values per second. The tag also covers the cluster name, the location and the unencrypted fields. A zero byte follows the name where {@link AesGcmSeal} has the format byte, so values and frames cannot be swapped. <p>Thread-safe through synchronisation.
  */
 public final class ValueSeal {
   private static final int VERSION_BYTES = 8;
@@ -27,7 +17,7 @@ public final class ValueSeal {
   private static final int COUNTER_AT = SALT_AT + GcmKey.SALT_BYTES;
   private static final int CLEAR_BYTES = COUNTER_AT + GcmKey.COUNTER_BYTES;
 
-  /** How much longer a sealed value is, its version included: {@value}. */
+  /** Bytes added to each value, including the version: {@value}. */
   public static final int OVERHEAD_BYTES = CLEAR_BYTES + GcmKey.TAG_BYTES;
 
   private final byte[] label;
@@ -39,9 +29,8 @@ public final class ValueSeal {
 
   /**
    * Creates a seal.
-   *
-   * @param clusterLabel is sealed in, as in {@link AesGcmSeal}
-   * @param keys asked for the keys in force each time
+   * @param clusterLabel authenticated with each value, as in {@link AesGcmSeal}
+   * @param keys supplies the current keys for each operation
    */
   public ValueSeal(String clusterLabel, CurrentKeyRing keys) {
     this.label = (clusterLabel + '\0').getBytes(StandardCharsets.UTF_8);
@@ -52,10 +41,9 @@ public final class ValueSeal {
   }
 
   /**
-   * Seals a value with the first key.
-   *
-   * @param place where alone it will open
-   * @param version stays readable; it is covered by the seal all the same
+   * Encrypts a value with the first key.
+   * @param place the location to bind the value to
+   * @param version authenticated but not encrypted
    */
   public synchronized byte[] seal(String place, long version, byte[] value) {
     renewKeys();
@@ -69,19 +57,18 @@ public final class ValueSeal {
     ByteArrayNumbers.put(sealed, SALT_AT, salt, GcmKey.SALT_BYTES);
     ByteArrayNumbers.put(sealed, COUNTER_AT, counter, GcmKey.COUNTER_BYTES);
     try {
-      // Spent even if the rest fails: a nonce must never be used twice.
+      // Advance the counter even if encryption fails: a nonce must never be reused.
       Cipher cipher = usedKey().sealing(salt, counter++);
       addClear(cipher, place, sealed);
       cipher.doFinal(value, 0, value.length, sealed, CLEAR_BYTES);
       return sealed;
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("sealing failed with key " + ring.usedId(), e);
+      throw new IllegalStateException("encryption failed with key " + ring.usedId(), e);
     }
   }
 
   /**
-   * Opens a value with whichever key it was sealed.
-   *
+   * Decrypts a value with the matching key.
    * @throws MalformedFrameException when it was not sealed for this place under one of these keys
    */
   public synchronized byte[] open(String place, byte[] sealed) throws MalformedFrameException {
@@ -100,15 +87,14 @@ public final class ValueSeal {
     } catch (AEADBadTagException e) {
       throw new MalformedFrameException(Kind.WRONG_KEY, "broken seal");
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("opening failed", e);
+      throw new IllegalStateException("decryption failed", e);
     }
   }
 
   /**
-   * Opens a value that may come once only.
-   *
-   * @param seen remembers those that came; used by this seal alone
-   * @throws MalformedFrameException also when it came before
+   * Decrypts a value and rejects replays.
+   * @param seen the replay history; must not be shared with another seal
+   * @throws MalformedFrameException if the value is invalid or replayed
    */
   public synchronized byte[] openOnce(String place, byte[] sealed, ReplayGuard seen)
       throws MalformedFrameException {
@@ -120,13 +106,13 @@ public final class ValueSeal {
     return value;
   }
 
-  /** True when a value was sealed with the key that seals now. */
+  /** True if the value was encrypted with the current encryption key. */
   public boolean isCurrent(byte[] sealed) {
     return sealed.length >= OVERHEAD_BYTES
         && (sealed[VERSION_BYTES] & 0xFF) == nodeKeys.ring().usedId();
   }
 
-  /** Tells a sealed value from every other one: its nonce in hexadecimal digits. */
+  /** Returns a unique id for an encrypted value: its nonce in hexadecimal. */
   public static String idOf(byte[] sealed) {
     return HexFormat.of().formatHex(sealed, SALT_AT, CLEAR_BYTES);
   }

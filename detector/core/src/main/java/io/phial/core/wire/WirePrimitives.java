@@ -3,7 +3,7 @@ package io.phial.core.wire;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Short ASCII texts and variable-length numbers as all our frames write them. */
+/** Reads and writes the short ASCII strings and varints used in frames. */
 final class WirePrimitives {
   private WirePrimitives() {}
 

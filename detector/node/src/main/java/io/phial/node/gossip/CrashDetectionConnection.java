@@ -10,9 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection kept open to one observed node, so that the end of its process shows at once. It
- * says who it is when it opens and now and then, or the other side would close it as a stranger's.
- * Lives on the gossip loop.
+ * A persistent connection to an observed node, used to notice immediately when its process exits. Sends an identifying frame on connect and periodically afterwards, so that the peer keeps it open. Runs on the gossip event loop.
  */
 final class CrashDetectionConnection {
   private static final long RETRY_MILLIS = 500;
@@ -28,10 +26,9 @@ final class CrashDetectionConnection {
   private boolean ended;
 
   /**
-   * Describes it; opens nothing.
-   *
-   * @param keepAlive makes a frame that says who is there, afresh for each time
-   * @param onLost it was open and has ended; true when the other side closed it in order
+   * Creates the connection without opening it.
+   * @param keepAlive builds a new identifying frame on each call
+   * @param onLost called when an open connection ends, with true if the peer closed it cleanly
    */
   CrashDetectionConnection(
       Vertx vertx,
@@ -75,7 +72,7 @@ final class CrashDetectionConnection {
     speak(opened);
   }
 
-  // A reader that takes nothing is stopped or gone: more would only pile up.
+  // A full write queue means the peer is paused or gone, so do not add to it.
   private void speak(NetSocket opened) {
     if (connection == opened) {
       if (!opened.writeQueueFull()) {

@@ -33,24 +33,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link Membership} of this node on an event loop of its own, so that no amount of client
- * traffic makes a node look dead. What others need of it is published as immutable snapshots.
+ * Runs this node's {@link Membership} on a dedicated event loop, so that client traffic cannot make the node look dead. Publishes its state as immutable snapshots.
  */
 public final class GossipLoop extends VerticleBase {
   private static final Logger LOG = LoggerFactory.getLogger(GossipLoop.class);
 
-  /** So old may the numbers of a snapshot be; whatever others decide by is renewed at once. */
+  /** Maximum age of a snapshot's statistics. State changes are published immediately. */
   private static final long SNAPSHOT_NANOS = 1_000_000_000L;
 
   /**
-   * What the membership says now.
-   *
+   * The current membership state.
    * @param members all known nodes, this one included, sorted by id
    * @param impaired this node must not judge anyone now
-   * @param majority most of the roster is in reach
+   * @param majority a majority of the roster is reachable
    * @param incarnation this node's incarnation
    * @param deaf this node hears none of several others
-   * @param shutOut nodes that it was told to join refuse it, and it has met no other
+   * @param shutOut the seeds reject this node, and it has found no other peer
    */
   public record Snapshot(
       List<Member> members,
@@ -59,10 +57,10 @@ public final class GossipLoop extends VerticleBase {
       long incarnation,
       boolean deaf,
       boolean shutOut) {
-    /** Before there is any: judge nobody. */
+    /** The placeholder before the first snapshot. It is impaired, which prevents verdicts. */
     public static final Snapshot NONE = new Snapshot(List.of(), true, false, 0);
 
-    /** Of a node that hears others. */
+    /** Creates a snapshot for a node that is neither deaf nor shut out. */
     public Snapshot(List<Member> members, boolean impaired, boolean majority, long incarnation) {
       this(members, impaired, majority, incarnation, false, false);
     }
@@ -76,13 +74,13 @@ public final class GossipLoop extends VerticleBase {
           .collect(Collectors.toSet());
     }
 
-    /** The same as if there were no other node: what nodes see that share nothing but gossip. */
+    /** Returns a copy with only this node, for nodes that gossip but share no store. */
     Snapshot alone(String id) {
       List<Member> own = members.stream().filter(m -> m.node().id().equals(id)).toList();
       return new Snapshot(own, impaired, true, incarnation, deaf, shutOut);
     }
 
-    /** What is true for a node that is fit, but whom no other one reaches. */
+    /** Returns a copy in which this node is healthy but cannot reach any peer. */
     Snapshot cutOff(String id) {
       List<Member> seen =
           members.stream().map(m -> m.node().id().equals(id) ? m : outOfReach(m)).toList();
@@ -99,20 +97,20 @@ public final class GossipLoop extends VerticleBase {
               member.silenceNanos(),
               member.roundTripNanos(),
               member.observed(),
-              "no other node is heard, but clients are")
+              "this node hears clients but no other node")
           : member;
     }
   }
 
-  /** Takes what the membership decides, on the gossip loop. */
+  /** Receives membership updates on the gossip event loop. */
   public interface Listener {
     /** A node changed state. */
     void onMemberEvent(MemberEvent event);
 
-    /** The snapshot was renewed. */
+    /** A new snapshot is available. */
     void onSnapshot(Snapshot snapshot);
 
-    /** A frame that is not the membership's own. */
+    /** A frame arrived that is not about membership. */
     void onOtherFrame(Endpoint from, Frame frame);
   }
 
@@ -185,11 +183,9 @@ public final class GossipLoop extends VerticleBase {
   }
 
   /**
-   * Looks for other nodes; any thread.
-   *
+   * Looks for other nodes. Thread-safe.
    * @param more others are expected although their addresses are not known yet
-   * @return completes when one has answered or none is there, and fails when another living node
-   *     has this one's id
+   * @return a future that completes when a node answers or none is found, and fails if another live node has this id
    */
   Future<Void> discover(Collection<Endpoint> seeds, boolean more) {
     Promise<Void> found = Promise.promise();
@@ -197,14 +193,14 @@ public final class GossipLoop extends VerticleBase {
     return found.future();
   }
 
-  /** Fails when another living node turned out to have this one's id after all; any thread. */
+  /** Fails if another live node has since been found with this id. Thread-safe. */
   Future<Void> confirmId() {
     Promise<Void> free = Promise.promise();
     context.runOnContext(v -> start.confirm(free, System.nanoTime()));
     return free.future();
   }
 
-  /** Begins to take part; any thread. */
+  /** Joins the cluster. Thread-safe. */
   void join() {
     context.runOnContext(
         v -> {
@@ -214,7 +210,7 @@ public final class GossipLoop extends VerticleBase {
         });
   }
 
-  /** Other seeds from now on; any thread. */
+  /** Replaces the seeds. Thread-safe. */
   void seeds(Collection<Endpoint> now) {
     context.runOnContext(
         v -> {
@@ -225,19 +221,19 @@ public final class GossipLoop extends VerticleBase {
         });
   }
 
-  /** The other nodes that this one was told to join; any thread. */
+  /** The seeds, excluding this node. Thread-safe. */
   Collection<Endpoint> otherSeeds() {
     Endpoint own = self.gossip();
     return start.seeds().stream().filter(seed -> !seed.equals(own)).toList();
   }
 
-  /** True when a node of this cluster was heard that is reached there; any thread. */
+  /** True if a node of this cluster is known at this address. Thread-safe. */
   boolean isKnown(Endpoint gossip) {
     return start.found().contains(gossip)
         || snapshot.members().stream().anyMatch(m -> m.node().gossip().equals(gossip));
   }
 
-  /** Says goodbye and closes; any thread. */
+  /** Sends a goodbye and closes the transport. Thread-safe. */
   Future<Void> leave() {
     Promise<Void> done = Promise.promise();
     context.runOnContext(
@@ -246,18 +242,18 @@ public final class GossipLoop extends VerticleBase {
             membership.leave(System.nanoTime());
             joined = false;
           }
-          // A moment for the goodbye to go out before the socket closes.
+          // Give the goodbye time to go out before closing the socket.
           vertx.setTimer(100, id -> require().stop().onComplete(done));
         });
     return done.future();
   }
 
-  /** The latest snapshot; any thread. */
+  /** The latest snapshot. Thread-safe. */
   Snapshot snapshot() {
     return snapshot;
   }
 
-  /** Sends a frame of another part of the node as a datagram; any thread. */
+  /** Sends a datagram for another component. Thread-safe. */
   void send(Endpoint to, Frame frame) {
     require().forward(to, frame);
   }
@@ -270,7 +266,7 @@ public final class GossipLoop extends VerticleBase {
     return opened;
   }
 
-  // Re-armed by hand for the same reason as a shard's tick: a stall must show as one late tick.
+  // Use a one-shot timer, as shards do, so that a stall appears as a single late tick.
   private void armTick() {
     vertx.setTimer(
         Math.max(1, TimeUnit.NANOSECONDS.toMillis(options.tickNanos())),
@@ -289,7 +285,7 @@ public final class GossipLoop extends VerticleBase {
       step.run();
       publish();
     } catch (RuntimeException e) {
-      LOG.error("membership step failed; the membership goes on", e);
+      LOG.error("membership step failed; continuing", e);
     }
   }
 
@@ -301,7 +297,7 @@ public final class GossipLoop extends VerticleBase {
         || membership.isDeaf() != last.deaf();
   }
 
-  // Renewed once a second and whenever something changed: frames may be many.
+  // Frames can be frequent, so publish only on a change or once a second.
   private void publish() {
     long now = System.nanoTime();
     if (!isChanged() && now - snapshotNanos < SNAPSHOT_NANOS) {

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
-/** What is counted between nodes. Thread-safe. */
+/** Gossip metrics. Thread-safe. */
 final class GossipMeters {
   /** Headers of IPv4 and UDP; an estimate for IPv6, which has 20 more. */
   static final int UDP_HEADER_BYTES = 28;
@@ -68,14 +68,14 @@ final class GossipMeters {
         .register(registry);
   }
 
-  /** Watches how many connections of other nodes there are. */
+  /** Registers the gauge for inbound connections. */
   void connections(IntSupplier open) {
     Gauge.builder("phial.gossip.connections", open::getAsInt)
         .description("Connections of other nodes")
         .register(registry);
   }
 
-  /** Watches the states of all nodes as this one sees them. */
+  /** Registers a gauge for the number of nodes in each state. */
   void members(Supplier<List<Member>> members) {
     for (MemberState state : MemberState.values()) {
       Gauge.builder("phial.gossip.members", () -> count(members.get(), state))
@@ -89,7 +89,7 @@ final class GossipMeters {
     return members.stream().filter(member -> member.state() == state).count();
   }
 
-  /** A number that is asked when somebody scrapes. */
+  /** Registers a gauge that is evaluated on each scrape. */
   void gauge(String name, String description, Supplier<Number> value) {
     Gauge.builder("phial.gossip." + name, value).description(description).register(registry);
   }

@@ -25,12 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The seal of this node's frames, and its keys while they change, for all who seal with them: the
- * file of {@code gossip.keys-file} is read again every few seconds. A file that cannot be used
- * changes nothing, is told once and counted. Lives on the gossip loop.
- *
- * <p>Datagrams and streams have a salt each, because a stream may arrive much later than datagrams
- * that were sealed after it; what was seen is remembered for both together.
+ * Sets up frame encryption and reloads {@code gossip.keys-file} every few seconds for all users of the keys. An unusable file is logged once and counted, and the keys stay unchanged. Runs on the gossip event loop. <p>Datagrams and streams use separate salts, because a stream frame can arrive long after newer datagrams. They share one replay guard.
  */
 public final class GossipSeal {
   private static final Logger LOG = LoggerFactory.getLogger(GossipSeal.class);
@@ -102,9 +97,7 @@ public final class GossipSeal {
   }
 
   /**
-   * A salt for one seal of this node. A nonce must never come twice under one key, whatever
-   * restarts: who, when and 128 random bits go in, so neither a clock that went back nor a poor
-   * source of randomness alone repeats one. Any thread.
+   * Generates a salt for one seal. Nonces must not repeat for a key, even across restarts. The salt hashes the node id, the time and 128 random bits, so neither a clock rollback nor weak randomness alone causes a repeat. Thread-safe.
    */
   public static long salt(String nodeId) {
     byte[] random = new byte[16];
@@ -128,7 +121,7 @@ public final class GossipSeal {
     return streams;
   }
 
-  /** Begins to look at the file of keys, on the caller's loop; nothing to do without one. */
+  /** Starts polling the key file, if there is one, on the caller's event loop. */
   void watch(Vertx vertx) {
     CurrentKeyRing changing = keys;
     if (!config.keysFile().isEmpty() && changing != null) {
@@ -149,7 +142,7 @@ public final class GossipSeal {
         .compose(
             props ->
                 props.size() > KeyRing.TEXT_CHARS_MAX
-                    ? Future.<Buffer>failedFuture("it is larger than 8192 bytes")
+                    ? Future.<Buffer>failedFuture("the file is larger than 8192 bytes")
                     : vertx.fileSystem().readFile(config.keysFile()))
         .map(text -> KeyRing.parse(text.toString(StandardCharsets.US_ASCII)));
   }
@@ -160,8 +153,7 @@ public final class GossipSeal {
     if (!next.equals(before)) {
       if (!before.clusterId().isEmpty() && !next.clusterId().equals(before.clusterId())) {
         LOG.warn(
-            "the id of the cluster in {} changed: nodes that start from now on share Hazelcast"
-                + " only with each other",
+            "the cluster id in {} changed: nodes started from now on will form a separate" + " Hazelcast cluster",
             config.keysFile());
       }
       seals.forEach(seal -> seal.ring(next));
@@ -176,7 +168,7 @@ public final class GossipSeal {
     String now = String.valueOf(cause.getMessage());
     if (!now.equals(trouble)) {
       trouble = now;
-      LOG.warn("gossip keys file={} cannot be used, the keys stay: {}", config.keysFile(), now);
+      LOG.warn("gossip keys file={} cannot be used; keeping the current keys: {}", config.keysFile(), now);
     }
   }
 }

@@ -21,8 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's part in gossip, from the search for seeds to the goodbye. Call {@link #open}, {@link
- * #discover}, {@link #confirmId} and {@link #join} in this order. Thread-safe.
+ * Manages the gossip lifecycle, from seed discovery to the goodbye. Call {@link #open}, {@link #discover}, {@link #confirmId} and {@link #join} in that order. Thread-safe.
  */
 public final class GossipService implements MembershipSource {
   private static final long JOIN_CHECK_MILLIS = 5_000;
@@ -35,7 +34,7 @@ public final class GossipService implements MembershipSource {
   private volatile @Nullable GossipLoop loop;
   private volatile @Nullable SoleSurvivorCheck soleSurvivor;
 
-  /** Creates it; opens nothing. */
+  /** Creates the service without opening the port. */
   public GossipService(Vertx vertx, NodeConfig config, MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
@@ -74,17 +73,16 @@ public final class GossipService implements MembershipSource {
     return found;
   }
 
-  /** Fails when another living node has this one's id. */
+  /** Fails if another live node has this node's id. */
   public Future<Void> confirmId() {
     return opened().confirmId();
   }
 
   /**
-   * Becomes a member.
-   *
+   * Joins the cluster.
    * @param storeSize how many nodes share the store, this one included
    * @param hazelcastMembers their ids; empty without Hazelcast
-   * @param hearsClients whether any client was heard within so many nanoseconds
+   * @param hearsClients checks whether any client was heard within the given nanoseconds
    */
   public void join(
       IntSupplier storeSize,
@@ -106,7 +104,7 @@ public final class GossipService implements MembershipSource {
     return open == null ? Future.succeededFuture() : open.leave();
   }
 
-  /** Sends a frame of another part of the node as a datagram. */
+  /** Sends a datagram for another component. */
   public void send(Endpoint to, Frame frame) {
     opened().send(to, frame);
   }

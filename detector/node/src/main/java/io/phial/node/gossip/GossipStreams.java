@@ -25,14 +25,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections between nodes: frames that are too large for a datagram, probes, and lifelines.
- * Each frame has its length before it, 4 bytes. Inbound connections are bounded in number; one that
- * has not brought an authentic frame within {@value #STRANGER_MILLIS} ms, brings a broken one, or
- * is idle for too long is closed. Lives on the gossip loop.
- *
- * <p>Until its first authentic frame a connection is a stranger. All strangers together may have
- * {@value #STRANGERS_BYTES_MAX} bytes here; beyond that, and when there are too many connections,
- * the one that came first is closed: a node is a stranger for milliseconds only.
+ * Manages TCP connections between nodes, for large frames, probes and crash detection. Each frame has a 4-byte length prefix. Runs on the gossip event loop. <p>An inbound connection is closed if it sends no authentic frame within {@value #STRANGER_MILLIS} ms, sends an invalid frame or idles too long. Unauthenticated connections share a buffer limit of {@value #STRANGERS_BYTES_MAX} bytes. At that limit or the connection limit, the oldest of them is closed, since real nodes authenticate within milliseconds.
  */
 final class GossipStreams {
   static final long STRANGER_MILLIS = 10_000;
@@ -60,10 +53,8 @@ final class GossipStreams {
   private int outbound;
 
   /**
-   * Opens nothing.
-   *
-   * @param onLost takes the id of an observed node whose connection ended, and whether it did in
-   *     order
+   * Creates the streams without opening the port.
+   * @param onLost receives the id of an observed node whose connection ended, and whether it closed cleanly
    */
   GossipStreams(
       Vertx vertx,
@@ -109,7 +100,7 @@ final class GossipStreams {
         .mapEmpty();
   }
 
-  /** The bytes of a frame with its length before it. */
+  /** Encodes a frame with its length prefix. */
   Buffer encode(Frame frame) {
     boolean small = frame instanceof UnknownSessions;
     ByteBuffer buffer =
@@ -120,7 +111,7 @@ final class GossipStreams {
         .appendBytes(buffer.array(), 0, length);
   }
 
-  /** Sends over a connection of its own; best effort. False when too many are under way. */
+  /** Sends over a new connection, best effort. Returns false if too many sends are in progress. */
   boolean send(Endpoint to, Buffer bytes) {
     if (outbound >= STREAMS_MAX) {
       return false;
@@ -135,7 +126,7 @@ final class GossipStreams {
     return true;
   }
 
-  /** Tries to connect and tells what came of it. */
+  /** Tries to connect and reports the result. */
   void probe(String nodeId, Endpoint to, BiConsumer<String, ProbeResult> answer) {
     client
         .connect(to.port(), to.host())
@@ -150,9 +141,8 @@ final class GossipStreams {
             });
   }
 
-  // The host answers, or a firewall does in its place (an ICMP "port unreachable" reads the same).
-  // A
-  // time-out is a ConnectException too, of Netty's own kind.
+  // A refusal can come from the host or a firewall (ICMP "port unreachable" looks the same). Check
+  // the message, because Netty's timeout is also a ConnectException.
   private static ProbeResult resultOf(Throwable cause) {
     String text = String.valueOf(cause.getMessage());
     return cause instanceof ConnectException && text.contains("refused")
@@ -176,7 +166,7 @@ final class GossipStreams {
   }
 
   private CrashDetectionConnection open(String id, Endpoint to) {
-    // A frame that asks for nothing: the sender's name under the seal is all that it is for.
+    // This empty frame only authenticates the sender.
     CrashDetectionConnection line =
         new CrashDetectionConnection(
             vertx,
@@ -217,7 +207,7 @@ final class GossipStreams {
     return true;
   }
 
-  /** Reads frames one after the other; a length out of bounds ends the connection. */
+  /** Reads length-prefixed frames. An invalid length closes the connection. */
   private final class Reader {
     private final NetSocket connection;
     private final Endpoint from;
@@ -242,7 +232,7 @@ final class GossipStreams {
       connection.close().otherwiseEmpty();
     }
 
-    /** It counts no more, although its socket may take a moment to close. */
+    /** Releases the connection's quota without waiting for the socket to close. */
     void ended() {
       if (!closed) {
         closed = true;
@@ -293,7 +283,7 @@ final class GossipStreams {
         onFrame.accept(from, frame);
       } catch (MalformedFrameException e) {
         meters.dropped(e.kind());
-        // A newer node is not at fault; with the others nothing good can follow.
+        // An unknown frame may come from a newer node. Any other error closes the connection.
         if (e.kind() != Kind.UNKNOWN) {
           close();
         }

@@ -29,34 +29,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries frames between nodes, sealed and within the byte budget: datagrams, and connections to
- * the same port number ({@link GossipStreams}). Lives on one context; only {@link #forward} may be
- * called from elsewhere.
+ * Sends and receives sealed frames within the bandwidth budget, over UDP and TCP ({@link GossipStreams}) on the same port number. Confined to one context, except for {@link #forward}.
  */
 final class GossipTransport {
   private static final Logger LOG = LoggerFactory.getLogger(GossipTransport.class);
 
-  /** Frames of other parts of the node that wait for the gossip loop; more are dropped. */
+  /**
+   * Maximum frames from other components queued for the gossip event loop. Excess frames are dropped.
+   */
   private static final int FORWARDS_MAX = 1024;
 
-  /** One more than a valid datagram has, so that a longer one is told from those. */
+  /** One byte over the limit, to detect oversized datagrams. */
   private static final int READ_BYTES_MAX = FrameCodec.DATAGRAM_BYTES_MAX + 1;
 
-  /** What the kernel may hold in each direction. */
+  /** Size of the socket's send and receive buffers. */
   private static final int BUFFER_BYTES = 1 << 20;
 
-  /** Time between two refusals: a flood of garbage is not worth more. */
+  /** Minimum time between refusal replies, to limit the cost of a flood. */
   private static final long REFUSAL_NANOS = 20_000_000L;
 
-  /** Takes what arrives, on the transport's context. */
+  /** Receives transport events on the transport's context. */
   interface Listener {
-    /** A well-formed frame of this cluster. */
+    /** A valid frame arrived from this cluster. */
     void onFrame(Endpoint from, Frame frame);
 
-    /** The connection kept open to an observed node ended, in order or not. */
+    /** The connection to an observed node ended. {@code closed} is true for a clean close. */
     void onConnectionLost(String nodeId, boolean closed);
 
-    /** A datagram from there was not taken, or the node there does not take this one's. */
+    /**
+     * This node rejected a peer's datagram or, if {@code byOther}, the peer rejected this node's.
+     */
     void onRefused(Endpoint from, Kind reason, boolean byOther);
   }
 
@@ -72,7 +74,7 @@ final class GossipTransport {
   private boolean stopped;
   private long refusedNanos = System.nanoTime() - REFUSAL_NANOS;
 
-  /** Creates it; opens nothing. Must be called on {@code context}. */
+  /** Creates the transport without opening the port. Must be called on {@code context}. */
   GossipTransport(
       Vertx vertx,
       Context context,
@@ -117,7 +119,7 @@ final class GossipTransport {
         .mapEmpty();
   }
 
-  /** Sends a datagram; a frame that does not fit is a bug of the caller and is refused loudly. */
+  /** Sends a datagram. Throws if the frame is too large, which is a bug in the caller. */
   void send(Endpoint to, Frame frame) {
     DatagramPort open = port;
     if (open == null || stopped) {
@@ -141,7 +143,7 @@ final class GossipTransport {
     }
   }
 
-  // Never asks for a name: that would block the loop.
+  // Never resolves host names, which would block the event loop.
   private static InetSocketAddress address(Endpoint endpoint) {
     InetAddress host = NetUtil.createInetAddressFromIpAddressString(endpoint.host());
     return host == null
@@ -149,7 +151,7 @@ final class GossipTransport {
         : new InetSocketAddress(host, endpoint.port());
   }
 
-  /** Sends a frame of another part of the node as a datagram; any thread. */
+  /** Sends a datagram for another component. Thread-safe. */
   void forward(Endpoint to, Frame frame) {
     if (forwards.incrementAndGet() > FORWARDS_MAX) {
       forwards.decrementAndGet();
@@ -163,7 +165,7 @@ final class GossipTransport {
         });
   }
 
-  /** Sends a frame over a connection of its own; best effort. */
+  /** Sends a frame over a new connection, best effort. */
   void stream(Endpoint to, Frame frame) {
     Buffer bytes = streams.encode(frame);
     Share share = GossipBandwidthLimit.shareOf(frame);
@@ -172,7 +174,7 @@ final class GossipTransport {
     }
   }
 
-  /** Tries to connect and tells what came of it. */
+  /** Tries to connect and reports the result. */
   void probe(String nodeId, Endpoint to, BiConsumer<String, ProbeResult> answer) {
     streams.probe(nodeId, to, answer);
   }
@@ -201,12 +203,12 @@ final class GossipTransport {
 
     @Override
     public void onUnsent(int datagrams) {
-      // A datagram that cannot be sent is a lost datagram; the detector is made for those.
+      // Treat this as packet loss, which the detector tolerates.
     }
 
     @Override
     public void onError(Throwable defect) {
-      LOG.error("datagram of another node failed; dropped", defect);
+      LOG.error("failed to handle a gossip datagram; dropped", defect);
     }
   }
 
@@ -224,7 +226,7 @@ final class GossipTransport {
     }
   }
 
-  // Whoever is set up wrongly hears nothing that it understands, and would blame the network.
+  // Without a readable reply, a misconfiguration would look like a network fault.
   private void refuse(Endpoint to, int length, Kind reason) {
     byte[] refusal = GossipRefusalReply.encode(reason);
     long now = System.nanoTime();
@@ -244,7 +246,7 @@ final class GossipTransport {
     try {
       listener.onFrame(from, frame);
     } catch (RuntimeException e) {
-      LOG.error("frame from {} failed; dropped", from, e);
+      LOG.error("failed to handle a frame from {}; dropped", from, e);
     }
   }
 }

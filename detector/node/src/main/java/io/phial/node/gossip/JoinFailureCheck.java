@@ -14,8 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Notices that this node stays apart from the nodes that it was told to join, which no single event
- * shows. On one loop.
+ * Detects a lasting failure to join the other nodes, which no single event reveals. Confined to one event loop.
  */
 final class JoinFailureCheck {
   private static final long ALONE_NANOS = TimeUnit.SECONDS.toNanos(15);
@@ -32,10 +31,9 @@ final class JoinFailureCheck {
   private long sharedNanos;
 
   /**
-   * Creates it.
-   *
-   * @param seeds the other nodes that this one was told to join
-   * @param storeMembers ids of the nodes that share the store; empty while it is away or embedded
+   * Creates the check.
+   * @param seeds the seeds, excluding this node
+   * @param storeMembers ids of the nodes that share the store; empty if it is unavailable or embedded
    */
   JoinFailureCheck(
       String selfId,
@@ -51,7 +49,7 @@ final class JoinFailureCheck {
     this.sharedNanos = nowNanos;
   }
 
-  /** Looks; call every few seconds. */
+  /** Runs the check. Call every few seconds. */
   void look(GossipLoop.Snapshot now, long nowNanos) {
     List<NodeInfo> others =
         now.members().stream()
@@ -65,7 +63,7 @@ final class JoinFailureCheck {
             .filter(node -> !sharing.contains(node.id()))
             .map(node -> node.id() + " at " + node.gossip())
             .toList();
-    // Sorted: DNS shuffles its answers, and another text would be logged as another problem.
+    // Sort, because DNS shuffles its answers and a different text would be logged as a new problem.
     List<String> wanted = seeds.get().stream().map(Endpoint::toString).sorted().toList();
     if (!others.isEmpty() || wanted.isEmpty() || now.shutOut()) {
       metNanos = nowNanos;

@@ -10,6 +10,6 @@ public interface MembershipSource {
   /** The nodes that share view and clients with this one: only itself without Hazelcast. */
   GossipLoop.Snapshot sharing();
 
-  /** What is misconfigured between this node and others, one sentence each. */
+  /** Configuration problems between this node and others, one sentence each. */
   List<String> problems();
 }

@@ -13,24 +13,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is set up wrongly between this node and others, as far as it shows here. Each problem names
- * the other address and the setting to look at. It is logged once, and listed for as long as it
- * shows. Thread-safe.
- *
- * <p>Bounded: beyond {@value #PROBLEMS_MAX} problems the one that showed longest ago is forgotten.
+ * Collects configuration problems between this node and others. Each names the other address and the setting to check. A problem is logged once and listed while it persists. Thread-safe. <p>Beyond {@value #PROBLEMS_MAX} problems, the least recently seen is evicted.
  */
 final class MisconfigurationReport {
-  /** What is wrong, for the metric. */
+  /** The cause of a problem, used as a metric label. */
   enum Cause {
-    /** Gossip is sealed with keys that the other side does not have. */
+    /** Gossip is encrypted with a key that the other side lacks. */
     KEYS,
-    /** The other node belongs to a cluster of another name. */
+    /** The other node has a different cluster name. */
     CLUSTER_NAME,
-    /** One side seals its gossip and the other one does not. */
+    /** Only one side encrypts its gossip. */
     SEAL,
-    /** Two living nodes want the same id. */
+    /** Two live nodes claim the same id. */
     NODE_ID,
-    /** There is a list of nodes to join, and none of them answers. */
+    /** None of the seeds answers. */
     JOIN,
     /** Gossip reaches other nodes, Hazelcast does not. */
     HAZELCAST
@@ -38,7 +34,7 @@ final class MisconfigurationReport {
 
   static final int PROBLEMS_MAX = 64;
 
-  /** A problem that has not shown for this long is over. */
+  /** A problem counts as resolved if it has not recurred for this long. */
   static final long LISTED_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /** The same problem is logged again when it comes back after this long. */
@@ -46,9 +42,7 @@ final class MisconfigurationReport {
 
   private static final Logger LOG = LoggerFactory.getLogger(MisconfigurationReport.class);
 
-  /**
-   * New problems logged in that time; whoever floods the port with garbage must not fill the log.
-   */
+  /** Maximum problems logged per {@link #LOGGED_NANOS}, so that a flood cannot fill the log. */
   private static final int LOGS_MAX = 20;
 
   private final MeterRegistry meters;
@@ -71,16 +65,15 @@ final class MisconfigurationReport {
   }
 
   /**
-   * Gossip between this node and another one is not understood.
-   *
-   * @param reason why the frames are not taken, by either side; others than settings are ignored
+   * Reports that this node or a peer rejected the other's gossip.
+   * @param reason why the frames were rejected; ignored unless it indicates a configuration mismatch
    */
   void onGossipRefused(Endpoint other, Kind reason, long nowNanos) {
     switch (reason) {
       case WRONG_KEY ->
           report(
               Cause.KEYS,
-              other + " has other gossip keys: compare gossip.keys (or gossip.keys-file) on both",
+              other + " has different gossip keys: compare gossip.keys (or gossip.keys-file) on both",
               nowNanos);
       case FOREIGN ->
           report(
@@ -90,29 +83,29 @@ final class MisconfigurationReport {
       case UNSEALED ->
           report(
               Cause.SEAL,
-              other + " protects its gossip in another way: compare gossip.seal on both",
+              other + " uses a different gossip encryption mode: compare gossip.seal on both",
               nowNanos);
       case MALFORMED, TOO_BIG, REPLAYED, UNKNOWN -> {}
     }
   }
 
-  /** Two living nodes want one id. */
+  /** Reports that two live nodes claim the same id. */
   void onIdTaken(NodeInfo holder, NodeInfo claimant, long nowNanos) {
     report(Cause.NODE_ID, idTaken(holder, claimant.gossip()), nowNanos);
   }
 
-  /** Says who has an id and who wants it. */
+  /** Formats the message for an id conflict. */
   static String idTaken(NodeInfo holder, Endpoint claimant) {
     return "node.id "
         + holder.id()
         + " is used by the node at "
         + holder.gossip()
-        + " and wanted by "
+        + " and also claimed by "
         + claimant
-        + ": give every node an id of its own";
+        + ": give every node a unique id";
   }
 
-  /** Takes a problem that shows now. */
+  /** Reports an occurrence of a problem. */
   void report(Cause cause, String text, long nowNanos) {
     if (!see(text, nowNanos)) {
       return;
@@ -123,7 +116,7 @@ final class MisconfigurationReport {
     }
   }
 
-  /** Remembers a problem; true when it is new, or was over for long. */
+  /** Records a problem. Returns true if it is new or has recurred after a long gap. */
   private synchronized boolean see(String text, long nowNanos) {
     Long seenNanos = problems.put(text, nowNanos);
     if (problems.size() > PROBLEMS_MAX) {
@@ -141,12 +134,12 @@ final class MisconfigurationReport {
     return logs <= LOGS_MAX;
   }
 
-  /** What was reported in these words is over. */
+  /** Removes the problem with this text. */
   synchronized void solved(String text) {
     problems.remove(text);
   }
 
-  /** The problems that show now, the latest last. */
+  /** The current problems, most recently seen last. */
   synchronized List<String> present(long nowNanos) {
     return problems.entrySet().stream()
         .filter(problem -> nowNanos - problem.getValue() < LISTED_NANOS)

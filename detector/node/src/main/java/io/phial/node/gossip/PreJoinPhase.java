@@ -14,15 +14,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time before this node takes part: it looks for others, makes sure that its id is free, and
- * notices when those whom it was told to join refuse it. Lives on the gossip loop; {@link #found}
- * and {@link #seeds()} may be called from any thread.
+ * The startup phase before joining. Discovers peers, checks that this node's id is free and detects rejection by the seeds. Runs on the gossip event loop; {@link #found} and {@link #seeds()} are thread-safe.
  */
 final class PreJoinPhase {
-  /** When nobody has answered by then, this node is the first one. */
+  /** If no peer answers within this time, this node assumes it is the first. */
   private static final long ALONE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** How long another process may keep this node's id: one that has crashed is gone by then. */
+  /** How long to wait for this node's id to become free. A crashed holder is detected by then. */
   private static final long TAKEN_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
   /** A refusal counts for this long. */
@@ -74,7 +72,7 @@ final class PreJoinPhase {
     return more;
   }
 
-  /** Gossip addresses of the nodes heard before this one takes part. */
+  /** Gossip addresses of the nodes discovered before joining. */
   Set<Endpoint> found() {
     return found;
   }
@@ -114,10 +112,8 @@ final class PreJoinPhase {
   }
 
   /**
-   * Gossip with another node fails for what one of both is set to.
-   *
-   * @param byOther the other node says so. Anybody can forge that, so only those count whom this
-   *     node asks
+   * Handles gossip rejected because of a configuration mismatch.
+   * @param byOther true if the other node reported it. Such reports can be forged, so only those from seeds count
    */
   void onRefused(Endpoint other, Kind reason, boolean byOther, long nowNanos) {
     if (byOther && !seeds.contains(other)) {
@@ -131,8 +127,7 @@ final class PreJoinPhase {
   }
 
   /**
-   * True while nodes that this one was told to join refuse it and it has met no other. Never for a
-   * node that was the first one: whoever comes later with other settings is the one to blame.
+   * True while the seeds reject this node and it has found no other peer. Never true for the first node, because the later arrival is assumed to be the misconfigured one.
    */
   boolean isShutOut(boolean alone, long nowNanos) {
     boolean now = alone && !accepted && refused && nowNanos - refusedNanos < REFUSED_NANOS;

@@ -9,8 +9,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Where other nodes may be: the configured ones, whose names are looked up again and again, and
- * those that this node knew when it stopped, for addresses change rarely.
+ * Combines the configured seeds, whose names are resolved periodically, with the peers known at the last shutdown. Addresses rarely change, so those are worth trying.
  */
 final class SeedAddresses {
   private static final long LOOKUP_MILLIS = 2_000;
@@ -25,24 +24,24 @@ final class SeedAddresses {
     this.remembered = List.copyOf(remembered);
   }
 
-  /** Those that need no look-up. */
+  /** The addresses that need no DNS lookup. */
   Set<Endpoint> known() {
     return withRemembered(configured.numeric());
   }
 
-  /** True when more addresses may come. */
+  /** True if DNS lookups may yield more addresses. */
   boolean hasNames() {
     return configured.hasNames();
   }
 
-  /** Tells the addresses whenever those behind the names have changed. */
+  /** Passes all addresses to the callback whenever the DNS results change. */
   void follow(Consumer<Collection<Endpoint>> changed) {
     if (hasNames()) {
       lookUp(changed);
     }
   }
 
-  // Blocks a worker for as long as the resolver takes, never a loop; the next turn comes after it.
+  // Blocks a worker thread, never an event loop. The next lookup is scheduled when this one ends.
   private void lookUp(Consumer<Collection<Endpoint>> changed) {
     vertx
         .executeBlocking(configured::resolve, false)

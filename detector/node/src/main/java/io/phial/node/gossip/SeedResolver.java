@@ -11,12 +11,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The seeds of a configuration: those that are addresses, and names that are looked up again and
- * again, because pods come and go behind a name. A name stands for all its addresses. Thread-safe;
- * {@link #resolve} blocks.
+ * Resolves each configured seed to all of its addresses. Names need repeated lookups, because the pods behind them change. Thread-safe; {@link #resolve} blocks.
  */
 final class SeedResolver {
-  /** Addresses taken from all names together. */
+  /** Maximum number of addresses across all names. */
   static final int ADDRESSES_MAX = 64;
 
   /** Finds all addresses of a name. */
@@ -41,7 +39,7 @@ final class SeedResolver {
     }
   }
 
-  /** Those that need no look-up. */
+  /** The seeds that need no DNS lookup. */
   List<Endpoint> numeric() {
     return List.copyOf(numeric);
   }
@@ -57,10 +55,8 @@ final class SeedResolver {
   }
 
   /**
-   * Looks all names up.
-   *
-   * @return all seeds, or null when they are the same as after the last call. A name that is not
-   *     known (any more) has none.
+   * Resolves all names, skipping unknown ones.
+   * @return all seeds, or null if they are unchanged since the last call
    */
   synchronized @Nullable List<Endpoint> resolve() {
     Set<Endpoint> found = new LinkedHashSet<>(numeric);
@@ -87,7 +83,7 @@ final class SeedResolver {
     try {
       return lookup.of(name);
     } catch (UnknownHostException e) {
-      // Not yet, or not any more: the next look-up may know it.
+      // The name may resolve on a later lookup.
       return new InetAddress[0];
     }
   }

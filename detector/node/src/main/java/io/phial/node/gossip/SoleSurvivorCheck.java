@@ -10,26 +10,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a node that is alone from one that is deaf. Neither hears any other node, and a deaf one
- * must judge nobody. Alone is who for some seconds hears clients all the same, so that its own
- * network works, and whose store has lost every other member too, over connections of its own. It
- * then goes on as the smaller side of a split: it judges whom it reaches and says that it is
- * partial. It still accuses no node.
+ * Distinguishes the last surviving node from a node whose own network has failed. Neither hears any peer, but only the survivor may judge clients. <p>A node is the survivor if it still hears clients after several seconds and the shared store, which has separate connections, has also lost all other members. It then acts as the minority side of a partition: it judges clients and marks its verdicts partial. It still accuses no node.
  */
 final class SoleSurvivorCheck {
   private static final Logger LOG = LoggerFactory.getLogger(SoleSurvivorCheck.class);
   private static final long STEP_MILLIS = 1_000;
   private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(STEP_MILLIS);
 
-  /** After a later step this node stood still, and what it hears may be old. */
+  /** A longer gap between steps means this node stalled, so incoming beats may be stale. */
   private static final long STALL_NANOS = 3 * STEP_NANOS;
 
-  /** What was sent before the others fell silent says nothing. */
+  /** Ignore early client beats, which may have been sent before the peers fell silent. */
   private static final long FRESH_NANOS = 2 * STEP_NANOS;
 
   private static final long SETTLED_NANOS = 5 * STEP_NANOS;
 
-  /** Clients with long intervals are rarely heard. */
+  /** How long a client beat counts as evidence. Allows for clients with long intervals. */
   private static final long HEARD_NANOS = 60 * STEP_NANOS;
 
   private final String selfId;
@@ -44,10 +40,9 @@ final class SoleSurvivorCheck {
   private volatile boolean alone;
 
   /**
-   * Creates it.
-   *
+   * Creates the check.
    * @param members how many nodes share the store, this one included
-   * @param gossip what the membership itself says
+   * @param gossip supplies the unadjusted membership snapshot
    */
   SoleSurvivorCheck(
       String selfId,
@@ -60,7 +55,7 @@ final class SoleSurvivorCheck {
     this.gossip = gossip;
   }
 
-  /** Begins to look once a second. */
+  /** Starts checking once a second. */
   void start(Vertx vertx) {
     vertx.setPeriodic(STEP_MILLIS, id -> look());
   }
@@ -74,8 +69,7 @@ final class SoleSurvivorCheck {
   }
 
   /**
-   * Takes what is so now.
-   *
+   * Updates the state from the latest observation.
    * @param isDeaf no other node is heard
    * @param hears some client was heard since the last step
    */
@@ -94,12 +88,12 @@ final class SoleSurvivorCheck {
     boolean hearsClients = heard && nowNanos - heardNanos < HEARD_NANOS;
     boolean now = deaf && deafNanos >= SETTLED_NANOS && hearsClients && members.getAsInt() == 1;
     if (now != alone) {
-      LOG.warn(now ? "no other node is left, but clients are heard" : "not alone any more");
+      LOG.warn(now ? "no other node is left, but this node still hears clients" : "this node is no longer the sole survivor");
     }
     alone = now;
   }
 
-  /** What the membership says, put right when this node is alone; any thread. */
+  /** Returns the snapshot, adjusted if this node is the sole survivor. Thread-safe. */
   GossipLoop.Snapshot seen(GossipLoop.Snapshot now) {
     return alone && now.deaf() ? now.cutOff(selfId) : now;
   }

@@ -9,20 +9,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The view in force on this node: who owns which slot. Written by the view coordinator, read from
- * any thread; a beat costs one volatile read here.
+ * Holds this node's current view, which maps slots to owners. The view coordinator writes it and any thread may read it. A lookup costs one volatile read.
  */
 public final class SlotOwners {
-  /** Where the view in force comes from. */
+  /** The origin of the current view. */
   enum Source {
-    /** From the store: nobody else judges the clients of this node's slots. */
+    /** Read from the shared store, so no other node judges the clients in this node's slots. */
     STORE,
     /**
-     * This side of a split computed it for itself from the last one of the store: the same epoch,
-     * the nodes that are in reach.
+     * Computed during a partition from the last stored view, with the same epoch and only the reachable nodes.
      */
     OWN_SIDE,
-    /** This node was held dead; the cluster has gone on with views that it has not seen. */
+    /** This node was declared dead and has missed newer views. */
     OUTDATED
   }
 
@@ -36,36 +34,36 @@ public final class SlotOwners {
     this.selfId = selfId;
   }
 
-  /** The view in force, or null before the first one. */
+  /** The current view, or null before the first one. */
   public @Nullable View view() {
     Held current = held;
     return current == null ? null : current.view();
   }
 
-  /** True while the view in force is the store's. */
+  /** True while the current view comes from the shared store. */
   public boolean isConfirmed() {
     Held current = held;
     return current != null && current.source() == Source.STORE;
   }
 
-  /** True while this side of a split goes on with a view of its own. */
+  /** True while this side of a partition uses a locally computed view. */
   public boolean isOwnSide() {
     Held current = held;
     return current != null && current.source() == Source.OWN_SIDE;
   }
 
-  /** True when others may own this node's slots by now, because it was held dead. */
+  /** True if this node was declared dead, so other nodes may now own its slots. */
   public boolean isOutdated() {
     Held current = held;
     return current != null && current.source() == Source.OUTDATED;
   }
 
-  /** How often this node was held dead; what was asked in an earlier life is not for this one. */
+  /** How many times this node was declared dead. Used to discard replies to earlier requests. */
   public int life() {
     return life;
   }
 
-  /** Epoch of the view in force; 0 before the first one. */
+  /** The current view's epoch; 0 before the first view. */
   public long epoch() {
     View current = view();
     return current == null ? 0 : current.epoch();
@@ -75,12 +73,14 @@ public final class SlotOwners {
     held = new Held(next, Source.STORE);
   }
 
-  /** Takes a view that only this side of a split knows. */
+  /** Adopts a view computed by this side of a partition. */
   public void adoptOwnSide(View next) {
     held = new Held(next, Source.OWN_SIDE);
   }
 
-  /** This node was held dead: whom the view names must be asked of the store first. */
+  /**
+   * Marks the view as outdated after this node was declared dead. It must be reread from the store.
+   */
   public synchronized void outdate() {
     life++;
     Held current = held;
@@ -104,7 +104,7 @@ public final class SlotOwners {
     return selfId;
   }
 
-  /** How sure this node can be of a verdict that it gives now. */
+  /** Returns the conditions that decide whether this node's verdicts are partial. */
   public PartitionTracker.Footing footing(GossipLoop.Snapshot now) {
     View current = view();
     Set<String> reached = now.ids(MemberState.ALIVE, MemberState.SUSPECT);

@@ -25,10 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this node's view the newest one, and writes the next one when this node coordinates: the
- * lowest id that is alive by gossip, or the next one when that one does not act. Gossip leads; the
- * store only decides who was first. Hints make it quick; the epoch that the store tells makes it
- * sure, and the view is read when that is not the one known here.
+ * Keeps this node's view up to date, and writes the next view when this node is the coordinator. <p>The coordinator is the ALIVE node with the lowest id. If it does not act, the next node steps in. Gossip decides membership; the shared store only decides which write came first. Hints trigger an immediate read. In case one is lost, the view is also read whenever the store's epoch differs from the local one.
  */
 public final class ViewCoordinator extends VerticleBase {
   private static final Logger LOG = LoggerFactory.getLogger(ViewCoordinator.class);
@@ -37,21 +34,23 @@ public final class ViewCoordinator extends VerticleBase {
   private static final long UNHEARD_NANOS = 10_000_000_000L;
   private static final long STAND_IN_NANOS = 5_000_000_000L;
 
-  /** A side without a majority goes its own way after this long in the same company. */
+  /**
+   * A minority computes its own view once its set of reachable nodes has been stable for this long.
+   */
   private static final long SPLIT_NANOS = 5_000_000_000L;
 
-  /** How long a node that was held dead waits for a newer view before it takes the old one. */
+  /** How long a node that was declared dead waits for a newer view before reusing the old one. */
   private static final long OUTDATED_NANOS = 30_000_000_000L;
 
-  /** A node that leaves gives its slots up in so many steps, one each turn. */
+  /** Number of batches in which a leaving node hands over its slots. */
   private static final int DRAIN_STEPS = 4;
 
   private static final long DRAIN_NANOS_MAX = 5_000_000_000L;
 
-  /** Told of every newer view, on the keeper's loop. */
+  /** Receives each new view on the coordinator's event loop. */
   @FunctionalInterface
   interface Listener {
-    /** A view came into force. */
+    /** A view took effect. */
     void onView(@Nullable View previous, View next);
   }
 
@@ -66,7 +65,7 @@ public final class ViewCoordinator extends VerticleBase {
   private boolean stopped;
   private long readNanos;
 
-  /** The last read or write did not end well. */
+  /** The last read or write has not succeeded. */
   private boolean unsure = true;
 
   private boolean waiting;
@@ -111,7 +110,7 @@ public final class ViewCoordinator extends VerticleBase {
     return Future.succeededFuture();
   }
 
-  /** This node had to forget its clients: the store's view decides what it takes up; any thread. */
+  /** Rereads the stored view after this node has discarded its clients. Thread-safe. */
   void reload() {
     Context started = loop;
     if (started != null) {
@@ -119,7 +118,7 @@ public final class ViewCoordinator extends VerticleBase {
     }
   }
 
-  /** Something changed that may concern the view; any thread. */
+  /** Checks immediately whether the view must change. Thread-safe. */
   void wake() {
     Context started = loop;
     if (started != null) {
@@ -127,7 +126,7 @@ public final class ViewCoordinator extends VerticleBase {
     }
   }
 
-  /** Does what is due; only on the keeper's loop. */
+  /** Runs periodic work. Call only on the coordinator's event loop. */
   void step() {
     if (isReadDue()) {
       read();
@@ -138,15 +137,15 @@ public final class ViewCoordinator extends VerticleBase {
     drainStep();
   }
 
-  // A view that is not the store's waits for the moment when the store's may be taken again.
+  // While the view is unconfirmed, keep polling until the stored view can be adopted again.
   private boolean isReadDue() {
     boolean isNews = unsure || store.viewEpoch() != storedEpoch || !slotOwners.isConfirmed();
     return isNews && clock.getAsLong() - readNanos >= READ_NANOS;
   }
 
-  // Both sides of a split go on. The one without a majority writes nothing: each of its nodes
-  // computes the same view from the last one of the store and from those in reach, under the old
-  // epoch, so that whatever the other side wrote wins afterwards.
+  // Both sides of a partition keep running, but the minority writes nothing. Each of its nodes
+  // computes the same view from the last stored view and the reachable nodes. That view keeps the
+  // old epoch, so the majority's views win when the partition heals.
   private void standAlone() {
     GossipLoop.Snapshot now = gossip.get();
     View current = slotOwners.view();
@@ -173,7 +172,7 @@ public final class ViewCoordinator extends VerticleBase {
         .forEach(member -> store.memberDead(member.node().id(), member.incarnation()));
     View next = Placement.compute(ownSide, base).withEpoch(base.epoch());
     slotOwners.adoptOwnSide(next);
-    LOG.warn("split: this side goes on alone epoch={} nodes={}", next.epoch(), reached);
+    LOG.warn("split: continuing without a majority epoch={} nodes={}", next.epoch(), reached);
     listener.onView(current, next);
   }
 
@@ -188,10 +187,8 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   /**
-   * Gives this node's slots up, a part each turn, so that their heirs load the clients one part
-   * after the other while this node still forwards their beats; any thread.
-   *
-   * @return completes when it has none left or nobody could take them, and after 5 s at the latest
+   * Hands over this node's slots in batches, so that the new owners load the clients gradually while this node still forwards their beats. Thread-safe.
+   * @return a future that completes when no slots remain, no node can take them, or 5 s have passed
    */
   Future<Void> drain() {
     Context started = loop;
@@ -204,7 +201,7 @@ public final class ViewCoordinator extends VerticleBase {
     return end.future();
   }
 
-  /** The same on the keeper's loop; the promise is completed there. */
+  /** Starts draining on the coordinator's event loop, and completes the promise there. */
   void drain(Promise<Void> end) {
     drained = end;
     drainSinceNanos = clock.getAsLong();
@@ -242,7 +239,7 @@ public final class ViewCoordinator extends VerticleBase {
     return owned;
   }
 
-  /** The others of the view that are alive; none while this node cannot tell. */
+  /** The other ALIVE nodes in the view. Empty while this node is impaired or lacks a majority. */
   private Set<String> heirs(View current) {
     GossipLoop.Snapshot now = gossip.get();
     Set<String> heirs = new HashSet<>();
@@ -276,7 +273,8 @@ public final class ViewCoordinator extends VerticleBase {
         .onComplete(
             result -> {
               busy = false;
-              // What was asked before this node was held dead is the answer of another store.
+              // Discard a read that started before this node was declared dead: it came from the
+              // old store.
               if (result.succeeded() && life == slotOwners.life()) {
                 unsure = false;
                 storedEpoch = result.result().map(View::epoch).orElse(0L);
@@ -302,9 +300,9 @@ public final class ViewCoordinator extends VerticleBase {
     }
   }
 
-  // Back from a split the view of the last epoch is in force again. Who was held dead should find a
-  // later one: the old one may be that of the smaller side, whose memory is about to be thrown
-  // away.
+  // After a partition, a stored view with the same epoch applies again. A node that was declared
+  // dead first waits for a newer one, because the old view may come from the minority's store,
+  // which is about to be discarded.
   private boolean isNewsAgain() {
     boolean since = outdated;
     outdated = slotOwners.isOutdated();
@@ -331,7 +329,7 @@ public final class ViewCoordinator extends VerticleBase {
     }
     View current = slotOwners.view();
     List<NodeInfo> wanted = wanted(now.members(), current);
-    // A store that lost its memory, or was joined from a smaller side, is brought up to date too.
+    // Also update a store that lost its data or was merged from a minority.
     boolean known = current != null && storedEpoch >= current.epoch();
     if (wanted.isEmpty() || (known && wanted.equals(current.nodes()))) {
       overdue = false;
@@ -341,8 +339,8 @@ public final class ViewCoordinator extends VerticleBase {
       overdue = true;
       overdueSinceNanos = clock.getAsLong();
     }
-    // The coordinator at once; the others, one after the other, when it does not: its own store may
-    // be away. Whoever is first wins, and all compute the same.
+    // The coordinator writes immediately. Its store may be unavailable, so the others step in by
+    // rank. All compute the same view, and the first write wins.
     if (clock.getAsLong() - overdueSinceNanos < rank * STAND_IN_NANOS) {
       return;
     }
@@ -350,8 +348,7 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   /**
-   * True when other nodes share the store and gossip reaches none of them. Then something is wrong
-   * between this node and them, and its word must not replace theirs.
+   * True if other nodes share the store but gossip reaches none of them. This node must not overwrite their view.
    */
   private boolean isStranger(List<Member> members) {
     Set<String> others = new HashSet<>(store.memberIds());
@@ -383,7 +380,7 @@ public final class ViewCoordinator extends VerticleBase {
             });
   }
 
-  /** How many nodes alive by gossip have a lower id than this one; -1 when it is not alive. */
+  /** Number of ALIVE nodes with a lower id than this one; -1 if this node is not ALIVE. */
   private int rank(List<Member> members) {
     int rank = 0;
     for (Member member : members) {
@@ -395,7 +392,7 @@ public final class ViewCoordinator extends VerticleBase {
     return -1;
   }
 
-  /** The lowest id that is alive by gossip; null when there is none. */
+  /** The lowest id among ALIVE nodes, or null if there is none. */
   public static @Nullable String coordinator(List<Member> members) {
     for (Member member : members) {
       if (member.state() == MemberState.ALIVE) {
@@ -405,9 +402,9 @@ public final class ViewCoordinator extends VerticleBase {
     return null;
   }
 
-  // A silent node keeps its slots until it is DEAD. One of the view that gossip has not met yet
-  // (this node is young) keeps them for a while too, counted from when this node first missed it
-  // as coordinator.
+  // A silent node keeps its slots until it is DEAD. Just after startup, gossip may not know every
+  // node in the view yet. Those nodes keep their slots for a while, counted from when this node
+  // first found them missing.
   private List<NodeInfo> wanted(List<Member> members, @Nullable View current) {
     Map<String, NodeInfo> before = new HashMap<>();
     if (current != null) {

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Starts and stops the upkeep of the view. Thread-safe; calls before the start do nothing. */
+/** Starts and stops the view coordinator. Thread-safe; calls before the start do nothing. */
 public final class ViewLifecycle {
   private final Vertx vertx;
   private final SlotOwners slots;
@@ -18,7 +18,7 @@ public final class ViewLifecycle {
   private final MembershipSource members;
   private volatile Optional<ViewCoordinator> viewCoordinator = Optional.empty();
 
-  /** Creates it; starts nothing. */
+  /** Creates the lifecycle without starting the coordinator. */
   public ViewLifecycle(Vertx vertx, String selfId, ClusterStore store, MembershipSource members) {
     this.vertx = vertx;
     this.slots = new SlotOwners(selfId);
@@ -26,7 +26,7 @@ public final class ViewLifecycle {
     this.members = members;
   }
 
-  /** Who owns which slot right now. */
+  /** The current slot owners. */
   public SlotOwners slots() {
     return slots;
   }
@@ -51,7 +51,7 @@ public final class ViewLifecycle {
     return vertx.deployVerticle(started).compose(deployed -> inView.future());
   }
 
-  /** Checks at once whether the view has to change. */
+  /** Checks immediately whether the view must change. */
   public void onMembersChanged() {
     viewCoordinator.ifPresent(ViewCoordinator::wake);
   }
