@@ -7,8 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Where clients connect to a node: its host and the port of each protocol, 0 for a closed one.
- * Nodes send this to each other; later versions may append ports.
+ * A node's host and its client port for each protocol, 0 if the port is closed. Nodes send this to each other. Later versions may append ports.
  */
 public record ClientEndpoints(
     String host,

@@ -46,14 +46,18 @@ import org.slf4j.LoggerFactory;
 final class Ingresses {
   private static final Logger LOG = LoggerFactory.getLogger(Ingresses.class);
 
-  /** Bus operation: where do clients connect to you? */
+  /**
+   * The bus operation that returns a node's {@link ClientEndpoints}.
+   */
   private static final String PORTS = "ports";
 
   private static final Duration ASK = Duration.ofMillis(500);
   private static final long BEAT_GAP_NANOS = 2_000_000;
   private static final int OTHERS_MAX = 8;
 
-  /** For each registration that is being decided, so many may wait. */
+  /**
+   * The ratio of queued registrations to registrations in progress.
+   */
   private static final int WAITING_PER_PENDING = 8;
 
   private final NodeConfig config;
@@ -104,7 +108,9 @@ final class Ingresses {
     prober = probes.targets().isEmpty() ? null : new Prober(vertx, probes, sessionless, meters);
   }
 
-  /** How many event loops the protocols in use take, so that they crowd nobody else's. */
+  /**
+   * Returns how many extra event loops the optional protocols need, one for each enabled protocol.
+   */
   static int loops(ClientProtocolSettings config) {
     int loops = config.probes().targets().isEmpty() ? 0 : 1;
     loops += isOff(config.webSocket().port(), config.webSocket().tlsPort()) ? 0 : 1;
@@ -160,7 +166,9 @@ final class Ingresses {
     return udp.port();
   }
 
-  /** Tells clients that this node is leaving and, if redirects are on, where these peers are. */
+  /**
+   * Tells clients that this node is leaving. If redirects are on, points them to the given peers.
+   */
   void drain(List<String> peers) {
     List<Future<@Nullable ClientEndpoints>> answers =
         peers.stream()
@@ -284,7 +292,7 @@ final class Ingresses {
         .beside(config.clients().secretsAccepted().stream().map(Ingresses::secret).toList());
   }
 
-  // A configured secret may have any length; the key of the MACs has one.
+  // A configured secret may have any length, but the MAC key has a fixed length.
   private static SessionMasterSecret secret(Secret configured) {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(configured.bytes());

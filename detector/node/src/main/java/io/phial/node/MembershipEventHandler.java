@@ -17,7 +17,9 @@ import io.phial.node.view.ViewLifecycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes what gossip decides on to the store, the view, the event log and the clients' shards. */
+/**
+ * Passes membership changes to the store, the view, the event log and the shards.
+ */
 final class MembershipEventHandler implements GossipLoop.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipEventHandler.class);
 
@@ -71,11 +73,11 @@ final class MembershipEventHandler implements GossipLoop.Listener {
     clients.onForwarded(from, frame);
   }
 
-  // The others declared this node dead and judge its clients by now, so what it knows is stale.
+  // Peers declared this node dead and took over its clients, so its state is stale.
   private void onOwnDeath(MemberEvent event) {
-    LOG.warn("this node was declared dead and returns incarnation={}", event.incarnation());
+    LOG.warn("this node was declared dead and is rejoining incarnation={}", event.incarnation());
     if (config.cluster().view() == ViewStoreKind.EMBEDDED) {
-      return; // nobody took its clients over
+      return; // no other node took over its clients
     }
     rejoining = true;
     pauseOrResume();
@@ -85,7 +87,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
     store
         .rejoin()
         .onFailure(e -> LOG.error("rejoining the cluster store failed", e))
-        .onSuccess(joined -> LOG.info("cluster store joined afresh"))
+        .onSuccess(joined -> LOG.info("rejoined the cluster store"))
         .onComplete(done -> onRejoined());
   }
 

@@ -6,11 +6,15 @@ import io.vertx.core.VertxOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the Vert.x of a node, with an event loop for each part that must not wait for others. */
+/**
+ * Creates a node's Vert.x instance, with an event loop for each latency-sensitive component.
+ */
 final class NodeVertx {
   private static final Logger LOG = LoggerFactory.getLogger(NodeVertx.class);
 
-  /** One each for TCP, gossip and the view; the last one has the API, timers and the bus. */
+  /**
+   * One each for TCP, gossip and the view, and one for the API, timers and the bus.
+   */
   private static final int LOOPS_BESIDE_SHARDS = 4;
 
   private NodeVertx() {}
@@ -19,7 +23,7 @@ final class NodeVertx {
     NodeConfig.Node node = config.node();
     VertxOptions options =
         new VertxOptions()
-            // A warning of a blocked loop without its stack helps nobody.
+            // Include the stack trace in every warning about a blocked event loop.
             .setWarningExceptionTime(1)
             .setEventLoopPoolSize(
                 node.eventLoops() + LOOPS_BESIDE_SHARDS + Ingresses.loops(config.protocols()))
@@ -27,7 +31,7 @@ final class NodeVertx {
     Vertx opened = Vertx.vertx(options);
     if (node.nativeTransport() && !opened.isNativeTransportEnabled()) {
       LOG.info(
-          "native transport does not load here, the JDK's own is used: {}",
+          "native transport is unavailable, falling back to the JDK transport: {}",
           String.valueOf(opened.unavailableNativeTransportCause()));
     }
     return opened;

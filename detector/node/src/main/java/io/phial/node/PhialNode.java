@@ -37,10 +37,9 @@ public final class PhialNode implements NodeHandle {
   private volatile @Nullable NodeInfo info;
 
   /**
-   * Creates a node; opens nothing.
-   *
-   * @param config all settings, already checked
-   * @param version for metrics
+   * Creates a node without opening any ports.
+   * @param config the validated settings
+   * @param version the version to report in metrics
    */
   public PhialNode(NodeConfig config, String version) {
     this.config = config;
@@ -139,7 +138,9 @@ public final class PhialNode implements NodeHandle {
     return view.start(clients::onView);
   }
 
-  /** The ports for connections of clients, once started. */
+  /**
+   * Returns the client ports. Valid after the start.
+   */
   ClientEndpoints ports() {
     return ingresses.ports();
   }

@@ -1,3 +1,5 @@
-/** Puts a node together from the packages below; start reading at {@code PhialNode}. */
+/**
+ * Assembles a node from the subpackages. Start reading at {@code PhialNode}.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.node;

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes that share nothing but gossip: no Hazelcast, real sockets, real seals. */
+/**
+ * Tests nodes that only gossip, with real sockets and encryption but without Hazelcast.
+ */
 @Timeout(120)
 class GossipNodesTest {
   private static final String OLD = "7: AAECAwQFBgcICQoLDA0ODw==\n";
@@ -90,12 +92,12 @@ class GossipNodesTest {
     PhialNode first = start("n1", Map.of());
     PhialNode second = start("n2", Map.of());
     PhialNode third = start("n3", Map.of());
-    // A gauge that holds its subject weakly would show nothing from now on.
+    // A gauge with only a weak reference would lose its value here.
     System.gc();
     for (PhialNode node : nodes) {
       untilStates(node, "n1 ALIVE", "n2 ALIVE", "n3 ALIVE");
       until("no longer impaired", () -> metric(node, "phial_gossip_impaired") == 0);
-      // Each judges the clients that beat to it, all slots are its own.
+      // Each node owns all slots and monitors the clients that send it beats.
       assertThat(json(node, "/v1/nodes").toString()).contains("\"slots\":4096");
       assertThat(json(node, "/v1/clients").at("/partial").asBoolean()).isFalse();
       until("counted", () -> metric(node, "phial_gossip_members{state=\"alive\"}") == 3);

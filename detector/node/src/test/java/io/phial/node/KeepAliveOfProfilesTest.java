@@ -21,7 +21,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** When the kernel will probe connections of clients, as its own table of sockets has it. */
+/**
+ * Checks the TCP keep-alive timers of client connections in the kernel's socket table.
+ */
 @Timeout(120)
 class KeepAliveOfProfilesTest {
   private static final int WEBSOCKET = freePort();

@@ -40,11 +40,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Whole nodes in this process: settings, ports, questions and waiting. */
+/**
+ * Helpers to configure, query and wait for in-process nodes.
+ */
 public final class NodeFixture {
   static final int LIMIT_SECONDS = 30;
 
-  /** Beside the keys of nodes that share Hazelcast. */
+  /**
+   * The cluster id entry that accompanies the keys of nodes that share Hazelcast.
+   */
   static final String CLUSTER = "cluster:00112233445566778899aabbccddeeff";
 
   private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -52,7 +56,9 @@ public final class NodeFixture {
 
   private NodeFixture() {}
 
-  /** A lone node's settings on free ports, quick to judge. */
+  /**
+   * Returns settings for a single node with free ports and fast verdicts.
+   */
   static NodeConfig config(String id, Map<String, String> more) {
     Map<String, String> options = new HashMap<>();
     options.put("node.id", id);
@@ -66,7 +72,7 @@ public final class NodeFixture {
     options.put("clients.grace-min", "500ms");
     options.put("clients.reconnect-grace", "500ms");
     options.putAll(more);
-    // Keys are refused as flags, which others can read.
+    // Keys cannot be passed as flags, because other users can read those.
     String keys = options.remove("gossip.keys");
     try {
       return ConfigLoader.load(null, Map.of("PHIAL_GOSSIP_KEYS", keys), options).config();
@@ -75,7 +81,9 @@ public final class NodeFixture {
     }
   }
 
-  /** Starts n1 and n2 around a real store; each has slots when this returns. */
+  /**
+   * Starts n1 and n2 with a real store and waits until both own slots.
+   */
   static List<PhialNode> two(Map<String, String> more) throws Exception {
     int first = freePorts(4);
     Map<String, String> both = new HashMap<>(more);
@@ -101,7 +109,9 @@ public final class NodeFixture {
     return started;
   }
 
-  /** The first of so many free ports in a row. */
+  /**
+   * Returns the first of {@code count} consecutive free ports.
+   */
   private static int freePorts(int count) {
     while (true) {
       int first = freePort();
@@ -112,8 +122,7 @@ public final class NodeFixture {
   }
 
   /**
-   * A port that is free for datagrams and connections. It lies below those that the system gives to
-   * outgoing connections, which could take it before the node binds.
+   * Returns a port that is free for UDP and TCP. It is below the ephemeral range, so an outgoing connection cannot take it before the node binds.
    */
   public static int freePort() {
     while (true) {
@@ -138,13 +147,17 @@ public final class NodeFixture {
     }
   }
 
-  /** Everything that a node has heard since its start. */
+  /**
+   * Returns all events that a node has received since it started.
+   */
   static Stream<VerdictEvent> events(PhialNode node) {
     return node.events().read(EventJournal.FIRST, 10_000).items().stream()
         .flatMap(item -> Stream.ofNullable(item.event()));
   }
 
-  /** Everything that a node told of a client so far, as words. */
+  /**
+   * Returns a node's events about a client, as text.
+   */
   static List<String> told(PhialNode node, String client) {
     return events(node)
         .filter(event -> event.kind() == VerdictEvent.Kind.CLIENT && event.id().equals(client))
@@ -184,7 +197,9 @@ public final class NodeFixture {
     return JSON.readTree(get(node, path).body());
   }
 
-  /** The value of a metric, its name with labels as printed, or -1. */
+  /**
+   * Returns a metric's value, or -1. The name includes the labels as printed.
+   */
   static double metric(PhialNode node, String name) throws Exception {
     return Arrays.stream(get(node, "/metrics").body().split("\n"))
         .filter(line -> line.startsWith(name + " "))
@@ -206,7 +221,9 @@ public final class NodeFixture {
     return transport == Transport.TCP ? info.tcp() : info.udp();
   }
 
-  /** True when nobody listens there, neither for datagrams nor for connections. */
+  /**
+   * Returns true if the port is free for UDP and TCP.
+   */
   static boolean isFree(int port) {
     InetAddress loopback = InetAddress.getLoopbackAddress();
     try (ServerSocket stream = new ServerSocket(port, 1, loopback)) {
@@ -216,7 +233,9 @@ public final class NodeFixture {
     }
   }
 
-  /** The same for a port of UDP alone: a connection that ended may still hold its number. */
+  /**
+   * Checks only UDP, because a closed TCP connection may still hold the port number.
+   */
   static boolean isFreeForDatagrams(int port) {
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     try (DatagramSocket datagram = new DatagramSocket(address)) {

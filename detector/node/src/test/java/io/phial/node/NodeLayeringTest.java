@@ -16,7 +16,9 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Arrows between the packages of a node point one way. */
+/**
+ * Checks that dependencies between the node's packages point one way.
+ */
 class NodeLayeringTest {
   private static JavaClasses classes;
 
@@ -82,7 +84,9 @@ class NodeLayeringTest {
         .check(classes);
   }
 
-  /** A setting that nothing reads would be a promise that nobody keeps. */
+  /**
+   * A setting that no code reads would silently have no effect.
+   */
   @Test
   void shouldReadEverySetting() {
     List<String> unread = new ArrayList<>();

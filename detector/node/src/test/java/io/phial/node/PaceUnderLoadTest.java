@@ -19,8 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A node that is really busy slows down the clients that can be told so. Programs of others: one
- * over HTTP that does as each answer says, and one over MQTT, which nobody can tell.
+ * Checks that an overloaded node slows down clients that accept interval changes. Uses two third-party programs: an HTTP client that follows each response, and an MQTT client whose interval cannot change.
  */
 @Timeout(120)
 class PaceUnderLoadTest {
@@ -74,13 +73,13 @@ class PaceUnderLoadTest {
       untilLast(node, "keeper", "ALIVE");
       assertThat(interval("follower")).isEqualTo(250);
       try (UdpClients crowd = new UdpClients()) {
-        // Enough beats to keep the node busier than it wants to be.
+        // Enough beats to push the node above its target load.
         crowd.connect(node, 2_000, "crowd-", Duration.ofMillis(50));
         until("a longer interval: " + follower.output(), () -> interval("follower") >= 500);
       }
       assertThat(interval("keeper")).isEqualTo(1_000);
       for (String id : List.of("follower", "keeper")) {
-        // The crowd may hold up these programs themselves: a doubt for a moment is in order.
+        // The load may delay these programs too, so a brief SUSPECT is acceptable.
         assertThat(told(node, id)).noneMatch(change -> change.endsWith("DEAD"));
       }
       follower.signal("KILL");

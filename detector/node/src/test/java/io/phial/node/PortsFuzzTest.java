@@ -46,9 +46,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Every port of a whole node is fed with what no client says, through the real pipelines. No
- * exception reaches a peer, or the log, or is counted as a defect, and clients that beat meanwhile
- * do not notice.
+ * Sends invalid input to every port of a real node. No exception may reach a peer, the log or the error counter, and healthy clients must be unaffected.
  */
 class PortsFuzzTest {
   private static final int TRIES = 300;
@@ -95,9 +93,8 @@ class PortsFuzzTest {
         logged.stream()
             .filter(event -> event.getLevel() == Level.ERROR || event.getThrowableProxy() != null)
             .map(event -> event + " " + cause(event))
-            // A defect of Vert.x 5.2.3: when the reset of an HTTP/2 stream fails that it does not
-            // know
-            // any more, it writes this line. The connection and all others go on.
+            // Vert.x 5.2.3 logs this line when it fails to reset an HTTP/2 stream that it no longer
+            // tracks. No connection is affected by this bug.
             .filter(text -> !text.contains("Http2Stream.onException"))
             .toList();
     assertThat(errors).isEmpty();

@@ -12,7 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A program that others wrote, with all that it starts; a missing one skips the test. */
+/**
+ * A third-party program and its child processes. The test is skipped if it is not installed.
+ */
 final class Program implements AutoCloseable {
   static final String PYTHON = "/usr/bin/python3";
 
@@ -24,7 +26,9 @@ final class Program implements AutoCloseable {
     this.output = output;
   }
 
-  /** Skips the test unless the program is there; Debian's package of it is told. */
+  /**
+   * Skips the test if the program is missing, and names the Debian package to install.
+   */
   static void need(String program, String debianPackage) {
     boolean found =
         List.of("/usr/bin/", "/usr/local/bin/", "/bin/", "").stream()
@@ -41,7 +45,9 @@ final class Program implements AutoCloseable {
     }
   }
 
-  /** In a process group of its own, so that a signal reaches everything that it starts. */
+  /**
+   * Starts the program in its own process group, so that signals also reach its children.
+   */
   static Program start(List<String> command) throws IOException {
     List<String> grouped = new ArrayList<>(List.of("setsid"));
     grouped.addAll(command);

@@ -35,8 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Clients announce that they will be silent, by each protocol: no verdict before the time is over,
- * DEAD after it when they do not return.
+ * Tests quiet periods on each protocol. A client gets no verdict during the period and becomes DEAD if it does not return afterwards.
  */
 @Timeout(120)
 class QuietOverSocketsTest {
@@ -58,7 +57,9 @@ class QuietOverSocketsTest {
     await(node.stop());
   }
 
-  /** No doubt before the time has come, and DEAD some time after it. */
+  /**
+   * Asserts that the client is not suspected before the deadline and is DEAD after it.
+   */
   private static void deadAfterwards(String id, Instant until) throws Exception {
     untilLast(node, id, "DEAD");
     assertThat(told(node, id)).containsExactly("UNKNOWN ALIVE", "ALIVE SUSPECT", "SUSPECT DEAD");

@@ -46,7 +46,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that others wrote, unchanged, against a lone node over real sockets. */
+/**
+ * Tests unmodified third-party clients against a single node over real sockets.
+ */
 @Timeout(120)
 class RealClientsTest {
   private static final int TARGET_PORT = freePort();
@@ -342,7 +344,7 @@ class RealClientsTest {
       untilLast(node, "chromium", "ALIVE");
       until("beats", () -> json(node, "/v1/clients/chromium").path("beats").asLong() >= 3);
       DevTools.freeze(debugPort);
-      // The browser still answers pings; the page says nothing.
+      // The browser still answers pings, but the page sends nothing.
       untilLast(node, "chromium", "DEAD");
       assertThat(json(node, "/v1/clients/chromium").path("reason").asText()).contains("silent");
       browser.signal("TERM");
@@ -378,7 +380,9 @@ class RealClientsTest {
             url));
   }
 
-  /** What it takes to do to a page what a person does. */
+  /**
+   * Simulates user actions on a browser page.
+   */
   private static final class DevTools {
     private static final HttpClient HTTP =
         HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(10)).build();
@@ -399,7 +403,7 @@ class RealClientsTest {
       get(port, "/json/close/" + page(port).path("id").asText());
     }
 
-    // The browser has pages of its own beside ours.
+    // The browser also lists its internal pages.
     private static JsonNode page(int port) throws Exception {
       for (JsonNode page : new ObjectMapper().readTree(get(port, "/json"))) {
         if (page.path("url").asText().contains("?id=")) {

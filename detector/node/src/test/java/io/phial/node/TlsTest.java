@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every port inside TLS with Python's and OpenSSL's clients, and a certificate that is renewed. */
+/**
+ * Tests every TLS port with Python and OpenSSL clients, including certificate renewal.
+ */
 @Timeout(120)
 class TlsTest {
   private static final Map<String, Integer> PORTS =
@@ -70,7 +72,9 @@ class TlsTest {
     }
   }
 
-  /** A self-signed certificate for localhost, put in place at once. */
+  /**
+   * Creates and installs a self-signed certificate for localhost.
+   */
   private static void certify(String organisation) throws Exception {
     Path key = directory.resolve("new-key.pem");
     Path cert = directory.resolve("new-cert.pem");
@@ -102,7 +106,7 @@ class TlsTest {
   }
 
   private static Program python(String body) throws IOException {
-    // The trust of the first certificate, as it was when the client started.
+    // The client trusts the first certificate, which was current when it started.
     Path trusted =
         Files.copy(
             directory.resolve("cert.pem"),

@@ -31,7 +31,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
-/** Two nodes around a real store. The second one leaves in the last test. */
+/**
+ * Tests two nodes with a real store. The second node leaves in the last test.
+ */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TwoNodesTest {
@@ -69,7 +71,9 @@ class TwoNodesTest {
     return phial;
   }
 
-  /** Some id whose slot that node owns. */
+  /**
+   * Returns an id whose slot the given node owns.
+   */
   private static String idAt(PhialNode owner, String prefix) {
     for (int i = 0; ; i++) {
       String id = prefix + i;
@@ -101,7 +105,9 @@ class TwoNodesTest {
     }
   }
 
-  /** Ids and events of a stream, from after that id until the client is told as that verdict. */
+  /**
+   * Reads ids and events after the given id, until the client reaches the given verdict.
+   */
   private static List<String> log(PhialNode node, String after, String client, String verdict)
       throws Exception {
     List<String> lines = new ArrayList<>();

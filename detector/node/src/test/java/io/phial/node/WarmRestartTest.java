@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A whole cluster (of one node) goes and comes back. */
+/**
+ * Tests a full restart of a single-node cluster.
+ */
 @Timeout(90)
 class WarmRestartTest {
   private static final Duration INTERVAL = Duration.ofMillis(200);

@@ -5,13 +5,14 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Where else clients of a protocol may go: host:port of other nodes. A hint, never a refusal.
- *
- * @param plain ports without TLS; may be empty
- * @param secure ports inside TLS; may be empty
+ * The addresses (host:port) of other nodes that the clients of a protocol can use. They are only a hint.
+ * @param plain addresses without TLS; may be empty
+ * @param secure addresses with TLS; may be empty
  */
 public record AlternativeEndpoints(List<String> plain, List<String> secure) {
-  /** Nobody knows. */
+  /**
+   * No alternatives are known.
+   */
   public static final AlternativeEndpoints NOWHERE = new AlternativeEndpoints(List.of(), List.of());
 
   /** Copies the lists. */
@@ -20,15 +21,16 @@ public record AlternativeEndpoints(List<String> plain, List<String> secure) {
     secure = List.copyOf(secure);
   }
 
-  /** Those for a connection that is, or is not, inside TLS. */
+  /**
+   * Returns either the TLS addresses or the plain ones.
+   */
   public List<String> of(boolean isSecure) {
     return isSecure ? secure : plain;
   }
 
   /**
-   * The same in another order for each turn: clients take the first, and must not all go to one.
-   *
-   * @param turn 0 or more
+   * Returns the addresses in rotated order. Clients pick the first, so rotating spreads them across nodes.
+   * @param turn how many positions to rotate, 0 or more
    */
   public List<String> of(boolean isSecure, int turn) {
     List<String> rotated = new ArrayList<>(of(isSecure));

@@ -3,20 +3,23 @@ package io.phial.node.access;
 import io.netty.channel.Channel;
 
 /**
- * A connection that answers each message of its client. Who does not read the answers is not read
- * either while many wait: so they take no more memory than what one read brings.
+ * A connection that replies to each message and applies backpressure. It stops reading while too many replies are unsent, which bounds their memory.
  */
 public abstract class AnsweringConnection extends NettyConnection {
   private static final int ANSWERS_WAITING_MAX = 1_024;
 
   private int answersWaiting;
 
-  /** Describes it when {@link PlainAndTlsListener} bring it; {@link #takeOver} begins. */
+  /**
+   * Wraps a channel from {@link PlainAndTlsListener}. Call {@link #takeOver} to start reading.
+   */
   protected AnsweringConnection(Channel channel) {
     super(channel);
   }
 
-  /** Sends an answer to what the client sent. */
+  /**
+   * Sends a reply to the client.
+   */
   protected final void writeAnswer(Object message) {
     if (++answersWaiting == ANSWERS_WAITING_MAX) {
       channel().config().setAutoRead(false);

@@ -7,229 +7,230 @@ import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the ingresses tell the node about clients. Thread-safe; every call returns at once and may
- * be made from any event loop.
+ * Receives registrations and beats from the ingresses. Thread-safe and non-blocking, so any event loop may call it.
  */
 public interface BeatSink {
   /** The result of a registration. */
   sealed interface Registration {
     /**
-     * The client is judged from now on.
-     *
+     * The client is now monitored.
      * @param session the handle for datagrams; 0 for connections
-     * @param intervalMillis what the node chose for it to keep from now on; 0 when it keeps what it
-     *     declared, or is told by other means
+     * @param intervalMillis the interval that the node chose; 0 if the declared interval applies or the client is notified separately
      */
     record Accepted(int session, int intervalMillis) implements Registration {
-      /** Nothing is said about its interval. */
+      /**
+       * Accepts a client without choosing an interval.
+       */
       public Accepted(int session) {
         this(session, 0);
       }
     }
 
     /**
-     * Not now.
-     *
-     * @param reason for the client, one short sentence
-     * @param retryAfterMillis when to try again
+     * The registration was rejected for now.
+     * @param reason one short sentence for the client
+     * @param retryAfterMillis how long to wait before retrying
      */
     record Refused(String reason, int retryAfterMillis) implements Registration {}
   }
 
   /**
-   * A client whose connection lives here; it is judged here. One handle per id is in force: {@link
-   * #connect} of the same id replaces the one before, whose calls change nothing from then on.
+   * A handle for a client that is connected to this node and monitored here. Each id has one active handle. Another {@link #connect} with the same id replaces it, and calls on the old handle are ignored.
    */
   interface Connected {
-    /** It beat. */
+    /**
+     * Records a beat.
+     */
     void beat();
 
     /**
-     * It beat and said something, which is kept as its latest word.
-     *
-     * @param payload within the bound that is configured; not changed afterwards
+     * Records a beat and stores its payload as the client's latest.
+     * @param payload within the configured size limit; must not be modified afterwards
      */
     void beat(byte[] payload);
 
     /**
-     * It beat and announced that nothing will be heard of it for a while, which is no reason for a
-     * verdict. Nor is the end of its connection in that time; its next beat ends it.
-     *
+     * Records a beat that announces a quiet period. During that period, neither silence nor a closed connection causes a verdict. The next beat ends the period.
      * @param millis 1 to {@value io.phial.core.wire.BeatCodec#SILENCE_MILLIS_MAX}
      */
     void silent(int millis);
 
     /**
-     * It has shown that it keeps a shorter interval than it may have promised. Counts as a beat.
-     *
+     * Reports that the client is seen to use a shorter interval than it registered with. Counts as a beat.
      * @param intervalMillis above 0
      */
     void keeps(int intervalMillis);
 
-    /** Its connection ended without a goodbye. */
+    /**
+     * Reports that the connection closed without a goodbye.
+     */
     void closed();
 
     /**
-     * Its connection ended because it was told to go elsewhere: no verdict for that, but it is
-     * judged by its silence here until another node hears of it.
+     * Reports that the connection closed after a redirect. The close causes no verdict, but this node monitors the client's silence until another node hears from it.
      */
     void moving();
 
-    /** It said goodbye. */
+    /**
+     * Records a goodbye.
+     */
     void goodbye();
 
     /**
-     * Its process is gone, as who beats for it has seen.
-     *
-     * @param how it was seen, for people; may be empty
+     * Records the agent's report that the client's process is gone.
+     * @param how a human-readable explanation; may be empty
      */
     void gone(String how);
 
     /**
-     * What it says about itself now; kept for as long as its connection lives.
-     *
+     * Sets the client's payload, which is kept while the connection is open.
      * @param text 1 to 64 printable ASCII characters
      */
     void payload(String text);
 
     /**
-     * This connection does not speak for it any more, which says nothing about its life: forget it
-     * here without a verdict. An anonymous connection has named itself, or this ingress stops.
+     * Forgets the client on this node without a verdict. Used when an anonymous connection declares an id and when the ingress stops.
      */
     void dropped();
   }
 
-  /** What the node tells a connection. Called on any thread, and must return at once. */
+  /**
+   * Callbacks from the node to a connection. They run on any thread and must not block.
+   */
   @FunctionalInterface
   interface Listener {
     /**
-     * There is no room for its client; called at most once for each registration.
-     *
-     * @param client as it was registered: its connection may have declared something else since
+     * Called when the node has no capacity for the client, at most once per registration.
+     * @param client the client as registered; the connection may have declared other values since
      */
     void refused(ClientSpec client, Registration.Refused refusal);
 
-    /** Another connection, here or at another node, speaks for its client from now on. */
+    /**
+     * Called when another connection, on any node, has taken over the client's id.
+     */
     default void takenOver() {}
 
     /**
-     * True when its connection has registered the client before, and only declares more of it.
-     * Asked during {@link #connect} only.
+     * Returns true if the connection already registered the client and is only updating it. Called only during {@link #connect}.
      */
     default boolean isKnown() {
       return false;
     }
 
     /**
-     * True when the interval of its client is a keep alive: the longest silence that it promises,
-     * and nothing that it says sooner tells of another pace.
+     * Returns true if the client's interval is a keep-alive, that is, an upper bound on its silence. Earlier messages then do not indicate a shorter interval.
      */
     default boolean isKeepAlive() {
       return false;
     }
 
     /**
-     * Its client should beat at another interval from now on; told again after each beat until it
-     * does. Only for clients whose terms say that they follow.
-     *
-     * @param client as it was registered: what it declared since is not answered by this
+     * Asks the client to switch to another interval. Repeated after each beat until the client complies. Called only for clients that accept interval changes.
+     * @param client the client as registered; this call does not apply to later declarations
      */
     default void interval(ClientSpec client, int millis) {}
 
-    /** How its beats travel, one lower-case word. */
+    /**
+     * Returns the protocol name, one lower-case word.
+     */
     default String protocol() {
       return "tcp";
     }
   }
 
   /**
-   * Registers a client of a connection that lives here. Never refused while there is room; the
-   * handle works at once and beats may follow without waiting. Counts as a beat.
-   *
+   * Registers a client that is connected to this node. Counts as a beat. The node accepts it as long as there is capacity, and the handle is usable immediately.
    * @param spec with session 0
-   * @param listener told what becomes of the connection's claim
+   * @param listener receives rejections, takeovers and interval changes
    */
   Connected connect(ClientSpec spec, Listener listener);
 
-  /** Registers a client that sends datagrams at the owner of its slot, wherever that is. */
+  /**
+   * Registers a UDP client with the owner of its slot, which may be another node.
+   */
   Future<Registration> register(ClientSpec spec);
 
   /**
-   * Beats and goodbyes of one event loop, handed over in batches. Not thread-safe: for that loop
-   * only.
+   * Batches the beats and goodbyes of one event loop. Not thread-safe.
    */
   interface Datagrams {
     /**
-     * A beat whose MAC was right; it counts from the next {@link #flush} on at the latest.
-     *
-     * @return false when the session is known to be unknown: the client should register again
+     * Records an authenticated beat. It takes effect no later than the next {@link #flush}.
+     * @return false if the session is definitely unknown, so the client should register again
      */
     boolean beat(int session, int sequence);
 
     /**
-     * A beat with a payload whose MAC was right; as a beat.
-     *
-     * @param payload 1 to 64 bytes, not changed afterwards
+     * Records an authenticated beat with a payload.
+     * @param payload 1 to 64 bytes; must not be modified afterwards
      */
     default boolean beat(int session, int sequence, byte[] payload) {
       return beat(session, sequence);
     }
 
     /**
-     * An announcement of silence whose MAC was right; as a beat.
-     *
+     * Records an authenticated beat that announces a quiet period.
      * @param millis 0 to {@value io.phial.core.wire.BeatCodec#SILENCE_MILLIS_MAX}
      */
     boolean silent(int session, int sequence, int millis);
 
-    /** A goodbye whose MAC was right; as a beat. */
+    /**
+     * Records an authenticated goodbye. It is batched like a beat.
+     */
     void goodbye(int session, int sequence);
 
-    /** Hands over what has gathered. */
+    /**
+     * Delivers the current batch.
+     */
     void flush();
   }
 
-  /** A way for the datagrams of an event loop; for a socket that reads many at a time. */
+  /**
+   * Creates a batch for the datagrams that one event loop reads.
+   */
   Datagrams datagrams(Context loop);
 
   /**
-   * Where a connection of this client is better served.
-   *
-   * @return host:port of the plain TCP port of the owner of its slot, or null when that is this
-   *     node or not known
+   * Returns the address to redirect this client to.
+   * @return host:port of the slot owner's plain TCP port, or null if the owner is this node or unknown
    */
   @Nullable String elsewhere(String id);
 
   /**
-   * Gives a client the zone that it names, and its profile: the one that it names, or else the one
-   * that claims the beginning of its id; a name that nobody knows is counted and means none.
-   *
-   * @param mayChoose true when the client can be told another interval than it declares
-   * @return the client with the number of its profile and the interval to keep
+   * Applies the client's zone and profile. The profile is the one the client names, or else the one whose prefix matches its id. An unknown profile name is counted and ignored.
+   * @param mayChoose true if the node may override the declared interval
+   * @return the client with its profile number and effective interval
    */
   ClientSpec profiled(ClientSpec spec, ClientTraits usage, boolean mayChoose);
 
-  /** The longest interval that clients of its profile keep, in nanoseconds; 0 without a profile. */
+  /**
+   * Returns the longest interval of the client's profile in nanoseconds, or 0 without a profile.
+   */
   default long longestIntervalNanos(ClientSpec spec) {
     return 0;
   }
 
-  /** The longest payload of a client; what the configuration allows for all is another bound. */
+  /**
+   * Returns the client's payload size limit. The node-wide limit also applies.
+   */
   default int payloadBytesMax(ClientSpec spec) {
     return Integer.MAX_VALUE;
   }
 
-  /** When the first beat of a client is due, in milliseconds from now: spreads them evenly. */
+  /**
+   * Returns the delay before a client's first beat in milliseconds, chosen to spread beats evenly.
+   */
   int firstBeatMillis(int intervalMillis);
 
-  /** The interval that a client of this declared interval is told to keep, in milliseconds. */
+  /**
+   * Returns the interval in milliseconds to assign to a client that declared the given one.
+   */
   int intervalMillis(long declaredNanos);
 
   /**
-   * The interval that the acknowledgement of a beat should mention, in milliseconds.
-   *
-   * @param sequence the counter of the beat
-   * @return 0 to say nothing
+   * Returns the interval in milliseconds to include in a beat's acknowledgement.
+   * @param sequence the beat's sequence number
+   * @return 0 to include none
    */
   default int ackIntervalMillis(int session, int sequence) {
     return 0;

@@ -11,27 +11,32 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What clients declare in the text of a URL. */
+/**
+ * Parses the parameters that clients pass in a URL.
+ */
 public final class BeatUrlParameters {
   private static final int PARAMETERS_MAX = 8;
 
   private BeatUrlParameters() {}
 
-  /** Something that a client wrote and that has no meaning; the message is for the client. */
+  /**
+   * Signals invalid client input. The message is sent to the client.
+   */
   public static final class Unreadable extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** A sentence for the client. */
+    /**
+     * Creates an exception with a message for the client.
+     */
     public Unreadable(String message) {
-      // No stack trace: bad input is normal and may be much.
+      // No stack trace: bad input is expected and may be frequent.
       super(message, null, false, false);
     }
   }
 
   /**
-   * The parameters of a query.
-   *
-   * @param known the names that may be given
+   * Parses a query string.
+   * @param known the allowed parameter names
    */
   public static Map<String, String> parameters(@Nullable String query, java.util.Set<String> known)
       throws Unreadable {
@@ -53,7 +58,9 @@ public final class BeatUrlParameters {
     return found;
   }
 
-  /** A percent-encoded id. */
+  /**
+   * Decodes and validates a percent-encoded id.
+   */
   public static String id(String encoded) throws Unreadable {
     String id = decoded(encoded.replace("+", "%2B"));
     if (!ClientIds.isValid(id)) {
@@ -67,9 +74,8 @@ public final class BeatUrlParameters {
   }
 
   /**
-   * What a client declares by the parameters {@code interval} and {@code incarnation}.
-   *
-   * @param id already checked
+   * Builds a client from the parameters {@code interval} and {@code incarnation}.
+   * @param id an already validated id
    */
   public static ClientSpec spec(String id, Transport transport, Map<String, String> parameters)
       throws Unreadable {
@@ -82,7 +88,9 @@ public final class BeatUrlParameters {
         false);
   }
 
-  /** What a client says of its usage by the parameters profile, mode, nat and zone. */
+  /**
+   * Parses the parameters profile, mode, nat and zone.
+   */
   public static ClientTraits usage(Map<String, String> parameters) throws Unreadable {
     ClientTraits usage = ClientTraits.NONE;
     for (Map.Entry<String, String> entry : parameters.entrySet()) {
@@ -97,12 +105,16 @@ public final class BeatUrlParameters {
     return usage;
   }
 
-  /** An interval of digits and one of ms, s, m, h; 0 when not given. */
+  /**
+   * Parses an interval: digits followed by ms, s, m or h. Returns 0 for null.
+   */
   public static long intervalMillis(@Nullable String text) throws Unreadable {
     return millis("interval", text);
   }
 
-  /** For how long a client announces to be silent, written as an interval; 0 when not given. */
+  /**
+   * Parses a quiet period, which has the format of an interval. Returns 0 for null.
+   */
   public static int silenceMillis(@Nullable String text) throws Unreadable {
     return (int) millis("quiet", text);
   }

@@ -5,25 +5,35 @@ import io.phial.node.access.BeatSink.Connected;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A connection that speaks for one client, and tells the node once how that ended. */
+/**
+ * A connection that represents one client and reports its end to the node exactly once.
+ */
 public abstract class ClientConnection extends NettyConnection implements BeatSink.Listener {
   /** Null before the client is registered and after it is released. */
   protected @Nullable Connected client;
 
-  /** Describes a new connection. */
+  /**
+   * Wraps a new channel.
+   */
   protected ClientConnection(Channel channel) {
     super(channel);
   }
 
-  /** Describes a connection whose handshake is over. */
+  /**
+   * Continues a connection after its handshake.
+   */
   protected ClientConnection(NettyConnection before) {
     super(before);
   }
 
-  /** The counters of its protocol. */
+  /**
+   * Returns the counters for this connection's protocol.
+   */
   protected abstract IngressCounters counters();
 
-  /** Stops speaking for the client, if it still does, with a last call that says why. */
+  /**
+   * Releases the client, if there is one, with a final call that reports the reason.
+   */
   protected final void release(Consumer<Connected> lastCall) {
     Connected released = client;
     client = null;

@@ -4,21 +4,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The open connections of a port. As a set, but each costs a reference only: it knows its place.
- * Belongs to the event loop of the connections.
- *
- * @param <T> their kind
+ * The set of a port's open connections. Each connection stores its own index, so an entry costs only one reference. Confined to the connections' event loop.
+ * @param <T> the connection type
  */
 public final class ConnectionGroup<T extends NettyConnection> {
   private final ArrayList<T> members = new ArrayList<>();
 
-  /** Takes one in that is in no crowd yet. */
+  /**
+   * Adds a connection that is not yet in any group.
+   */
   public void add(T connection) {
     connection.place = members.size();
     members.add(connection);
   }
 
-  /** Lets one go; one that is not here is none of its business. */
+  /**
+   * Removes a connection. Does nothing if it is in no group.
+   */
   public void remove(T connection) {
     int place = connection.place;
     if (place >= 0) {
@@ -31,12 +33,16 @@ public final class ConnectionGroup<T extends NettyConnection> {
     }
   }
 
-  /** How many there are. */
+  /**
+   * Returns the number of connections.
+   */
   public int size() {
     return members.size();
   }
 
-  /** All of them at this moment. */
+  /**
+   * Returns a snapshot of the connections.
+   */
   public List<T> all() {
     return List.copyOf(members);
   }

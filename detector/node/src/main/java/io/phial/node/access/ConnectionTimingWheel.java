@@ -4,16 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Looks at many connections when each is due, for the price of one reference each: a wheel of
- * buckets that is turned once per tick. Not thread-safe.
- *
- * @param <T> what is looked at
+ * A timing wheel that tracks the deadlines of many connections at the cost of one reference each. Not thread-safe.
+ * @param <T> the item type
  */
 public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
-  /** How often {@link #turn} is to be called while it holds anything, in milliseconds: {@value}. */
+  /**
+   * How often to call {@link #turn} while the wheel has items, in milliseconds: {@value}.
+   */
   public static final long TICK_MILLIS = 100;
 
-  // A power of two, so that the count of ticks may wrap.
+  // A power of two, so that the tick counter can overflow safely.
   private static final int BUCKETS = 512;
   private static final long TICK_NANOS = TICK_MILLIS * 1_000_000;
 
@@ -22,24 +22,38 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
   private int tick;
   private int held;
 
-  /** Something that is due again and again. */
+  /**
+   * An item with a recurring deadline.
+   */
   public interface Item {
-    /** When it is to be looked at, as {@link System#nanoTime} counts. */
+    /**
+     * Returns the deadline, on the {@link System#nanoTime} clock.
+     */
     long dueNanos();
 
-    /** It is due; sets the next time. */
+    /**
+     * Called when the deadline has passed. Sets the next deadline.
+     */
     void onDue(long nowNanos);
 
-    /** True when it need not be looked at any more. */
+    /**
+     * Returns true when the wheel should discard the item.
+     */
     boolean isOver();
   }
 
-  /** An item that may become due earlier than it was: it keeps where it stands. */
+  /**
+   * An item whose deadline can move earlier. It stores the tick it is scheduled for.
+   */
   public interface Movable extends Item {
-    /** The tick at which it is looked at next, as it was told last. */
+    /**
+     * Returns the scheduled tick.
+     */
     int tick();
 
-    /** It is looked at in this tick, and in no other one that it was told before. */
+    /**
+     * Sets the scheduled tick, which invalidates the item's previous entries.
+     */
     void tick(int next);
   }
 
@@ -51,7 +65,9 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
     }
   }
 
-  /** Puts an item where it is due; one that is due beyond the horizon is looked at in between. */
+  /**
+   * Schedules an item. An item due beyond one revolution is rescheduled on each revolution.
+   */
   public void add(T item) {
     int next = tickOf(item);
     if (item instanceof Movable movable) {
@@ -61,9 +77,11 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
     held++;
   }
 
-  /** An item is due earlier than it was. Only for those that are {@link Movable}. */
+  /**
+   * Reschedules a {@link Movable} item whose deadline has moved earlier.
+   */
   public void sooner(T item) {
-    // Each time it moves it leaves a reference behind: only forward, so those are few.
+    // Each move leaves a stale entry behind. Items only move earlier, so there are few.
     if (item instanceof Movable movable && tickOf(item) - movable.tick() < 0) {
       add(item);
     }
@@ -79,9 +97,8 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
   }
 
   /**
-   * Turns the wheel up to now; items never fire early.
-   *
-   * @return true while it holds anything; it need not be turned before the next item is added
+   * Advances the wheel to the given time. Items never fire early.
+   * @return false if the wheel is empty and needs no turning until the next item is added
    */
   public boolean turn(long nowNanos) {
     if (held == 0) {

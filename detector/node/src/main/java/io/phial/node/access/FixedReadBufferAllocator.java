@@ -5,11 +5,7 @@ import io.netty.channel.RecvByteBufAllocator;
 import io.netty.util.concurrent.FastThreadLocal;
 
 /**
- * How connections are read: up to a kilobyte at a time. Beats are short, and to learn how much each
- * client sends would take more memory than it saves.
- *
- * <p>What Netty notes during a read means nothing after it, and an event loop reads one connection
- * at a time. So all of a loop share one place for these notes, which saves 72 bytes for each.
+ * Reads up to one kilobyte at a time. Beats are short, so adaptive buffer sizing would cost more memory than it saves. <p>Netty needs the handle's state only during a read, and an event loop reads one connection at a time. All connections of a loop therefore share one handle, which saves 72 bytes each.
  */
 final class FixedReadBufferAllocator implements RecvByteBufAllocator {
   static final FixedReadBufferAllocator INSTANCE = new FixedReadBufferAllocator();

@@ -6,47 +6,71 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What came in at one transport and what became of it. Thread-safe. */
+/**
+ * Traffic counters for one transport. Thread-safe.
+ */
 public final class IngressCounters {
   private static final Logger LOG = LoggerFactory.getLogger(IngressCounters.class);
 
-  /** Whoever finds a way to cause them must not fill the disk. */
+  /**
+   * Keeps an attacker who can trigger an exception from filling the disk.
+   */
   private static final int DEFECTS_LOGGED_MAX = 10;
 
-  /** Beats that were right. */
+  /**
+   * Valid beats.
+   */
   public final Counter beats;
 
-  /** Beats that were answered but not passed on: too close behind the one before. */
+  /**
+   * Beats that were acknowledged but skipped because they closely followed the previous one.
+   */
   public final Counter coalesced;
 
-  /** Goodbyes that were right. */
+  /**
+   * Valid goodbyes.
+   */
   public final Counter goodbyes;
 
-  /** Registrations that the desk accepted. */
+  /**
+   * Accepted registrations.
+   */
   public final Counter registrations;
 
-  /** Registrations refused, by the desk or by a limit of the ingress. */
+  /**
+   * Registrations rejected by the {@link BeatSink} or by an ingress limit.
+   */
   public final Counter refused;
 
-  /** Hellos dropped because too many wait; their clients ask again. */
+  /**
+   * Hellos dropped because the queue was full. Their clients retry.
+   */
   public final Counter dropped;
 
   /** Hellos answered by a challenge. */
   public final Counter challenges;
 
-  /** Datagrams or lines that mean nothing. */
+  /**
+   * Datagrams or lines that could not be parsed.
+   */
   public final Counter malformed;
 
   /** Datagrams or lines that are too long. */
   public final Counter oversized;
 
-  /** Datagrams with a wrong MAC; nothing is ever answered to them. */
+  /**
+   * Datagrams with an invalid MAC. They never get a reply.
+   */
   public final Counter badMac;
 
-  /** Authentic beats of sessions that are not known (any more). */
+  /**
+   * Authenticated beats for unknown sessions.
+   */
   public final Counter unknownSession;
 
-  /** Answers that could not be sent, or were not because too many wait. */
+  /**
+   * Replies that failed to send or were dropped because the send buffer was full.
+   */
   public final Counter unsent;
 
   private final String transport;
@@ -59,16 +83,24 @@ public final class IngressCounters {
   /** Connections ended, for whatever reason. */
   public final Counter connectionsClosed;
 
-  /** Connections turned away because there are too many. */
+  /**
+   * Connections rejected because of the connection limit.
+   */
   public final Counter connectionsRefused;
 
-  /** Connections closed by the ingress: too many errors, nothing said, answers not read. */
+  /**
+   * Connections that the ingress closed for too many errors, silence or unread replies.
+   */
   public final Counter connectionsExpelled;
 
-  /** Clients whose process is gone, as who beats for them said. */
+  /**
+   * Clients whose agent reported that their process is gone.
+   */
   public final Counter gone;
 
-  /** Counters of a transport, a label with few values. */
+  /**
+   * Registers the counters. The transport becomes a label, so it must have few distinct values.
+   */
   public IngressCounters(MeterRegistry meters, String transport) {
     this.transport = transport;
     beats = counter(meters, "beats", transport);
@@ -92,13 +124,12 @@ public final class IngressCounters {
   }
 
   /**
-   * Counts an exception caught at the edge ({@code phial_ingress_errors}): anything but 0 is a
-   * defect. The first ones are logged.
+   * Counts an unexpected exception in {@code phial_ingress_errors} and logs the first few. Any count above 0 indicates a bug.
    */
   public void defect(Throwable e) {
     errors.increment();
     if (defects.incrementAndGet() <= DEFECTS_LOGGED_MAX) {
-      LOG.error("a defect behind the {} port, which goes on", transport, e);
+      LOG.error("unexpected error on the {} port; the port stays open", transport, e);
     }
   }
 

@@ -18,38 +18,39 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A connection that is read and written on Netty's channel: a socket of Vert.x with its queues
- * takes more memory than all that we keep of a client that is silent most of the time. Belongs to
- * its event loop.
+ * A connection that uses its Netty channel directly. A Vert.x socket and its queues would use more memory than all other state of a mostly idle client. Confined to its event loop.
  */
 public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
-  // Last words that nobody has read by then will not be read.
+  // How long a client gets to read the remaining output of a closing connection.
   private static final long CLOSING_MILLIS_MAX = 5_000;
-  // What Vert.x calls the handler of a connection that it has accepted.
+  // The name of the handler that Vert.x installs on accepted connections.
   private static final String SOCKET = "handler";
 
   private final ContextInternal context;
   private final Channel channel;
   private boolean reading;
-  // Where it stands in its crowd, -1 for nowhere.
+  // Index in the ConnectionGroup, or -1.
   int place = -1;
 
-  /** Describes it when {@link PlainAndTlsListener} bring it; {@link #takeOver} begins. */
+  /**
+   * Wraps a channel from {@link PlainAndTlsListener}. Call {@link #takeOver} to start reading.
+   */
   protected NettyConnection(Channel channel) {
     this.context = ContextInternal.current().unwrap();
     this.channel = channel;
   }
 
-  /** Describes the same connection in its next phase; {@link #handOver} begins. */
+  /**
+   * Creates the next protocol phase of a connection. Call {@link #handOver} to switch to it.
+   */
   protected NettyConnection(NettyConnection before) {
     this.context = before.context;
     this.channel = before.channel;
   }
 
   /**
-   * Reads the connection from now on.
-   *
-   * @param codecs stand between it and the bytes
+   * Installs this handler and starts reading.
+   * @param codecs handlers to install ahead of this one
    */
   public final void takeOver(ChannelHandler... codecs) {
     channel.config().setRecvByteBufAllocator(FixedReadBufferAllocator.INSTANCE);
@@ -60,25 +61,37 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     pipeline.addLast(codecs).addLast(this);
   }
 
-  /** Has the connection read by its next phase from now on. */
+  /**
+   * Replaces this handler with the one for the next protocol phase.
+   */
   protected final void handOver(NettyConnection next) {
     ChannelPipeline pipeline = channel.pipeline();
     pipeline.replace(this, pipeline.context(this).name(), next);
   }
 
-  /** Bytes came in, or what the handlers before this one made of them; to be released. */
+  /**
+   * Handles incoming bytes or a decoded message. The implementation must release the message.
+   */
   protected abstract void onMessage(Object message);
 
-  /** The connection is closed, by either side; called once. */
+  /**
+   * Called once when either side has closed the connection.
+   */
   protected abstract void onClosed();
 
-  /** Something could not be sent. */
+  /**
+   * Called when a write fails.
+   */
   protected abstract void onUnsent();
 
-  /** What came in cannot be read, or the connection is broken; its end follows. */
+  /**
+   * Called on a decoding or I/O error, just before the connection is closed.
+   */
   protected void onFailure(Throwable cause) {}
 
-  /** There may be room again for what is to be sent. */
+  /**
+   * Called when the channel becomes writable again.
+   */
   protected void onWritable() {}
 
   @Override
@@ -87,7 +100,9 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     context.dispatch(() -> onMessage(message));
   }
 
-  /** What was answered to all that came together leaves together. */
+  /**
+   * Flushes all replies to one read together.
+   */
   @Override
   public final void channelReadComplete(ChannelHandlerContext inner) {
     reading = false;
@@ -106,19 +121,25 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** A reset, or what is no TLS: the end follows. */
+  /**
+   * Closes the connection after an error, such as a reset or invalid TLS data.
+   */
   @Override
   public final void exceptionCaught(ChannelHandlerContext inner, Throwable cause) {
     onFailure(cause);
     var unused = inner.close();
   }
 
-  /** Runs a task on the event loop; any thread. */
+  /**
+   * Runs a task on the event loop. Thread-safe.
+   */
   protected final void later(Runnable task) {
     context.runOnContext(unused -> task.run());
   }
 
-  /** Runs a task as if the connection had something to read; on its event loop. */
+  /**
+   * Runs a task inline in the connection's Vert.x context. Call on the event loop.
+   */
   protected final void dispatch(Runnable task) {
     context.dispatch(task);
   }
@@ -131,7 +152,9 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     return channel.pipeline().get(SslHandler.class) != null;
   }
 
-  /** What its client is called while it does not say so: by the address it comes from. */
+  /**
+   * Returns an id for an anonymous client, derived from its remote address.
+   */
   protected final String anonymousId() {
     InetSocketAddress remote = (InetSocketAddress) channel.remoteAddress();
     String host = remote.getAddress().getHostAddress();
@@ -139,25 +162,33 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     return ClientIds.ANONYMOUS_PREFIX + (v6 ? "[" + host + "]" : host) + ":" + remote.getPort();
   }
 
-  /** Where buffers for {@link #write} come from. */
+  /**
+   * Returns the allocator for buffers passed to {@link #write}.
+   */
   protected final ByteBufAllocator alloc() {
     return channel.alloc();
   }
 
-  /** Sends bytes, or what the handlers before this one make bytes of. */
+  /**
+   * Sends bytes, or a message that the codecs can encode.
+   */
   protected final void write(Object message) {
     var unused = written(message);
   }
 
-  /** As {@link #write}, for who wants to know when it is sent. */
+  /**
+   * Like {@link #write}, but returns a future that completes when the message is sent.
+   */
   final ChannelFuture written(Object message) {
     ChannelFuture written = reading ? channel.write(message) : channel.writeAndFlush(message);
     return written.addListener(sent -> check(sent.isSuccess()));
   }
 
-  /** False while more waits than the client reads. */
+  /**
+   * Returns false while the client is too far behind in reading.
+   */
   protected final boolean isWritable() {
-    // A closed channel is not writable either, but nobody is to blame for that.
+    // A closed channel is not writable either, but that does not indicate a slow reader.
     return channel.isWritable() || !channel.isActive();
   }
 
@@ -168,35 +199,45 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Sends now what was written, so that {@link #isWritable} tells what the client leaves unread.
+   * Flushes pending writes, so that {@link #isWritable} reflects only unread data.
    */
   protected final void flush() {
     channel.flush();
   }
 
-  /** Has the kernel watch it as suits its client; see {@link ServerSocketSetup#suit}. */
+  /**
+   * Adjusts TCP keep-alive to the client's profile; see {@link ServerSocketSetup#suit}.
+   */
   protected final void suit(ServerSocketSetup sockets, long longestNanos) {
     sockets.suit(channel, longestNanos);
   }
 
-  /** Closes it, whatever still waits. */
+  /**
+   * Closes the connection even if writes are pending.
+   */
   final void cut() {
     var unused = channel.close();
   }
 
-  /** Closes it without waiting for what was not read. */
+  /**
+   * Resets the connection, discarding unsent data.
+   */
   protected final void reset() {
     ConnectionCloser.reset(channel);
   }
 
-  /** Closes it when the client has read what waits, or has had the time for it. */
+  /**
+   * Closes the connection once pending writes are sent, or after a timeout.
+   */
   protected final void closeInOrder() {
     var unused =
         channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
     closeSoon();
   }
 
-  /** Closes it when its client does not do so within {@value #CLOSING_MILLIS_MAX} ms. */
+  /**
+   * Resets the connection if it is still open after {@value #CLOSING_MILLIS_MAX} ms.
+   */
   protected final void closeSoon() {
     if (channel.isOpen()) {
       var late =

@@ -22,11 +22,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port of a protocol and its second one inside TLS, whose connections are all served by one
- * event loop. To be used there, but for the numbers of the ports.
- *
- * <p>Vert.x accepts those inside TLS. It keeps some 110 bytes of its own for each, a tenth of what
- * Netty takes for an idle connection, so that Netty accepts the plain ones.
+ * Listens on a protocol's plain port and TLS port. Confined to the event loop that serves their connections, except for the port getters. <p>Vert.x accepts the TLS connections. Netty accepts the plain ones directly, because Vert.x adds about 110 bytes per connection, a tenth of what Netty needs for an idle one.
  */
 public final class PlainAndTlsListener {
   private final Vertx vertx;
@@ -41,10 +37,8 @@ public final class PlainAndTlsListener {
   private volatile int tlsPort;
 
   /**
-   * Creates them; opens nothing.
-   *
-   * @param connected takes each connection before anything of it is read, and makes it one of
-   *     {@link NettyConnection}
+   * Creates a listener without opening the ports.
+   * @param connected receives each channel before the first read and wraps it in a {@link NettyConnection}
    */
   public PlainAndTlsListener(
       Vertx vertx,
@@ -60,10 +54,9 @@ public final class PlainAndTlsListener {
   }
 
   /**
-   * Opens the ports, on the event loop that is to serve them. Call once.
-   *
-   * @param wanted 0 for any free one, {@link ClientProtocolSettings#OFF} for none
-   * @param tlsWanted the same for the one inside TLS
+   * Opens the ports. Call once, on the event loop that will serve them.
+   * @param wanted the plain port; 0 for any free port, {@link ClientProtocolSettings#OFF} for none
+   * @param tlsWanted the TLS port, with the same special values
    */
   public Future<Void> open(int wanted, int tlsWanted) {
     Future<Void> opened =
@@ -75,7 +68,7 @@ public final class PlainAndTlsListener {
 
   private void onConnection(Channel channel) {
     if (closed) {
-      // It was accepted a moment before.
+      // Accepted just before the listener closed.
       var unused = channel.close();
     } else {
       connected.accept(channel);
@@ -89,7 +82,7 @@ public final class PlainAndTlsListener {
         new ServerBootstrap()
             .group(inner.acceptorEventLoopGroup(), loop.nettyEventLoop())
             .channelFactory(inner.transport().serverChannelFactory(false))
-            // Else a node that is started anew could not open it for a minute.
+            // Otherwise a restarted node could not bind the port for a minute.
             .option(ChannelOption.SO_REUSEADDR, true)
             .childHandler(
                 new ChannelInitializer<>() {
@@ -109,7 +102,7 @@ public final class PlainAndTlsListener {
   private void onBound(ChannelFuture bound, Promise<Void> opened) {
     if (bound.isSuccess() && closed) {
       var unused = bound.channel().close();
-      opened.fail("closed while it was opened");
+      opened.fail("listener was closed while binding");
     } else if (bound.isSuccess()) {
       plain = bound.channel();
       port = ((InetSocketAddress) bound.channel().localAddress()).getPort();
@@ -125,7 +118,7 @@ public final class PlainAndTlsListener {
     secure = server;
     server.connectHandler(
         socket -> onConnection(((NetSocketInternal) socket).channelHandlerContext().channel()));
-    // Whoever comes is not known yet: no TLS, or none that both speak.
+    // The handshake failed: the peer does not use TLS, or uses an incompatible version.
     server.exceptionHandler(failure -> counters.malformed.increment());
     return server
         .listen()
@@ -137,20 +130,23 @@ public final class PlainAndTlsListener {
             });
   }
 
-  /** The bound port, 0 before that and when there is none; any thread. */
+  /**
+   * Returns the plain port, or 0 if it is not bound. Thread-safe.
+   */
   public int port() {
     return port;
   }
 
-  /** The bound port inside TLS, 0 before that and when there is none; any thread. */
+  /**
+   * Returns the TLS port, or 0 if it is not bound. Thread-safe.
+   */
   public int tlsPort() {
     return tlsPort;
   }
 
   /**
-   * Closes the ports and what is left of their connections.
-   *
-   * @param left all that are open
+   * Closes the ports and their remaining connections.
+   * @param left the connections that are still open
    */
   public Future<Void> close(Iterable<? extends NettyConnection> left) {
     closed = true;

@@ -6,11 +6,12 @@ import io.phial.core.wire.Endpoint;
 import io.vertx.core.Future;
 
 /**
- * For clients that have neither a connection nor a session: each beat names them and goes to the
- * owner of their slot. Thread-safe; nothing blocks.
+ * Receives beats from clients that have neither a connection nor a session. Each beat carries the client id and goes to the slot's owner. Thread-safe and non-blocking.
  */
 public interface SessionlessBeatSink {
-  /** Who judges a client. */
+  /**
+   * The node that monitors a client.
+   */
   sealed interface Owner {
     /** This node. */
     record Here() implements Owner {}
@@ -23,11 +24,15 @@ public interface SessionlessBeatSink {
      */
     record There(String node, Endpoint http) implements Owner {}
 
-    /** Nobody yet: this node is in no view. */
+    /**
+     * No owner is known, because this node is not in a view yet.
+     */
     record Nobody() implements Owner {}
   }
 
-  /** As {@link BeatSink#profiled}; for where the client is judged. */
+  /**
+   * Like {@link BeatSink#profiled}. Call it on the node that owns the client.
+   */
   default ClientSpec profiled(ClientSpec spec, ClientTraits usage, boolean mayChoose) {
     return spec;
   }
@@ -37,27 +42,28 @@ public interface SessionlessBeatSink {
     return Integer.MAX_VALUE;
   }
 
-  /** The owner of the slot of an id. */
+  /**
+   * Returns the owner of a client's slot.
+   */
   Owner ownerOf(String id);
 
   /**
-   * Takes a beat of a client that this node owns; the first one registers it.
-   *
+   * Records a beat of a client that this node owns. The first beat registers the client.
    * @param spec with session 0; an interval of 0 keeps what was declared before
-   * @param protocol how the beat came, one lower-case word
-   * @param payload may be empty: then the last one stays
+   * @param protocol the protocol name, one lower-case word
+   * @param payload the new payload, or empty to keep the previous one
    */
   Future<BeatSink.Registration> beat(ClientSpec spec, String protocol, byte[] payload);
 
   /**
-   * A client that this node owns, and that has just beaten, announced that nothing will be heard of
-   * it for a while. Its next beat ends that.
-   *
+   * Starts a quiet period for a client that this node owns and that has just sent a beat. The next beat ends the period.
    * @param millis 1 to {@value io.phial.core.wire.BeatCodec#SILENCE_MILLIS_MAX}
-   * @return false when this node does not know it
+   * @return false if the client is unknown
    */
   Future<Boolean> silent(String id, int millis);
 
-  /** Takes a goodbye of a client that this node owns; false when it does not know it. */
+  /**
+   * Records a goodbye of a client that this node owns. Completes with false if it is unknown.
+   */
   Future<Boolean> goodbye(String id);
 }

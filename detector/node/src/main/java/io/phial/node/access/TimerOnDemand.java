@@ -4,8 +4,7 @@ import io.vertx.core.Vertx;
 import java.util.function.BooleanSupplier;
 
 /**
- * A periodic timer that runs only while there is something to do, so that ports without connections
- * cost nothing. For one event loop.
+ * A periodic timer that runs only while there is work, so that ports without connections use no CPU. Confined to one event loop.
  */
 public final class TimerOnDemand {
   private static final long NONE = -1;
@@ -16,9 +15,8 @@ public final class TimerOnDemand {
   private long timer = NONE;
 
   /**
-   * Creates it; it does not run yet.
-   *
-   * @param turn what to do each time; false when nothing is left to do
+   * Creates a stopped timer.
+   * @param turn the periodic task; returns false to stop the timer
    */
   public TimerOnDemand(Vertx vertx, long millis, BooleanSupplier turn) {
     this.vertx = vertx;
@@ -26,7 +24,9 @@ public final class TimerOnDemand {
     this.turn = turn;
   }
 
-  /** There is something to do; nothing changes when it runs already. */
+  /**
+   * Starts the timer unless it is already running.
+   */
   public void begin() {
     if (timer == NONE) {
       timer =
@@ -40,7 +40,9 @@ public final class TimerOnDemand {
     }
   }
 
-  /** Runs no more until it begins again. */
+  /**
+   * Stops the timer until the next {@link #begin}.
+   */
   public void end() {
     vertx.cancelTimer(timer);
     timer = NONE;

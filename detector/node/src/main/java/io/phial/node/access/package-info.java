@@ -1,3 +1,5 @@
-/** Receives the beats of clients: one subpackage per protocol, and here what they share. */
+/**
+ * Receives client beats. Each protocol has a subpackage, and this package holds the shared code.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.node.access;

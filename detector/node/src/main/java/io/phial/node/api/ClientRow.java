@@ -8,30 +8,26 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client.
- *
- * @param id its name
- * @param verdict what the cluster says about it
+ * A client as the API reports it.
+ * @param id the client id
+ * @param verdict the current verdict
  * @param phi suspicion, three decimals
- * @param transport how its beats travel
+ * @param transport the transport of its beats
  * @param intervalMs agreed or learned time between beats
- * @param silenceMs since its last beat
- * @param beats since it registered
+ * @param silenceMs time since the last beat
+ * @param beats number of beats since registration
  * @param lossRate decayed share of lost beats, 0 to 1, three decimals
- * @param home the node that judges it
- * @param slot its class, 0 to 4095
+ * @param home the node that monitors the client
+ * @param slot the client's slot, 0 to 4095
  * @param reason one sentence that explains the verdict
- * @param suspectInMs time until it is suspected if it stays silent; negative when past but put off;
- *     null in lists and of a client that is DEAD or LEFT
- * @param deadInMs time until it is declared dead if it stays silent; negative when past but put
- *     off; null in lists and of a client that is DEAD or LEFT
- * @param partial true when others may know better; null in lists
- * @param protocol how its beats come; null in lists and when not known
+ * @param suspectInMs time until SUSPECT if the client stays silent; negative if overdue but deferred; null in lists and for DEAD or LEFT clients
+ * @param deadInMs time until DEAD, with the same special values
+ * @param partial true if an unreachable node may have newer information; null in lists
+ * @param protocol the protocol of its beats; null in lists and if unknown
  * @param profile the name of its profile; null in lists and when it has none
- * @param intervalReason one sentence that tells why the interval is what it is; null in lists
- * @param payload what it said last, Base64 after <code>base64:</code> when it is not text; null
- *     when it said nothing
- * @param payloadAgeMs since it said so; null in lists and when it said nothing
+ * @param intervalReason one sentence that explains the interval; null in lists
+ * @param payload the latest payload, or null; binary data is Base64 with the prefix <code>base64:</code>
+ * @param payloadAgeMs the payload's age; null in lists and without a payload
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ClientRow(
@@ -54,13 +50,17 @@ public record ClientRow(
     @Nullable String intervalReason,
     @Nullable String payload,
     @Nullable Long payloadAgeMs) {
-  /** Another node's row must say whom it is about. */
+  /**
+   * Checks the required fields, since a row may come from another node.
+   */
   public ClientRow {
     Objects.requireNonNull(id, "id");
     Objects.requireNonNull(verdict, "verdict");
   }
 
-  /** The row of a client with everything that is known. */
+  /**
+   * Creates a detailed row from a snapshot.
+   */
   public static ClientRow of(ClientSnapshot client, String home, int slot) {
     boolean over = client.verdict() == Verdict.DEAD || client.verdict() == Verdict.LEFT;
     return new ClientRow(
@@ -85,7 +85,9 @@ public record ClientRow(
         null);
   }
 
-  /** The same, saying whether others may know better. */
+  /**
+   * Returns a copy with the given partial flag.
+   */
   public ClientRow partial(boolean othersMayKnowBetter) {
     return new ClientRow(
         id,
@@ -109,7 +111,9 @@ public record ClientRow(
         payloadAgeMs);
   }
 
-  /** The same with what is known beside the record; every known protocol runs over TCP. */
+  /**
+   * Returns a copy with protocol, profile and payload. Any non-null protocol implies TCP.
+   */
   public ClientRow with(
       @Nullable String newProtocol,
       @Nullable String newProfile,
@@ -137,7 +141,9 @@ public record ClientRow(
         newPayloadAgeMs);
   }
 
-  /** The same without the forecast, as lists show it. */
+  /**
+   * Returns a copy without the details that lists omit.
+   */
   public ClientRow inList() {
     return new ClientRow(
         id,

@@ -4,9 +4,8 @@ import java.util.List;
 
 /**
  * A page of clients.
- *
- * @param total how many match the verdict asked for, on this page or not
- * @param partial true when a node that may hold some did not answer
+ * @param total the number of matching clients across all pages
+ * @param partial true if a node that may have matching clients did not respond
  * @param clients sorted by id
  */
 public record ClientsAnswer(long total, boolean partial, List<ClientRow> clients) {}

@@ -5,42 +5,52 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Which clients to list.
- *
  * @param verdict only those with this verdict; null for all
  * @param limit at most this many, {@value #LIMIT_MIN} to {@value #LIMIT_MAX}
- * @param after only ids greater than this in the order of their characters; empty for the first
- *     page
- * @param local only those that the asked node itself judges
+ * @param after only ids that sort after this one; empty for the first page
+ * @param local only clients that the queried node monitors
  * @param prefix only ids that begin with this; empty for all
  */
 public record ClientsQuery(
     @Nullable Verdict verdict, int limit, String after, boolean local, String prefix) {
-  /** A node of an earlier version sends no prefix. */
+  /**
+   * Replaces nulls with empty strings. Older nodes send no prefix.
+   */
   public ClientsQuery {
     after = after == null ? "" : after;
     prefix = prefix == null ? "" : prefix;
   }
 
-  /** A question without a prefix. */
+  /**
+   * Creates a query without a prefix.
+   */
   public ClientsQuery(@Nullable Verdict verdict, int limit, String after, boolean local) {
     this(verdict, limit, after, local, "");
   }
 
-  /** The smallest limit: only the total, which costs next to nothing without a prefix. */
+  /**
+   * The minimum limit. It returns only the total, which is cheap without a prefix.
+   */
   public static final int LIMIT_MIN = 0;
 
-  /** The greatest limit; more is read page by page. */
+  /**
+   * The maximum limit. Larger results need paging.
+   */
   public static final int LIMIT_MAX = 10_000;
 
   /** The limit when none is given. */
   public static final int LIMIT_DEFAULT = 1000;
 
-  /** The same question to one node about its own clients. */
+  /**
+   * Returns a copy restricted to the queried node's own clients.
+   */
   public ClientsQuery asLocal() {
     return new ClientsQuery(verdict, limit, after, true, prefix);
   }
 
-  /** True when a client belongs to the answer, page limits aside. */
+  /**
+   * Returns true if a verdict passes this query's filter.
+   */
   public boolean matches(Verdict candidate) {
     return verdict == null || verdict == candidate;
   }

@@ -16,7 +16,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The readers of the event stream: their number is bounded and each is cleaned up. */
+/**
+ * Tracks the readers of the event stream, limits their number and cleans up after them.
+ */
 final class EventStreams {
   private static final Set<String> PARAMETERS = Set.of("after");
 
@@ -47,7 +49,9 @@ final class EventStreams {
         .register(registry);
   }
 
-  /** Begins the keep-alive lines. */
+  /**
+   * Starts the keep-alive timer.
+   */
   void start() {
     timer = vertx.setPeriodic(keepAliveMillis, id -> readers.forEach(EventSubscriber::keepAlive));
   }
@@ -59,7 +63,7 @@ final class EventStreams {
     if (readers.size() >= readersMax) {
       refused.increment();
       throw new RequestException(
-          503, "event readers must be at most " + readersMax + ", try again later");
+          503, "too many event readers (limit " + readersMax + "), try again later");
     }
     HttpServerResponse response = request.response();
     response.putHeader("content-type", "text/event-stream");
@@ -80,8 +84,7 @@ final class EventStreams {
   }
 
   /**
-   * Where a returning reader goes on. The header wins over the parameter: a browser that reconnects
-   * sends both, and the address stays the first one.
+   * Finds where a reader resumes. The header takes precedence over the parameter, because a reconnecting browser sends the header along with the original URL.
    */
   private Supplier<EventJournal.Start> start(HttpServerRequest request, @Nullable String after) {
     String lastId = request.getHeader("last-event-id");
@@ -92,7 +95,7 @@ final class EventStreams {
       return () -> new EventJournal.Start(journal.end(), 0);
     }
     if (!journal.isId(after)) {
-      throw RequestException.bad("after", "an id of this stream, or 0 for all that is held", after);
+      throw RequestException.bad("after", "an id of this stream, or 0 for all retained events", after);
     }
     return () -> journal.after(after);
   }

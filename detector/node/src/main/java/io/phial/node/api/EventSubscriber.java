@@ -11,11 +11,7 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * One reader of the event stream. It pulls from the journal as fast as its own connection drains,
- * so what is buffered for it is one small write queue; everything else waits in the journal or is
- * told as missed.
- *
- * <p>All but {@link #wake} runs on the connection's context.
+ * One reader of the event stream. It pulls from the journal only as fast as its connection drains, so it needs just a small write queue. Other events stay in the journal or are reported as missed. <p>All methods except {@link #wake} run on the connection's context.
  */
 final class EventSubscriber {
   private static final int WRITE_QUEUE_BYTES_MAX = 32 * 1024;
@@ -35,10 +31,9 @@ final class EventSubscriber {
   private boolean isClosed;
 
   /**
-   * Creates a reader; {@link #start} begins to write.
-   *
-   * @param start finds where to begin; asked once the journal is loaded
-   * @param onMissed told how many events were skipped
+   * Creates a reader. Call {@link #start} to begin writing.
+   * @param start supplies the start position once the journal is loaded
+   * @param onMissed receives the number of skipped events
    */
   EventSubscriber(
       Context context,
@@ -58,13 +53,13 @@ final class EventSubscriber {
     response.setWriteQueueMaxSize(WRITE_QUEUE_BYTES_MAX);
     response.drainHandler(nothing -> pump());
     if (!journal.isLoaded()) {
-      // A browser gives up for good when it is refused, but waits on a stream that is open.
+      // A browser never retries a rejected request, but it waits on an open stream.
       write(LOADING);
     }
     pump();
   }
 
-  // Written before the first event, so that the reader knows from when on it misses nothing.
+  // The retry line precedes the first event and shows the reader that its subscription is active.
   private void begin() {
     hasBegun = true;
     EventJournal.Start from = start.get();
@@ -75,7 +70,9 @@ final class EventSubscriber {
     }
   }
 
-  /** There may be something new. Any thread; costs one task at most, however many events. */
+  /**
+   * Signals new events. Thread-safe; queues at most one task at a time.
+   */
   private void wake() {
     if (isWoken.compareAndSet(false, true)) {
       context.runOnContext(
@@ -117,7 +114,9 @@ final class EventSubscriber {
     return text.toString();
   }
 
-  /** What the reader will never see; null when nobody can tell how many. */
+  /**
+   * Formats a "missed" event. Its count is null if unknown.
+   */
   private String gap(long missed) {
     boolean known = missed != EventJournal.Start.UNKNOWN;
     if (known) {
@@ -126,7 +125,9 @@ final class EventSubscriber {
     return "event: missed\ndata: {\"missed\":" + (known ? missed : "null") + "}\n\n";
   }
 
-  /** A comment line, unless the connection is busy or stuck: then it needs none. */
+  /**
+   * Sends a comment line, unless the write queue is full.
+   */
   void keepAlive() {
     if (!isClosed && !response.writeQueueFull()) {
       write(hasBegun ? ": keep-alive\n\n" : LOADING);
@@ -137,13 +138,17 @@ final class EventSubscriber {
     response.write(Buffer.buffer(text)).onFailure(cause -> close());
   }
 
-  /** Stops; the connection itself is the caller's. */
+  /**
+   * Stops reading the journal but leaves the connection open.
+   */
   void close() {
     isClosed = true;
     subscription.close();
   }
 
-  /** Ends the response as well: the node stops. */
+  /**
+   * Stops reading and ends the response, on shutdown.
+   */
   void end() {
     close();
     response.end().onFailure(cause -> response.reset());

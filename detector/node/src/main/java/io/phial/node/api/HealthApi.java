@@ -11,18 +11,17 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Health and metrics on a port of their own, for a supervisor and a scraper that shall not reach
- * the API: {@code /livez}, {@code /readyz} and {@code /metrics}, nothing else. On an event loop of
- * its own choice, so that a busy API does not make the node look ill.
- *
- * <p>{@code /livez} answers while the loops that judge clients turn, however slowly: it waits for
- * them for as long as {@link #LIVE_TIMEOUT}, so that only a node that is stuck fails it.
+ * Serves only {@code /livez}, {@code /readyz} and {@code /metrics} on a separate port, for supervisors and scrapers that must not reach the API. Runs on the context that calls {@link #start}. <p>{@code /livez} waits up to {@link #LIVE_TIMEOUT} for the shards' event loops, so it fails for a stuck node but not for a slow one.
  */
 public final class HealthApi {
-  /** How long {@code /livez} waits for the loops to turn. */
+  /**
+   * How long {@code /livez} waits for the event loops to respond.
+   */
   static final Duration LIVE_TIMEOUT = Duration.ofSeconds(20);
 
-  /** How long the other answers may take. */
+  /**
+   * The timeout for the other endpoints.
+   */
   static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
 
   private static final int LINE_BYTES_MAX = 1024;
@@ -37,10 +36,9 @@ public final class HealthApi {
   private @Nullable Context context;
 
   /**
-   * Creates it; starts nothing.
-   *
+   * Creates the server without opening the port.
    * @param bind numeric address to listen on
-   * @param port 0: it is not opened, and {@link #start} does nothing
+   * @param port the port, or 0 to disable the server
    */
   public HealthApi(Vertx vertx, String bind, int port, NodeQueries queries, Metrics metrics) {
     this.vertx = vertx;
@@ -52,7 +50,9 @@ public final class HealthApi {
     routes.addMonitoring(queries, metrics, LIVE_TIMEOUT);
   }
 
-  /** Listens. Call once. */
+  /**
+   * Opens the port. Call once.
+   */
   public Future<Void> start() {
     if (port == 0) {
       return Future.succeededFuture();

@@ -10,15 +10,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a health endpoint says.
- *
- * @param checks by name {@value #OK} or what is wrong, one short sentence
- * @param problems what people should mend although the node does its work, one sentence each
+ * The response of a health endpoint.
+ * @param checks maps each check's name to {@value #OK} or a short description of the failure
+ * @param problems issues that an operator should fix although the node works, one sentence each
  */
 @JsonPropertyOrder({"status", "checks", "problems"})
 public record HealthReport(
     Map<String, String> checks, @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> problems) {
-  /** The word for a check that passed. */
+  /**
+   * The result of a check that passed.
+   */
   public static final String OK = "ok";
 
   /** Sorts the checks. */
@@ -27,7 +28,9 @@ public record HealthReport(
     problems = List.copyOf(problems);
   }
 
-  /** Checks without problems beside them. */
+  /**
+   * Creates a report without problems.
+   */
   public HealthReport(Map<String, String> checks) {
     this(checks, List.of());
   }

@@ -27,19 +27,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP API of a node. It answers questions and hands other requests on; one event loop serves
- * all of it.
- *
- * <p>Sizes of lines, headers, pages and answers, the number of connections and of event readers,
- * and the time for an answer are bounded. Whatever is wrong with a request is told as <code>
- * {"error":…}</code> with 400, 404 or 405; when the node cannot answer, with 503. No answer holds a
- * stack trace.
+ * The HTTP API of a node. It answers queries and delegates other requests. Runs on one event loop. <p>Request and response sizes, connections, event readers and response times are bounded. An invalid request gets <code>{"error":…}</code> with status 400, 404 or 405. If the node cannot answer, the status is 503. Responses never contain stack traces.
  */
 public final class HttpApi {
   private static final int LINE_BYTES_MAX = 4096;
   private static final int HEADER_BYTES_MAX = 8192;
 
-  /** Above this many rows the JSON is made on a worker, so that the event loop stays free. */
+  /**
+   * Larger results are encoded on a worker thread, to keep the event loop free.
+   */
   private static final int ROWS_ON_LOOP_MAX = 128;
 
   private static final Set<String> CLIENTS_PARAMETERS =
@@ -59,8 +55,7 @@ public final class HttpApi {
   private @Nullable Context context;
 
   /**
-   * Creates the API; starts nothing.
-   *
+   * Creates the API without opening its ports.
    * @param bind numeric address to listen on
    * @param journal the cluster's log of events
    */
@@ -89,25 +84,30 @@ public final class HttpApi {
   }
 
   /**
-   * Lets somebody else answer requests that are not questions; call before the start.
-   *
-   * @param taker true when it takes the request, and then answers it; called on the API's loop
+   * Sets a handler for requests other than queries. Call before starting.
+   * @param taker returns true if it handles the request; runs on the API's event loop
    */
   public void others(Predicate<HttpServerRequest> taker) {
     routes.others(taker);
   }
 
-  /** Sets how connections are listened for; call before the start. Needed for TLS. */
+  /**
+   * Sets the socket configuration, which TLS requires. Call before starting.
+   */
   public void sockets(ServerSocketSetup value) {
     sockets = value;
   }
 
-  /** The bound port inside TLS, 0 when there is none. */
+  /**
+   * Returns the TLS port, or 0 if it is not bound.
+   */
   public int tlsPort() {
     return tlsPort;
   }
 
-  /** Listens; completes with the plain port. Call once. */
+  /**
+   * Opens the ports and completes with the plain port. Call once.
+   */
   public Future<Integer> start() {
     context = vertx.getOrCreateContext();
     return DedicatedEventLoop.call(context, this::open);
@@ -136,7 +136,9 @@ public final class HttpApi {
             });
   }
 
-  /** Ends the event streams, lets answers under way finish for a moment, and closes. */
+  /**
+   * Ends the event streams and closes the ports after a short wait for pending responses.
+   */
   public Future<Void> stop() {
     return DedicatedEventLoop.callIfStarted(context, this::close);
   }
@@ -215,7 +217,7 @@ public final class HttpApi {
   private void events(HttpServerRequest request) {
     events.open(vertx.getOrCreateContext(), request);
     if (!request.response().ended()) {
-      // A stream for which this is false is only the first to go when there are too many.
+      // If the hold fails, the stream still works but may be evicted at the connection limit.
       room.hold(request.connection());
     }
   }

@@ -7,7 +7,9 @@ import io.phial.node.sockets.ConnectionLimit;
 import io.vertx.core.http.HttpConnection;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Counts what happens at one HTTP port. Thread-safe. */
+/**
+ * The metrics of one HTTP port. Thread-safe.
+ */
 final class HttpMeters {
   private final MeterRegistry registry;
   private final String prefix;
@@ -17,8 +19,7 @@ final class HttpMeters {
 
   /**
    * Registers the counters.
-   *
-   * @param prefix what their names begin with
+   * @param prefix the metric name prefix
    */
   HttpMeters(MeterRegistry registry, String prefix) {
     this.registry = registry;
@@ -36,7 +37,9 @@ final class HttpMeters {
         .register(registry);
   }
 
-  /** Counts a connection; when it is one too many, another one is closed for it. */
+  /**
+   * Counts a new connection and evicts another one if the limit is exceeded.
+   */
   void connected(HttpConnection connection, ConnectionLimit room) {
     connections.incrementAndGet();
     connection.closeHandler(
@@ -58,7 +61,9 @@ final class HttpMeters {
         .increment();
   }
 
-  /** Counts an answer by its status. */
+  /**
+   * Counts a response by status code.
+   */
   void answered(int status) {
     Counter.builder(prefix + ".answers")
         .description("Answers by status.")
@@ -67,7 +72,9 @@ final class HttpMeters {
         .increment();
   }
 
-  /** Counts bytes that were no request. */
+  /**
+   * Counts input that is not a valid request.
+   */
   void broken() {
     invalid.increment();
   }

@@ -18,7 +18,9 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends answers, each once, and turns failures into short sentences. */
+/**
+ * Sends at most one response per request and turns failures into short error messages.
+ */
 final class HttpResponses {
   private static final Logger LOG = LoggerFactory.getLogger(HttpResponses.class);
   static final String JSON = "application/json";
@@ -50,7 +52,9 @@ final class HttpResponses {
             });
   }
 
-  /** Answers a health endpoint; a check that does not answer is a failed check. */
+  /**
+   * Responds to a health request. A check that times out counts as failed.
+   */
   void health(HttpServerRequest request, Supplier<Future<HealthReport>> check) {
     RequestUriParser.parameters(request.query(), Set.of());
     inTime(check.get())
@@ -59,8 +63,7 @@ final class HttpResponses {
   }
 
   /**
-   * The same future, completed in time and on the request's own context: whoever completes it (a
-   * shard's loop, say) shall not do our work.
+   * Adds the timeout and moves completion to the request's context, so that the response is not built on another thread, such as a shard's event loop.
    */
   private <T> Future<T> inTime(Future<T> future) {
     Context own = vertx.getOrCreateContext();
@@ -71,19 +74,23 @@ final class HttpResponses {
     return promise.future();
   }
 
-  /** Tells what is wrong with a request. */
+  /**
+   * Sends an error response.
+   */
   void error(HttpServerRequest request, int status, String message) {
     if (status == 405) {
       request.response().putHeader("allow", "GET, HEAD");
-      // Whatever body comes with it is not read.
+      // Skip any request body.
       ConnectionCloser.afterAnswer(request);
     }
     json(request, status, Map.of("error", message));
   }
 
-  /** The node cannot answer; the cause goes to the log only. */
+  /**
+   * Sends a 503. The cause appears only in the log.
+   */
   void failed(HttpServerRequest request, Throwable cause) {
-    LOG.debug("no answer path={}", request.path(), cause);
+    LOG.debug("request failed path={}", request.path(), cause);
     error(request, 503, sentence(cause));
   }
 
@@ -103,7 +110,7 @@ final class HttpResponses {
         .putHeader("cache-control", "no-store")
         .putHeader("x-content-type-options", "nosniff")
         .end(body)
-        .onFailure(failure -> LOG.debug("answer not sent path={}", request.path(), failure));
+        .onFailure(failure -> LOG.debug("could not send response path={}", request.path(), failure));
   }
 
   private String sentence(Throwable cause) {

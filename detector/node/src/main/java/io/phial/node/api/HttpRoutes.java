@@ -21,8 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * What the API port and the health port share: read-only routes, among them health and metrics, and
- * the servers that answer them over a bounded number of connections. Belongs to one event loop.
+ * Read-only routes and their servers, with a connection limit. The API port and the health port both use this class. Confined to one event loop.
  */
 final class HttpRoutes {
   private final Vertx vertx;
@@ -42,15 +41,16 @@ final class HttpRoutes {
 
   /**
    * Adds a route.
-   *
-   * @param path one that ends in <code>/{}</code> takes any last segment
-   * @param action throws {@link RequestException} when the request is wrong
+   * @param path the path; a trailing <code>/{}</code> matches any last segment
+   * @param action throws {@link RequestException} for an invalid request
    */
   void get(String path, Consumer<HttpServerRequest> action) {
     routes.put(path, action);
   }
 
-  /** Adds {@code /livez}, which has a time-out of its own, {@code /readyz} and {@code /metrics}. */
+  /**
+   * Adds {@code /livez} with its own timeout, {@code /readyz} and {@code /metrics}.
+   */
   void addMonitoring(NodeQueries queries, Metrics metrics, Duration liveTimeout) {
     HttpResponses live = new HttpResponses(vertx, meters, liveTimeout);
     get("/livez", request -> live.health(request, queries::live));
@@ -84,7 +84,9 @@ final class HttpRoutes {
         .exceptionHandler(cause -> meters.broken());
   }
 
-  /** Closes all servers; answers under way may finish within the grace period. */
+  /**
+   * Closes all servers. Pending responses may finish within the grace period.
+   */
   Future<Void> shutdown(Duration grace) {
     return Future.join(servers.stream().map(server -> server.shutdown(grace)).toList()).mapEmpty();
   }

@@ -5,29 +5,32 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 
-/** The records of this package as JSON and back; also what nodes tell each other in answers. */
+/**
+ * Converts this package's records to and from JSON, for the API and for replies between nodes.
+ */
 public final class Json {
   static final JsonMapper MAPPER =
       JsonMapper.builder()
-          // A newer node may say more than this one knows.
+          // A newer node may send additional fields.
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .build();
 
   private Json() {}
 
-  /** A record as UTF-8 JSON. */
+  /**
+   * Encodes a record as UTF-8 JSON.
+   */
   public static byte[] encode(Object value) {
     try {
       return MAPPER.writeValueAsBytes(value);
     } catch (JsonProcessingException e) {
-      throw new IllegalStateException("records of this package are always JSON", e);
+      throw new IllegalStateException("cannot encode the record as JSON", e);
     }
   }
 
   /**
-   * A record from UTF-8 JSON.
-   *
-   * @throws IllegalArgumentException when it is none
+   * Decodes a record from UTF-8 JSON.
+   * @throws IllegalArgumentException if the JSON is not a valid record of that type
    */
   public static <T> T decode(byte[] json, Class<T> type) {
     try {

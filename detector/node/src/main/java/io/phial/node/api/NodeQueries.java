@@ -4,15 +4,15 @@ import io.vertx.core.Future;
 import java.util.Optional;
 
 /**
- * What the API asks the node. Called on the API's event loop; no call may block. A future may
- * complete on any thread; one that fails or takes longer than {@code http.query-timeout} becomes a
- * 503.
+ * The queries behind the API. They run on the API's event loop and must not block. A future may complete on any thread. If it fails or exceeds {@code http.query-timeout}, the API returns 503.
  */
 public interface NodeQueries {
   /** The nodes as this one sees them. */
   Future<NodesAnswer> nodes();
 
-  /** The view in force here. */
+  /**
+   * Returns this node's current view.
+   */
   ViewAnswer view();
 
   /**
@@ -22,15 +22,18 @@ public interface NodeQueries {
   Future<ClientsAnswer> clients(ClientsQuery query);
 
   /**
-   * One client, wherever it is judged; empty when nobody knows it.
-   *
-   * @param local ask this node alone
+   * Looks up a client anywhere in the cluster. The result is empty for an unknown client.
+   * @param local true to query only this node
    */
   Future<Optional<ClientRow>> client(String id, boolean local);
 
-  /** Is this process worth keeping? Fails only when a restart would help. */
+  /**
+   * Checks liveness. The check fails only when a restart would help.
+   */
   Future<HealthReport> live();
 
-  /** May clients be sent here? */
+  /**
+   * Checks whether this node is ready to accept clients.
+   */
   Future<HealthReport> ready();
 }

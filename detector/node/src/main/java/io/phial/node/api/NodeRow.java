@@ -4,18 +4,17 @@ import io.phial.core.member.Member;
 import io.phial.core.wire.NodeInfo;
 
 /**
- * One node.
- *
+ * A node as the API reports it.
  * @param id its name
  * @param zone its failure domain, may be empty
- * @param state what it is held to be
- * @param incarnation grows when it restarts or refutes
+ * @param state its membership state
+ * @param incarnation increases when the node restarts or refutes a suspicion
  * @param phi suspicion, three decimals
- * @param silenceMs since it was last heard directly; -1 when never
- * @param roundTripMs last measured, three decimals; -1 when none
+ * @param silenceMs time since its last direct message, or -1 if there was none
+ * @param roundTripMs the latest round-trip time to three decimals, or -1 if unknown
  * @param observed true when the answering node is one of its observers
- * @param slots how many slots of clients it owns
- * @param endpoints where it is reached
+ * @param slots the number of slots it owns
+ * @param endpoints its addresses
  * @param reason one sentence that explains the state
  */
 public record NodeRow(
@@ -31,7 +30,9 @@ public record NodeRow(
     Endpoints endpoints,
     String reason) {
 
-  /** Where a node is reached, each as host:port. */
+  /**
+   * A node's addresses, each as host:port.
+   */
   public record Endpoints(String gossip, String tcp, String udp, String http) {
     static Endpoints of(NodeInfo node) {
       return new Endpoints(
@@ -43,9 +44,8 @@ public record NodeRow(
   }
 
   /**
-   * The row of a node that is known from before a restart only.
-   *
-   * @param state LEFT or DEAD as it was then, else UNKNOWN
+   * Creates a row for a node known only from before a restart.
+   * @param state LEFT or DEAD if that was its saved state, otherwise UNKNOWN
    */
   public static NodeRow remembered(NodeInfo node, String state, long incarnation) {
     return new NodeRow(
@@ -59,7 +59,7 @@ public record NodeRow(
         false,
         0,
         Endpoints.of(node),
-        "known from before the restart, not heard of since");
+        "known from before the restart, not seen since");
   }
 
   /** The row of a member that owns some slots. */

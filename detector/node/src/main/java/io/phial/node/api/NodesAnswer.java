@@ -4,9 +4,8 @@ import java.util.List;
 
 /**
  * The nodes of the cluster as one node sees them.
- *
  * @param self the id of the node that answers
- * @param epoch of the view; 0 before the first
+ * @param epoch the view's epoch; 0 before the first view
  * @param usable false while the shared view cannot be reached
  * @param problems settings that differ between the answering node and others, one sentence each
  * @param nodes sorted by id, the answering one included

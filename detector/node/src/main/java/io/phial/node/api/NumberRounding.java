@@ -2,7 +2,9 @@ package io.phial.node.api;
 
 import io.phial.node.events.VerdictEvent;
 
-/** Numbers as the API shows them. */
+/**
+ * Rounds numbers for the API.
+ */
 final class NumberRounding {
 
   private static final double NANOS_PER_MILLI = 1e6;

@@ -1,11 +1,13 @@
 package io.phial.node.api;
 
-/** A request that cannot be answered, with what the asker is told. */
+/**
+ * Rejects a request with an HTTP status and a message for the caller.
+ */
 final class RequestException extends RuntimeException {
   private final int status;
 
   RequestException(int status, String message) {
-    // No stack trace: bad requests are normal and may be many.
+    // No stack trace: bad requests are expected and may be frequent.
     super(message, null, false, false);
     this.status = status;
   }

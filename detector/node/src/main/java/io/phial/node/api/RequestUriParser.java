@@ -7,19 +7,27 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Paths and queries of requests, decoded and bounded. */
+/**
+ * Decodes and validates request paths and query strings.
+ */
 final class RequestUriParser {
-  /** The ids of clients: printable ASCII without blanks. */
+  /**
+   * The length limit for client ids, which are printable ASCII without spaces.
+   */
   static final int ID_CHARACTERS_MAX = 128;
 
   private RequestUriParser() {}
 
-  /** One segment of a path; a plus stays a plus. */
+  /**
+   * Decodes a path segment, preserving plus signs.
+   */
   static String segment(String encoded) {
     return decode("path", encoded.replace("+", "%2B"));
   }
 
-  /** The id of a client from a segment of a path. */
+  /**
+   * Decodes and validates a client id in a path segment.
+   */
   static String clientId(String encoded) {
     return checkId("id", segment(encoded));
   }
@@ -39,11 +47,9 @@ final class RequestUriParser {
   }
 
   /**
-   * The parameters of a query.
-   *
+   * Parses a query string.
    * @param query the text after the question mark, or null
-   * @param known the names that this request takes; any other is refused, because a misspelt filter
-   *     would silently answer another question
+   * @param known the allowed names; others are rejected, because a misspelled filter would silently return the wrong result
    */
   static Map<String, String> parameters(@Nullable String query, Set<String> known) {
     Map<String, String> found = new LinkedHashMap<>();
@@ -75,7 +81,7 @@ final class RequestUriParser {
         return value;
       }
     } catch (NumberFormatException e) {
-      // Told below, with the bound.
+      // Reported below, with the valid range.
     }
     throw RequestException.bad(name, min + " to " + max, text);
   }

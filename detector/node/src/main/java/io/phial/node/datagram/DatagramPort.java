@@ -9,44 +9,51 @@ import io.vertx.core.internal.ContextInternal;
 import java.net.InetSocketAddress;
 
 /**
- * One datagram socket on one event loop of Vert.x, read and written in batches. Vert.x's own
- * datagram socket reads one datagram per turn and ties the kernel's buffer to the buffer that it
- * allocates for each, which is why this is built below it. All methods belong to the event loop but
- * those that say otherwise.
+ * A datagram socket that reads and writes in batches on one Vert.x event loop. Vert.x's own socket reads one datagram per loop iteration and ties the kernel buffer size to the per-datagram buffer size, so this one bypasses it. Call methods on the event loop unless noted otherwise.
  */
 public interface DatagramPort {
   /**
-   * Datagrams read before others have their turn on the event loop, which may take 100 ms: beats
-   * must not wait for several turns behind whatever came before them.
+   * How many datagrams to read before yielding the event loop. Other work may then take 100 ms, so a backlog of beats must not need several turns.
    */
   int TURN = 1_024;
 
-  /** Takes what arrives, on the event loop. */
+  /**
+   * Callbacks for the socket, run on the event loop.
+   */
   interface Receiver {
     /**
-     * A datagram. While this runs, the port knows whom it {@link #answer answers}.
-     *
-     * @param data reused for the next one
-     * @param length at {@link PortOptions#datagramBytesMax} the rest may be is missing
+     * Handles a datagram. During this call, {@link #answer} replies to its sender.
+     * @param data a buffer that is reused for the next datagram
+     * @param length if equal to {@link PortOptions#datagramBytesMax}, the datagram may be truncated
      */
     void onDatagram(DatagramPort port, byte[] data, int length);
 
-    /** No more datagrams wait for now. */
+    /**
+     * Called at the end of a batch.
+     */
     void onBatchEnd();
 
-    /** So many were not sent: there was no room, or the kernel has no way to their address. */
+    /**
+     * Reports datagrams dropped because the send buffer was full or the address was unreachable.
+     */
     void onUnsent(int datagrams);
 
-    /** Something went wrong that never should, here or in this receiver; the socket stays open. */
+    /**
+     * Reports an unexpected error in the port or this receiver. The socket stays open.
+     */
     void onError(Throwable defect);
   }
 
-  /** True when several sockets of one port can share the load on this event loop. */
+  /**
+   * Returns true if this event loop's transport lets several sockets share a port.
+   */
   static boolean isShareable(Context context) {
     return loopOf(context) instanceof IoEventLoop loop && loop.isIoType(EpollIoHandler.class);
   }
 
-  /** Opens a socket, by the fastest way that this machine has. */
+  /**
+   * Opens a socket with the fastest available implementation.
+   */
   static Future<DatagramPort> open(Context context, PortOptions options, Receiver receiver) {
     EventLoop loop = loopOf(context);
     return isShareable(context) && SocketCalls.AVAILABLE
@@ -61,26 +68,31 @@ public interface DatagramPort {
   /** The port in use. */
   int port();
 
-  /** The file descriptor of the open socket, or -1 when that is not known; any thread. */
+  /**
+   * Returns the open socket's file descriptor, or -1 if unknown. Thread-safe.
+   */
   int descriptor();
 
-  /** Who sent the datagram that is being handled. */
+  /**
+   * Returns the sender of the current datagram.
+   */
   InetSocketAddress sender();
 
-  /** Answers the datagram that is being handled, at the end of the batch. */
+  /**
+   * Queues a reply to the current datagram. It is sent by the end of the batch.
+   */
   void answer(byte[] data);
 
   /** Sends a datagram of at most {@link PortOptions#datagramBytesMax} bytes. */
   void send(byte[] data, InetSocketAddress to);
 
   /**
-   * Asks the kernel to bring datagrams to the event loops that want them, where it can. Those that
-   * begin with a number other than 0 (four bytes, the highest first) go to the socket {@code
-   * (number & mask) % sockets} of those that share this port, in the order in which they were
-   * opened; all others go by their sender's address. Any thread.
+   * Asks the kernel, if supported, to steer datagrams among the sockets that share this port. A datagram that starts with a non-zero 32-bit big-endian number goes to socket {@code (number & mask) % sockets}, counted in opening order. Other datagrams are distributed by sender address. Thread-safe.
    */
   void steer(int mask, int sockets);
 
-  /** Closes the socket; any thread. */
+  /**
+   * Closes the socket. Thread-safe.
+   */
   Future<Void> close();
 }

@@ -7,19 +7,22 @@ import java.nio.ByteOrder;
 import java.util.Collection;
 
 /**
- * Datagrams that the kernel dropped because a socket's buffer was full. No program is told of them;
- * Linux (4.12 and later) keeps their number with the socket ({@code SO_MEMINFO}).
+ * Counts datagrams that the kernel silently dropped because a socket's buffer was full. Linux 4.12 and later exposes the count through {@code SO_MEMINFO}.
  */
 public final class KernelDrops {
   private static final int SOL_SOCKET = 1;
   private static final int SO_MEMINFO = 55;
 
-  /** {@code SK_MEMINFO_DROPS}: the last of nine numbers of 32 bits. */
+  /**
+   * The offset of {@code SK_MEMINFO_DROPS}, the last of nine 32-bit values.
+   */
   private static final int DROPS_AT = 8 * Integer.BYTES;
 
   private KernelDrops() {}
 
-  /** Those of some sockets since they were opened; any thread. */
+  /**
+   * Returns the total drops since the sockets were opened. Thread-safe.
+   */
   public static long of(Collection<? extends DatagramPort> sockets) {
     return sockets.stream().mapToLong(socket -> of(socket.descriptor())).sum();
   }
@@ -32,7 +35,7 @@ public final class KernelDrops {
         new Socket(descriptor).getRawOpt(SOL_SOCKET, SO_MEMINFO, told);
       }
     } catch (IOException e) {
-      // A socket that was just closed, or a system that does not tell: not known.
+      // The socket was just closed or the system lacks this option. Report 0.
     }
     return Integer.toUnsignedLong(told.getInt(DROPS_AT));
   }

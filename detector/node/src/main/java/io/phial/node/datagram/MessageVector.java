@@ -9,9 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Datagrams with their addresses as Linux takes and gives them on 64-bit machines: an array of
- * {@code struct mmsghdr}, laid out once ({@code recvmmsg(2)}, {@code recvmsg(2)}, {@code ip(7)},
- * {@code ipv6(7)}). Belongs to one thread.
+ * A preallocated array of {@code struct mmsghdr} that holds datagrams and their addresses in the 64-bit Linux layout ({@code recvmmsg(2)}, {@code recvmsg(2)}, {@code ip(7)}, {@code ipv6(7)}). Not thread-safe.
  */
 final class MessageVector {
   private static final int NO_SOCKET = -1;
@@ -25,7 +23,9 @@ final class MessageVector {
   private static final int PART = 16;
   private static final int PART_BYTES_AT = 8;
 
-  /** The longer of the two kinds of address is {@code sockaddr_in6}. */
+  /**
+   * The size of {@code sockaddr_in6}, the larger address type.
+   */
   private static final int NAME_BYTES = 28;
 
   private static final int NAME = 32;
@@ -40,7 +40,9 @@ final class MessageVector {
   private final int data;
   private int count;
 
-  /** Room for so many datagrams of up to so many bytes. */
+  /**
+   * Allocates space for {@code capacity} datagrams of up to {@code dataBytes} each.
+   */
   MessageVector(int capacity, int dataBytes) {
     this.capacity = capacity;
     this.dataBytes = dataBytes;
@@ -61,8 +63,7 @@ final class MessageVector {
   }
 
   /**
-   * True when the kernel takes these calls: it finds no socket then. A sandbox may refuse them for
-   * good, and whoever relied on them would be deaf.
+   * Returns true if both system calls are allowed, in which case they fail with EBADF for an invalid socket. A sandbox may block them, and the port would then receive nothing.
    */
   boolean isAllowed() {
     return receive(NO_SOCKET) < 0
@@ -84,13 +85,12 @@ final class MessageVector {
   }
 
   /**
-   * Fills this with what waits in a socket.
-   *
-   * @return datagrams, or -1 for {@link SocketCalls#lastError}
+   * Reads a batch from a socket.
+   * @return the number of datagrams, or -1 on error; see {@link SocketCalls#lastError}
    */
   int receive(int socket) {
     for (int i = 0; i < count; i++) {
-      // The kernel has put the length of the sender's address here.
+      // The kernel overwrote this with the length of the sender's address.
       memory.putInt(i * HEADER + NAME_BYTES_AT, NAME_BYTES);
     }
     int received =
@@ -106,7 +106,6 @@ final class MessageVector {
     return length;
   }
 
-  /** Who sent a datagram. */
   InetSocketAddress sender(int message) {
     int name = nameOf(message);
     int port = (memory.get(name + 2) & 0xff) << 8 | (memory.get(name + 3) & 0xff);
@@ -116,7 +115,7 @@ final class MessageVector {
     try {
       InetAddress found = InetAddress.getByAddress(host);
       if (found instanceof Inet6Address && found.isLinkLocalAddress()) {
-        // It is of no use without the interface by which it came.
+        // A link-local address is unusable without its interface.
         found = Inet6Address.getByAddress(null, host, memory.getInt(name + 24));
       }
       return new InetSocketAddress(found, port);
@@ -129,7 +128,9 @@ final class MessageVector {
     return count == capacity;
   }
 
-  /** Adds an answer to a datagram of another vector; there must be room. */
+  /**
+   * Adds a reply to a datagram in another vector. This vector must not be full.
+   */
   void addAnswer(MessageVector received, int message, byte[] answer) {
     int nameBytes = received.memory.getInt(message * HEADER + NAME_BYTES_AT);
     memory.put(nameOf(count), received.memory, received.nameOf(message), nameBytes);
@@ -139,7 +140,9 @@ final class MessageVector {
     count++;
   }
 
-  /** Hands all that was added to a socket, and is empty then. */
+  /**
+   * Sends all datagrams and clears the vector.
+   */
   void send(int socket, DatagramPort.Receiver told) {
     int done = 0;
     while (done < count) {
@@ -151,7 +154,7 @@ final class MessageVector {
         told.onUnsent(count - done);
         break;
       } else {
-        // The kernel refuses the first one: port 0, a firewall, no route. The others may do.
+        // The first datagram failed (port 0, a firewall or no route). Try the rest.
         told.onUnsent(1);
         done++;
       }

@@ -19,32 +19,34 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A socket that is read and written by the kernel's own calls for many datagrams, without an object
- * for any of them.
- *
- * <p>While much arrives, the kernel is not asked to wake the event loop for each bit of it: the
- * socket is looked at once in a millisecond, as network drivers do it. A thread that is woken costs
- * as much as some ten datagrams.
+ * A socket that uses batch system calls and allocates no objects per datagram. <p>Under load, it turns off readiness notifications and polls once per millisecond, as network drivers do. Waking a thread costs about as much as handling ten datagrams.
  */
 final class NativeDatagramPort implements DatagramPort {
   private static final int BATCH = 64;
 
-  /** Between two looks at a busy socket. */
+  /**
+   * The polling interval for a busy socket.
+   */
   private static final long REST_NANOS = 1_000_000L;
 
-  /** A socket is busy when so many datagrams came within a rest. */
+  /**
+   * Polling starts when this many datagrams arrive within one polling interval.
+   */
   private static final int BUSY = 32;
 
-  /** It is so no longer when fewer than these waited after a rest. */
+  /**
+   * Polling stops when a poll finds fewer datagrams than this.
+   */
   private static final int CALM = 8;
 
   /**
-   * A look that ends later than this after its time belongs to a loop with much else to do. That
-   * one does not sleep, so a rest saves nothing, and would put the next look behind all other work.
+   * A poll that finishes this late indicates a busy event loop. Such a loop never sleeps, so polling saves nothing and would queue the next read behind all other work.
    */
   private static final long LATE_NANOS = 2_000_000L;
 
-  /** For so long there is no rest then. */
+  /**
+   * How long polling stays off after a late poll.
+   */
   private static final long AWAKE_NANOS = 100_000_000L;
 
   private final IoEventLoop loop;
@@ -126,11 +128,13 @@ final class NativeDatagramPort implements DatagramPort {
     try {
       socket.close();
     } catch (IOException e) {
-      // The descriptor is gone all the same: close(2).
+      // The descriptor is released even on error; see close(2).
     }
   }
 
-  /** What the event loop knows of this. */
+  /**
+   * Connects this socket to the event loop.
+   */
   private final class Handle implements EpollIoHandle {
     @Override
     public FileDescriptor fd() {
@@ -170,7 +174,7 @@ final class NativeDatagramPort implements DatagramPort {
         receiver.onError(new IOException("recvmmsg: errno " + error));
       }
     } catch (Throwable e) {
-      // A defect on our side must not end the event loop, nor leave the socket unread.
+      // A bug in the node must not stop the event loop or leave the socket unread.
       receiver.onError(e);
     } finally {
       endBatch(total);
@@ -200,7 +204,7 @@ final class NativeDatagramPort implements DatagramPort {
       registration.submit(busy ? EpollIoOps.EPOLLERR : EpollIoOps.EPOLLIN);
     }
     if (busy) {
-      // More than one turn waits: others have theirs, then it goes on.
+      // If there is a backlog, yield to other work and then continue without a pause.
       long nanos = total < TURN ? REST_NANOS : 1;
       lookNanos = now + nanos;
       var unused = loop.schedule(this::read, nanos, TimeUnit.NANOSECONDS);
@@ -257,7 +261,7 @@ final class NativeDatagramPort implements DatagramPort {
     try {
       ReusePortSteering.attach(socket, mask, sockets);
     } catch (IOException | ChannelException e) {
-      // Not allowed here: every loop passes on what is not its own.
+      // Steering is unavailable. Each event loop forwards beats for other shards instead.
     }
   }
 

@@ -19,7 +19,9 @@ import io.vertx.core.Promise;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
-/** A socket by way of Netty's channels, for machines without {@link SocketCalls}. */
+/**
+ * A socket based on Netty channels, for machines without {@link SocketCalls}.
+ */
 final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements DatagramPort {
   private static final int BATCH = 64;
   private static final InetSocketAddress NOBODY = new InetSocketAddress(0);
@@ -38,8 +40,7 @@ final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements Da
 
   /**
    * Opens a socket.
-   *
-   * @param epoll true when the event loop is one of Linux's epoll
+   * @param epoll true if the event loop uses Linux epoll
    */
   static Future<DatagramPort> open(
       EventLoop loop, boolean epoll, PortOptions options, Receiver receiver) {
@@ -105,7 +106,7 @@ final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements Da
     }
     ByteBuf bytes = channel.alloc().directBuffer(data.length).writeBytes(data);
     DatagramPacket packet = new DatagramPacket(bytes, to);
-    // A failure comes to exceptionCaught; a promise for each answer would be garbage.
+    // Failures go to exceptionCaught, which avoids allocating a promise per reply.
     var unused =
         reading
             ? channel.write(packet, channel.voidPromise())
@@ -114,7 +115,7 @@ final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements Da
 
   @Override
   public void steer(int mask, int sockets) {
-    // Every loop passes on what is not its own.
+    // Not supported. Each event loop forwards beats for other shards instead.
   }
 
   @Override
@@ -149,7 +150,7 @@ final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements Da
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (cause instanceof IOException) {
-      // Reading does not fail on a socket without a peer: this one was sent to where no way leads.
+      // Reads do not fail on an unconnected socket, so this was a send to an unreachable address.
       receiver.onUnsent(1);
     } else {
       receiver.onError(cause);

@@ -8,9 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * A program for the kernel that says which of several sockets of one port gets a datagram ({@code
- * SO_ATTACH_REUSEPORT_CBPF} in {@code socket(7)}; McCanne and Jacobson 1993 for the machine that
- * runs it). Without it the kernel chooses by the sender's address.
+ * A classic BPF program that selects which of a port's sockets receives a datagram ({@code SO_ATTACH_REUSEPORT_CBPF} in {@code socket(7)}; McCanne and Jacobson 1993). Without it, the kernel selects by sender address.
  */
 final class ReusePortSteering {
   private static final int SOL_SOCKET = 1;
@@ -23,7 +21,9 @@ final class ReusePortSteering {
   private static final int RETURN_IT = 0x16;
   private static final int RETURN = 0x06;
 
-  /** No socket has this number: the kernel chooses. */
+  /**
+   * An invalid socket index, which leaves the choice to the kernel.
+   */
   private static final int NONE = -1;
 
   private static final int INSTRUCTIONS = 6;
@@ -46,7 +46,7 @@ final class ReusePortSteering {
     try {
       socket.setRawOpt(SOL_SOCKET, ATTACH, option);
     } finally {
-      // The option holds its address only.
+      // The option holds only the program's address, so keep the buffer reachable.
       Reference.reachabilityFence(program);
     }
   }
@@ -55,7 +55,9 @@ final class ReusePortSteering {
     return ByteBuffer.allocateDirect(bytes).order(ByteOrder.nativeOrder());
   }
 
-  /** Adds one; {@code skipped} instructions are passed over when a comparison holds. */
+  /**
+   * Appends an instruction. A true comparison jumps over {@code skipped} instructions.
+   */
   private static void instruction(ByteBuffer program, int code, int skipped, int operand) {
     program.putShort((short) code).put((byte) skipped).put((byte) 0).putInt(operand);
   }

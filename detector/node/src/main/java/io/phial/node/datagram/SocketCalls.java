@@ -6,15 +6,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Two calls of Linux that no Java library offers as they are: many datagrams at once, to and from
- * memory that is laid out once. Netty makes some ten calls back into Java for each datagram that
- * {@code recvmmsg} brings, which costs more than the datagram.
+ * Direct bindings for the two Linux system calls that transfer batches of datagrams using preallocated memory. Netty's {@code recvmmsg} calls back into Java about ten times per datagram, which costs more than the datagram itself.
  */
 final class SocketCalls {
   /** {@code MSG_DONTWAIT}. */
   static final int DONT_WAIT = 0x40;
 
-  /** {@code EAGAIN}: nothing is there, or there is no room. */
+  /**
+   * {@code EAGAIN}: there is nothing to read, or the send buffer is full.
+   */
   static final int AGAIN = 11;
 
   /** {@code EBADF}: there is no such socket. */
@@ -22,26 +22,28 @@ final class SocketCalls {
 
   private static final Logger LOG = LoggerFactory.getLogger(SocketCalls.class);
 
-  /** False on other systems, and where the library that makes the calls does not load. */
+  /**
+   * False on unsupported systems and when JNA fails to load.
+   */
   static final boolean AVAILABLE = load();
 
   private SocketCalls() {}
 
   private static boolean load() {
-    // Its own place would be the home directory, where nothing may be written, or nothing run.
+    // JNA defaults to the home directory, which may be read-only or mounted noexec.
     String temporary =
         System.getProperty("io.netty.native.workdir", System.getProperty("java.io.tmpdir"));
     preset("jna.tmpdir", temporary);
-    // No library is looked for by its name: else a program is started to list them all.
+    // No library is loaded by name, so keep JNA from starting a process to list them.
     preset("jna.platform.library.path", "");
     try {
       Native.register(SocketCalls.class, NativeLibrary.getProcess());
       if (Native.POINTER_SIZE == Long.BYTES && new MessageVector(1, 1).isAllowed()) {
         return true;
       }
-      LOG.info("datagrams are read by way of Netty, for recvmmsg cannot be used here");
+      LOG.info("recvmmsg is unavailable, reading datagrams with Netty");
     } catch (RuntimeException | Error e) {
-      LOG.info("datagrams are read by way of Netty, for JNA does not load: {}", e.toString());
+      LOG.info("JNA failed to load, reading datagrams with Netty: {}", e.toString());
     }
     return false;
   }
@@ -52,7 +54,9 @@ final class SocketCalls {
     }
   }
 
-  /** See {@code recvmmsg(2)}; addresses are numbers. Returns -1 for {@link #lastError}. */
+  /**
+   * See {@code recvmmsg(2)}. Pointers are passed as longs. Returns -1 on error; see {@link #lastError}.
+   */
   static native int recvmmsg(int socket, long messages, int count, int flags, long timeout);
 
   /** See {@code sendmmsg(2)}. */

@@ -10,8 +10,7 @@ import java.io.UncheckedIOException;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * One JSON object a line: at, level, logger, thread, message, then the keys of the event, then
- * stack when there is one.
+ * Formats each event as one line of JSON. The fields are at, level, logger, thread, message, the event's own keys, and stack if there is a stack trace.
  */
 final class JsonLine implements LineFormat {
   private final JsonFactory factory = new JsonFactory();

@@ -5,9 +5,13 @@ import java.util.List;
 import java.util.Objects;
 import org.slf4j.event.KeyValuePair;
 
-/** How an event looks as text. */
+/**
+ * Formats log events.
+ */
 interface LineFormat {
-  /** The text with its line end. */
+  /**
+   * Returns the formatted event, including the trailing newline.
+   */
   String of(ILoggingEvent event);
 
   /** The part of a logger's name after its last dot. */

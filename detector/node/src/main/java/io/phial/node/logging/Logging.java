@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sets logging up for a process. Lines go to one stream, which is stderr: stdout belongs to data.
+ * Configures logging for the process. Logs go to stderr, because stdout is reserved for data.
  */
 public final class Logging implements AutoCloseable {
   private static final String OWN = "io.phial";
@@ -28,10 +28,9 @@ public final class Logging implements AutoCloseable {
   }
 
   /**
-   * Replaces whatever was set up before.
-   *
+   * Replaces the current logging configuration.
    * @param settings format and levels
-   * @param out where lines go; not closed
+   * @param out the destination, which this class never closes
    */
   public static Logging configure(NodeConfig.Log settings, OutputStream out) {
     // Hazelcast would log to java.util.logging.
@@ -50,30 +49,35 @@ public final class Logging implements AutoCloseable {
     root.setLevel(level(settings.librariesLevel()));
     root.addAppender(appender);
     if (settings.librariesLevel() == LogLevel.WARN) {
-      // At WARN Hazelcast tells each lost or strange connection with a stack trace: whoever can
-      // reach its port could fill the
-      // log, and every death of a node does.
+      // At WARN, Hazelcast logs a stack trace for every lost or invalid connection. A dying node,
+      // or anyone who can reach the port, would flood the log.
       context.getLogger(HAZELCAST).setLevel(Level.ERROR);
-      // Vert.x tells as an error what a stranger sends wrong before anybody can handle it.
+      // Vert.x logs malformed input as an error if it arrives before a handler is set.
       context.getLogger(CONNECTIONS).setLevel(Level.OFF);
     }
-    // It tells Hazelcast's name of the cluster at INFO, by which anybody could join.
+    // At INFO, this logger prints the Hazelcast cluster name, which would let anyone join.
     context.getLogger(HAZELCAST_SYSTEM).setLevel(Level.WARN);
     context.getLogger(OWN).setLevel(level(settings.level()));
     return new Logging(appender);
   }
 
-  /** Waits until every line so far is written, at most a second. */
+  /**
+   * Waits up to one second for queued lines to be written.
+   */
   public void flush() {
     appender.flush(FLUSH_MAX);
   }
 
-  /** Lines that were lost because they came faster than they could be written. */
+  /**
+   * Returns the number of lines dropped because the queue was full.
+   */
   public long droppedLines() {
     return appender.dropped();
   }
 
-  /** Writes what is left, at most for a second, and stops. */
+  /**
+   * Flushes for up to one second, then stops logging.
+   */
   @Override
   public void close() {
     flush();

@@ -15,9 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Hands lines to a thread that writes them, because stderr may be a full pipe and an event loop
- * must not wait for it. At most {@value #LINES_MAX} lines wait; beyond that new ones are dropped
- * and counted, and the count is written as a line of its own as soon as there is room.
+ * Writes log lines on a background thread, so that a full stderr pipe cannot block an event loop. The queue holds {@value #LINES_MAX} lines. Further lines are dropped, and their count is logged once the queue has drained.
  */
 final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   static final int LINES_MAX = 8192;
@@ -64,7 +62,9 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     return dropped.get();
   }
 
-  /** Waits until what was accepted before this call is written; bounded. */
+  /**
+   * Waits until all previously queued lines are written or the timeout expires.
+   */
   void flush(Duration max) {
     long end = System.nanoTime() + max.toNanos();
     long target = accepted.get();
@@ -88,7 +88,7 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         written.incrementAndGet();
       }
     } catch (InterruptedException e) {
-      // Stopped: whoever wanted the rest has flushed.
+      // Stopped. Callers that need the remaining lines flush first.
     } catch (IOException e) {
       addError("log lines cannot be written", e);
     }
@@ -108,7 +108,9 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     }
   }
 
-  /** A line that cannot be made must not end the thread that writes the others. */
+  /**
+   * Formats an event. A formatting error must not kill the writer thread.
+   */
   private String text(ILoggingEvent event) {
     try {
       return line.of(event);

@@ -7,8 +7,7 @@ import java.time.format.DateTimeFormatter;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * One line for people: {@code time LEVEL logger message key=value…}. A stack trace follows on lines
- * of its own. Control characters are escaped, so that no client can forge a line by its name.
+ * The human-readable format: {@code time LEVEL logger message key=value…}. A stack trace follows on separate lines. Control characters are escaped, so that a client cannot forge log lines through its name.
  */
 final class TextLine implements LineFormat {
   static final DateTimeFormatter TIME =
@@ -32,7 +31,9 @@ final class TextLine implements LineFormat {
     return line.toString();
   }
 
-  /** Quoted when it would not be one word otherwise. */
+  /**
+   * Appends a value, quoting it unless it is a single word.
+   */
   private static void value(String text, StringBuilder line) {
     boolean isWord = !text.isEmpty() && text.chars().allMatch(c -> c > ' ' && c != '"' && c != '=');
     if (isWord) {

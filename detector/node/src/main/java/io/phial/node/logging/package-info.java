@@ -1,6 +1,5 @@
 /**
- * Log lines: one format for people, one for collectors, always to stderr. Imports nothing of Phial
- * but its settings.
+ * Logs to stderr as text or JSON. Depends only on Phial's settings.
  */
 @org.jspecify.annotations.NullMarked
 package io.phial.node.logging;

@@ -5,14 +5,14 @@ import io.netty.channel.ChannelOption;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 
-/** Ends connections. For the event loop of the connection. */
+/**
+ * Closes connections. Call on the connection's event loop.
+ */
 public final class ConnectionCloser {
   private ConnectionCloser() {}
 
   /**
-   * Closes an HTTP connection after the answer to this request, so that the rest of its body need
-   * not be read. Call it before the answer is sent. HTTP/2 ends a request without its connection
-   * and forbids the header (RFC 9113, section 8.2.2): clients refuse an answer that has it.
+   * Closes an HTTP/1 connection after the response, to avoid reading the rest of the request body. Call before sending the response. Does nothing for HTTP/2, which ends requests individually and forbids the Connection header (RFC 9113, section 8.2.2).
    */
   public static void afterAnswer(HttpServerRequest request) {
     if (request.version() != HttpVersion.HTTP_2) {
@@ -21,14 +21,12 @@ public final class ConnectionCloser {
   }
 
   /**
-   * Ends a connection at once; what was not read is lost. For connections whose other side may have
-   * stopped to read: an orderly end waits until it has read what was sent before, which may be
-   * never.
+   * Resets a connection, discarding unsent data. Use this if the peer may have stopped reading, because a graceful close could then wait forever.
    */
   public static void reset(Channel connection) {
     if (connection.isOpen()) {
       connection.config().setOption(ChannelOption.SO_LINGER, 0);
-      // Past all handlers: those of TLS and WebSocket would say goodbye first, and wait.
+      // Bypass the TLS and WebSocket handlers, which would send a close message and wait.
       var unused = connection.pipeline().firstContext().close();
     }
   }

@@ -7,10 +7,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The connections of one HTTP port, bounded, with room for newcomers at any time: beyond the bound
- * the one that has asked for nothing for the longest time is closed. So idle connections never keep
- * a health probe out. Those with a long call are held and stay; they never take all the room.
- * Belongs to the port's event loop.
+ * Limits the connections of one HTTP port by closing the one that has been idle longest. Idle connections therefore never lock out a health probe. Connections with a long-running call are held, which exempts them from eviction, but they cannot use the whole limit. Confined to the port's event loop.
  */
 public final class ConnectionLimit {
   private final int connectionsMax;
@@ -19,8 +16,7 @@ public final class ConnectionLimit {
   private final Map<HttpConnection, Integer> held = new HashMap<>();
 
   /**
-   * Begins empty.
-   *
+   * Creates a limit with no connections.
    * @param connectionsMax 1 or more; three quarters of them can be held
    */
   public ConnectionLimit(int connectionsMax) {
@@ -29,9 +25,8 @@ public final class ConnectionLimit {
   }
 
   /**
-   * Takes a connection in.
-   *
-   * @return true when another one was closed for it
+   * Adds a connection.
+   * @return true if another connection was evicted
    */
   public boolean opened(HttpConnection connection) {
     idle.add(connection);
@@ -40,12 +35,14 @@ public final class ConnectionLimit {
     }
     HttpConnection longest = idle.iterator().next();
     idle.remove(longest);
-    // Whether the close succeeds or it was closed already: it is gone.
+    // Ignore failures: the connection is gone either way.
     longest.close().otherwiseEmpty();
     return true;
   }
 
-  /** A connection asks for something. */
+  /**
+   * Marks a connection as recently used.
+   */
   public void asked(HttpConnection connection) {
     if (idle.remove(connection)) {
       idle.add(connection);
@@ -53,9 +50,8 @@ public final class ConnectionLimit {
   }
 
   /**
-   * A long call begins.
-   *
-   * @return false when too many connections have one
+   * Protects a connection from eviction during a long-running call.
+   * @return false if too many connections are already held
    */
   public boolean hold(HttpConnection connection) {
     if (!held.containsKey(connection) && held.size() >= heldMax) {
@@ -66,7 +62,9 @@ public final class ConnectionLimit {
     return true;
   }
 
-  /** A long call is over. */
+  /**
+   * Releases the hold of one call.
+   */
   public void release(HttpConnection connection) {
     Integer calls = held.get(connection);
     if (calls != null && calls > 1) {
@@ -77,13 +75,17 @@ public final class ConnectionLimit {
     }
   }
 
-  /** A connection is closed. */
+  /**
+   * Removes a closed connection.
+   */
   public void closed(HttpConnection connection) {
     idle.remove(connection);
     held.remove(connection);
   }
 
-  /** The connections with a long call. */
+  /**
+   * Returns the connections with a long-running call.
+   */
   public Set<HttpConnection> held() {
     return Set.copyOf(held.keySet());
   }

@@ -9,18 +9,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Event loops for those whose clients must not wait for each other. Whoever is started by a
- * callback and takes the current context shares the loop with all others that are started there.
+ * Gives components separate event loops, so that they do not delay each other. Components started from the same callback would otherwise share its context.
  */
 public final class DedicatedEventLoop {
   private DedicatedEventLoop() {}
 
-  /** A context on the next event loop; while there are as many as users, nobody else has it. */
+  /**
+   * Creates a context on the next event loop. The loop is exclusive if the pool has one for each user.
+   */
   public static Context of(Vertx vertx) {
     return ((VertxInternal) vertx).createEventLoopContext();
   }
 
-  /** Runs an asynchronous step on a context; the future ends as the step's does. Any thread. */
+  /**
+   * Runs an asynchronous step on a context and returns its result. Thread-safe.
+   */
   public static <T> Future<T> call(Context context, Supplier<Future<T>> step) {
     Promise<T> done = Promise.promise();
     context.runOnContext(unused -> step.get().onComplete(done));
@@ -28,7 +31,7 @@ public final class DedicatedEventLoop {
   }
 
   /**
-   * As {@link #call}, but succeeds at once when there is no context because nothing was started.
+   * Like {@link #call}, but succeeds immediately if the context is null.
    */
   public static Future<Void> callIfStarted(@Nullable Context context, Supplier<Future<Void>> step) {
     return context == null ? Future.succeededFuture() : call(context, step);

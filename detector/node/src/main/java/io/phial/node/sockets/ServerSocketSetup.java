@@ -13,11 +13,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all ports for clients' connections have in common. Thread-safe.
- *
- * <p>Keep alive and user timeout (RFC 5482; Linux {@code tcp(7)}) only reap connections whose other
- * side is gone: a kernel that answers says nothing about the program above it, so they are no
- * beats.
+ * Socket options shared by all ports that accept client connections. Thread-safe. <p>TCP keep-alive and user timeout (RFC 5482; Linux {@code tcp(7)}) only clean up connections to dead peers. Keep-alive replies are not beats, because the kernel replies even if the program hangs.
  */
 public final class ServerSocketSetup {
   private static final long HANDSHAKE_MILLIS = 10_000;
@@ -29,27 +25,31 @@ public final class ServerSocketSetup {
     this.tls = tls;
   }
 
-  /** As configured. */
+  /**
+   * Creates a setup from the settings.
+   */
   public static ServerSocketSetup of(
       Vertx vertx, ClientProtocolSettings.Sockets config, MeterRegistry meters) {
     boolean encrypted = !config.tlsCert().isEmpty() && !config.tlsKey().isEmpty();
     return new ServerSocketSetup(encrypted ? new TlsFiles(vertx, config, meters) : null);
   }
 
-  /** Without TLS. */
+  /**
+   * Creates a setup without TLS.
+   */
   public static ServerSocketSetup plain() {
     return new ServerSocketSetup(null);
   }
 
-  /** A connection that has not said by then whose it is, is closed; in nanoseconds. */
+  /**
+   * Returns how long a new connection has to identify its client, in nanoseconds.
+   */
   public long handshakeNanosMax() {
     return HANDSHAKE_MILLIS * 1_000_000;
   }
 
   /**
-   * Sets the options of a port; the kernel's ones take effect where the transport has them (Linux
-   * epoll).
-   *
+   * Sets a port's socket options. The kernel timeouts need transport support (Linux epoll).
    * @return the options given
    */
   public <T extends NetServerOptions> T plain(T options) {
@@ -62,11 +62,8 @@ public final class ServerSocketSetup {
   }
 
   /**
-   * Fits the kernel's times to the profile of a connection's client, which is known only when the
-   * client has said who it is; with the native transport, elsewhere they stay. For the event loop
-   * of the connection.
-   *
-   * @param longestNanos the longest interval of the profile; 0 when it has none
+   * Adjusts the TCP timeouts to the client's profile once the client has identified itself. Has no effect without the native transport. Call on the connection's event loop.
+   * @param longestNanos the profile's longest interval, or 0 without a profile
    */
   public void suit(Channel connection, long longestNanos) {
     if (longestNanos == 0 || !(connection instanceof EpollSocketChannel open) || !open.isOpen()) {
@@ -79,8 +76,7 @@ public final class ServerSocketSetup {
   }
 
   /**
-   * As {@link #plain(NetServerOptions)}, inside TLS.
-   *
+   * Like {@link #plain(NetServerOptions)}, but with TLS.
    * @throws IllegalStateException when no certificate is configured
    */
   public <T extends NetServerOptions> T secure(T options) {
@@ -91,9 +87,8 @@ public final class ServerSocketSetup {
   }
 
   /**
-   * Has a listening server take over renewed certificates.
-   *
-   * @param server gets each new one
+   * Subscribes a listening server to certificate renewals.
+   * @param server receives each new certificate
    */
   public void follow(Function<ServerSSLOptions, Future<Boolean>> server) {
     requireTls().follow(server);

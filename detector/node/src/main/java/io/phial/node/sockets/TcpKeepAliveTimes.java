@@ -1,22 +1,25 @@
 package io.phial.node.sockets;
 
 /**
- * When the kernel gives up a connection whose client has a profile. An idle one is probed after the
- * longest interval of the profile, so a client that beats in time never is: a probe wakes a
- * sleeping device. The other times keep their proportion to that.
- *
- * @param idleSeconds before the first probe
- * @param intervalSeconds between probes
- * @param userTimeoutMillis for data that is not acknowledged
+ * The TCP timeouts for a client with a profile. Probes wake sleeping devices, so they start only after the profile's longest interval, and a punctual client never gets one. The other timeouts scale in proportion.
+ * @param idleSeconds idle time before the first probe
+ * @param intervalSeconds time between probes
+ * @param userTimeoutMillis timeout for unacknowledged data
  */
 record TcpKeepAliveTimes(int idleSeconds, int intervalSeconds, int userTimeoutMillis) {
-  /** What heals within a minute costs nobody a connection, however short the intervals. */
+  /**
+   * Lets connections survive an outage of up to a minute, however short their interval.
+   */
   static final int IDLE_SECONDS_MIN = 60;
 
-  /** Any longer, and dead connections hold their places for too long. */
+  /**
+   * Limits how long dead connections count against the connection limit.
+   */
   static final int IDLE_SECONDS_MAX = 7_200;
 
-  /** Until the client's profile is known. */
+  /**
+   * The timeouts that apply until the client's profile is known.
+   */
   static final TcpKeepAliveTimes INITIAL = new TcpKeepAliveTimes(300, 30, 420_000);
 
   /** Scales the initial times to the longest interval of a profile. */

@@ -15,9 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate and key of this node's encrypted ports. The files are read again now and then, so
- * that a renewed certificate serves the connections that come after; those that stand keep theirs.
- * Files that cannot be used change nothing, are told once and counted. Thread-safe.
+ * The certificate and key for this node's TLS ports. The files are reloaded periodically, and a renewed certificate applies to new connections only. Invalid files are ignored, logged once and counted. Thread-safe.
  */
 final class TlsFiles {
   private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
@@ -30,11 +28,13 @@ final class TlsFiles {
   private final Counter changed;
   private final Counter failed;
 
-  // Below: one round of reading at a time touches them, each after the one before.
+  // Only reloads access the fields below, and reloads never overlap.
   private Pair used = new Pair(Buffer.buffer(), Buffer.buffer());
   private String trouble = "";
 
-  /** Both files at one moment. */
+  /**
+   * The contents of both files.
+   */
   private record Pair(Buffer cert, Buffer key) {}
 
   TlsFiles(Vertx vertx, ClientProtocolSettings.Sockets config, MeterRegistry meters) {
@@ -51,12 +51,16 @@ final class TlsFiles {
         .register(meters);
   }
 
-  /** Where a new server finds its certificate. */
+  /**
+   * Returns the certificate and key paths for a new server.
+   */
   PemKeyCertOptions paths() {
     return new PemKeyCertOptions().setCertPath(config.tlsCert()).setKeyPath(config.tlsKey());
   }
 
-  /** A server that wants to hear of renewals; the first one starts the reading. */
+  /**
+   * Subscribes a server to renewals. The first subscription starts the reload timer.
+   */
   void follow(Function<ServerSSLOptions, Future<Boolean>> server) {
     boolean first = servers.isEmpty();
     servers.add(server);
@@ -111,13 +115,13 @@ final class TlsFiles {
     return null;
   }
 
-  // The message tells what is wrong with a file, never what is in it.
+  // The message describes the problem but never includes file contents.
   private void keep(Throwable cause) {
     failed.increment();
     String now = String.valueOf(cause.getMessage());
     if (!now.equals(trouble)) {
       trouble = now;
-      LOG.warn("tls files cannot be used, the ones in use stay: {}", now);
+      LOG.warn("cannot reload the tls files, keeping the current certificate: {}", now);
     }
   }
 }

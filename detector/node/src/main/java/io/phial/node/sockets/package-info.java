@@ -1,3 +1,5 @@
-/** How connections of clients are listened for: the kernel's options, TLS, and their end. */
+/**
+ * Socket options, TLS, limits and closing for client connections.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.node.sockets;

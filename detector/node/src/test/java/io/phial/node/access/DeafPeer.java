@@ -4,16 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 
-/** A peer that asks for ever and never reads an answer, until its connection is ended. */
+/**
+ * A peer that keeps sending requests and never reads, until its connection is closed.
+ */
 public final class DeafPeer {
   private static final long JOIN_MILLIS = 20_000;
 
   private final Thread writer;
 
-  /** What writes some questions to the connection. */
+  /**
+   * Writes requests to the connection.
+   */
   @FunctionalInterface
   public interface Questions {
-    /** Writes them; fails when the connection has ended. */
+    /**
+     * Writes some requests. Fails once the connection is closed.
+     */
     void send() throws IOException;
   }
 
@@ -23,7 +29,9 @@ public final class DeafPeer {
     writer.start();
   }
 
-  /** Begins to ask, on a thread of its own. */
+  /**
+   * Starts sending on a new thread.
+   */
   public static DeafPeer asking(Questions questions) {
     return new DeafPeer(questions);
   }
@@ -34,11 +42,13 @@ public final class DeafPeer {
         questions.send();
       }
     } catch (IOException e) {
-      // Reset, as it should be.
+      // The expected reset.
     }
   }
 
-  /** Waits until its connection is ended; fails when it still stands after 20 s. */
+  /**
+   * Waits for the connection to close. Fails after 20 s.
+   */
   public void awaitEnd() throws InterruptedException {
     writer.join(JOIN_MILLIS);
     assertThat(writer.isAlive()).as("the connection stands").isFalse();

@@ -8,7 +8,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/** A cluster of one map; every change of it is a change of a verdict. */
+/**
+ * A status feed backed by a map. Every update is a verdict change.
+ */
 public final class FakeFeed implements StatusFeed {
   private final TreeMap<String, Status> present = new TreeMap<>();
   private final List<Status> changes = new ArrayList<>();
@@ -17,10 +19,14 @@ public final class FakeFeed implements StatusFeed {
   private boolean isPartial;
   private int asked;
 
-  /** May clients be sent to this node? */
+  /**
+   * Whether the node reports that it is ready.
+   */
   public volatile boolean isReady = true;
 
-  /** A verdict is given. */
+  /**
+   * Sets a client's verdict.
+   */
   public void set(String id, String verdict) {
     synchronized (this) {
       Status status = new Status(id, verdict, 1, 0, "set");
@@ -30,17 +36,23 @@ public final class FakeFeed implements StatusFeed {
     listeners.forEach(Runnable::run);
   }
 
-  /** Whoever has not read so far misses everything until now. */
+  /**
+   * Discards all changes, so that lagging readers miss them.
+   */
   public synchronized void forget() {
     forgotten = changes.size();
   }
 
-  /** Some nodes do not answer: only changes tell of clients, until all do. */
+  /**
+   * Simulates unresponsive nodes. Clients then appear only in changes, not in queries.
+   */
   public synchronized void partial(boolean value) {
     isPartial = value;
   }
 
-  /** How often anything was asked. */
+  /**
+   * Returns the number of queries so far.
+   */
   public synchronized int asked() {
     return asked;
   }

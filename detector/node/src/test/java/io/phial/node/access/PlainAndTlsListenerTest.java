@@ -48,7 +48,7 @@ class PlainAndTlsListenerTest {
 
   @Test
   void shouldStayOnItsLoop() throws Exception {
-    // The port inside TLS is opened by who hears of the plain one, and belongs to the same loop.
+    // The plain port's callback opens the TLS port, which must use the same event loop.
     Context after =
         Await.completed(
             onLoop(

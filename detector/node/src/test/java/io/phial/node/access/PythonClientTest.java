@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Python client printed in docs/reference/protocol.md runs as it stands there. */
+/**
+ * Runs the Python client from docs/reference/protocol.md unmodified.
+ */
 @Timeout(60)
 class PythonClientTest {
   @TempDir Path directory;

@@ -11,7 +11,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A desk that notes everything and judges nobody. */
+/**
+ * A sink that records all calls and produces no verdicts.
+ */
 public final class RecordingSink implements BeatSink {
   public final List<String> calls = new CopyOnWriteArrayList<>();
   public final List<ClientSpec> specs = new CopyOnWriteArrayList<>();
@@ -31,10 +33,14 @@ public final class RecordingSink implements BeatSink {
 
   private final AtomicInteger sessions = new AtomicInteger();
 
-  /** The interval that clients are told which can be told one, or 0. */
+  /**
+   * The interval to assign to clients that accept one, or 0.
+   */
   public volatile long chosenNanos;
 
-  /** When the first beat of each client is due, or -1 for a whole interval after it came. */
+  /**
+   * The delay before each client's first beat, or -1 for a full interval.
+   */
   public volatile int phaseMillis = -1;
 
   @Override

@@ -17,7 +17,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** Whatever text comes from outside is understood or refused in the documented way. */
+/**
+ * Checks that untrusted text is either parsed or rejected as documented.
+ */
 class TextDecodersPropertyTest {
   private static final Set<String> KEYS =
       Set.of("id", "interval", "incarnation", "count", "profile", "mode", "nat");

@@ -14,7 +14,9 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** The API over a real server on a free port of the loopback. */
+/**
+ * Runs the API on a free loopback port.
+ */
 public final class ApiFixture implements AutoCloseable {
   static final NodeConfig.Http SETTINGS =
       new NodeConfig.Http(
@@ -42,7 +44,9 @@ public final class ApiFixture implements AutoCloseable {
     this(settings, true);
   }
 
-  /** With a log that the node may still have to read: then the test says when it is loaded. */
+  /**
+   * If {@code isLoaded} is false, the test decides when the log finishes loading.
+   */
   ApiFixture(NodeConfig.Http settings, boolean isLoaded) {
     if (isLoaded) {
       journal.caughtUp(0);

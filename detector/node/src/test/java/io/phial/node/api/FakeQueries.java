@@ -16,7 +16,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** A puppet of a node: two nodes and as many clients as a test wants, made from core's records. */
+/**
+ * Fake query results with two nodes and any number of clients, built from core records.
+ */
 final class FakeQueries implements NodeQueries {
   final TreeMap<String, ClientRow> clients = new TreeMap<>();
   final List<ClientsQuery> asked = new ArrayList<>();

@@ -279,7 +279,7 @@ class HttpApiTest {
       send(bytes);
     }
     assertThat(api.get("/v1/nodes").statusCode()).isEqualTo(200);
-    // Bytes that end before a line does are no request and no fault either.
+    // An incomplete line counts neither as a request nor as an error.
     assertThat(api.counter("phial.http.invalid")).isPositive();
   }
 

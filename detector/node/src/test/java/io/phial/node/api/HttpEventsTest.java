@@ -105,7 +105,9 @@ class HttpEventsTest {
     }
   }
 
-  /** A browser that is refused once never asks again. */
+  /**
+   * A browser never retries a rejected request.
+   */
   @Test
   void shouldHoldStreamsOpenUntilTheLogIsRead() throws Exception {
     try (ApiFixture starting = new ApiFixture(ApiFixture.SETTINGS, false)) {
@@ -202,14 +204,14 @@ class HttpEventsTest {
       until(() -> api.gauge("phial.http.event.readers") == 1);
       try (BufferedReader quick = lines(open(""))) {
         next(quick, "retry");
-        // Far more than sockets, write queue and ring hold together; in steps that the quick one
-        // keeps up with.
+        // Overflow the sockets, write queue and ring, in steps that the fast reader can keep up
+        // with.
         for (int i = 0; i < 200_000; i++) {
           api.append(EventJournalTest.event(i));
           if (i % 100 == 99) {
             String last = "\"at\":" + i + ",";
             while (!next(quick, "data: ").contains(last)) {
-              // Reads on.
+              // Keep reading.
             }
           }
         }
@@ -218,9 +220,9 @@ class HttpEventsTest {
           new BufferedReader(new InputStreamReader(slow.getInputStream(), StandardCharsets.UTF_8));
       next(lines, "event: missed");
       assertThat(next(lines, "data: ")).matches("data: \\{\"missed\":[1-9][0-9]*}");
-      // After the gap the newest are still to come, in order.
+      // The newest events follow the gap, in order.
       while (!next(lines, "data: ").contains("\"at\":199999,")) {
-        // Reads on.
+        // Keep reading.
       }
     }
     until(() -> api.gauge("phial.http.event.readers") == 0);
@@ -234,7 +236,7 @@ class HttpEventsTest {
 
     assertThat(third.statusCode()).isEqualTo(503);
     assertThat(third.body())
-        .isEqualTo("{\"error\":\"event readers must be at most 2, try again later\"}");
+        .isEqualTo("{\"error\":\"too many event readers (limit 2), try again later\"}");
     first.body().close();
     second.body().close();
     until(() -> api.gauge("phial.http.event.readers") == 0);
@@ -254,7 +256,7 @@ class HttpEventsTest {
         line = lines.readLine();
       } while (line != null);
     } catch (IOException e) {
-      // A reset is an end as well.
+      // A reset also counts as closed.
     }
     assertThat(api.gauge("phial.http.event.readers")).isZero();
   }

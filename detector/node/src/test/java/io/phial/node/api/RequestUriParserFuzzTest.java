@@ -9,7 +9,9 @@ import java.util.Set;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Paths and queries of the API are understood, or refused with what is wrong. */
+/**
+ * Checks that API paths and queries are either parsed or rejected with a reason.
+ */
 class RequestUriParserFuzzTest {
   private static final Set<String> KNOWN = Set.of("limit", "after", "local");
 

@@ -18,7 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The command as a process of its own: streams, signals and exit codes. */
+/**
+ * Tests streams, signals and exit codes with the command in a separate process.
+ */
 @Timeout(120)
 class NodeProcessTest {
   @TempDir Path folder;
@@ -61,8 +63,7 @@ class NodeProcessTest {
   }
 
   /**
-   * A process inherits which signals are ignored, and Java leaves those alone: under nohup, or in
-   * the background of a plain shell, there is nothing to test.
+   * Skips the test if the signal is ignored, as under nohup or in a background shell job. Child processes inherit ignored signals, and Java does not handle them.
    */
   private static void assumeNotIgnored(int signal) throws IOException {
     Path status = Path.of("/proc/self/status");
@@ -86,7 +87,7 @@ class NodeProcessTest {
     Process process = start("node", "--print-events", "--log-format", "json");
     try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {
       assertThat(out.readLine()).startsWith("{\"at\":1,\"kind\":\"client\",\"id\":\"c1\"");
-      // The line about being ready was written before the first event.
+      // The ready line is logged before the first event.
       assertThat(errors())
           .contains("\"message\":\"node ready\"", "\"http\":\"127.0.0.1:4\"")
           .contains("no clients.secret is configured");

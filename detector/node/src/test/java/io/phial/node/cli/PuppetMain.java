@@ -1,10 +1,14 @@
 package io.phial.node.cli;
 
-/** The real main with a puppet for a node, for tests that need a process and its signals. */
+/**
+ * The real main class with a fake node, for tests that need a process and signals.
+ */
 public final class PuppetMain {
   private PuppetMain() {}
 
-  /** Starts; a node called "stubborn" never stops by itself. */
+  /**
+   * Runs the command. A node named "stubborn" never finishes stopping.
+   */
   public static void main(String[] args) {
     Main.main(
         args,

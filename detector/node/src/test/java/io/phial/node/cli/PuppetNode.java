@@ -9,7 +9,9 @@ import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 
-/** A node that does as a test says. */
+/**
+ * A fake node that the test controls.
+ */
 final class PuppetNode implements NodeHandle {
   final Promise<Void> started = Promise.promise();
   final Promise<Void> stopped = Promise.promise();
@@ -21,7 +23,9 @@ final class PuppetNode implements NodeHandle {
     events.caughtUp(0);
   }
 
-  /** One that starts and stops at once. */
+  /**
+   * Returns a node that starts and stops immediately.
+   */
   static PuppetNode willing() {
     PuppetNode node = new PuppetNode();
     node.started.complete();

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Commands that question a node, against answers written by hand, byte for byte. */
+/**
+ * Tests the exact output of the query commands against handwritten responses.
+ */
 @Timeout(60)
 class QueryCommandsTest {
   private static final String NODES =

@@ -100,7 +100,9 @@ class ClientRouterTest {
     }
   }
 
-  /** The second node has no room for a client of the first one; gives what it tells it to wait. */
+  /**
+   * Makes the second node reject a client of the first for lack of capacity. Returns the retry delay.
+   */
   private Duration sendAwayFromSecond(String id) {
     first.publisher.present(Set.of("n1", "n2"));
     ClientRouter narrow = second.narrow("connectsPerSecondMax");
@@ -203,7 +205,9 @@ class ClientRouterTest {
     assertThat(restarted.datagramBeat(session, 901)).isTrue();
   }
 
-  /** The guard of the rule that no beat waits for Hazelcast: any call at all fails it. */
+  /**
+   * Beats must never wait for Hazelcast, so any call to it fails this test.
+   */
   @Test
   void shouldNeverAskTheStoreNorTheBusOnABeatsPath() {
     int session = first.register(udp(mine));
@@ -350,7 +354,7 @@ class ClientRouterTest {
     connect(first, mine).moving();
     first.turn();
     connect(second, mine);
-    // As the second one writes it, whose own answer came sooner.
+    // Simulate the write by the second node, which got its reply first.
     store.records.put(mine, ShardsFixture.record(tcp(mine), "n2", Verdict.ALIVE));
     store.answer();
     first.turn();
@@ -401,7 +405,7 @@ class ClientRouterTest {
     Connected well = connect(first, mine);
     ClientShard shard = first.clients.ofId(mine);
     while (shard.offer((clients, now) -> {})) {
-      // Fills it.
+      // Fill to capacity.
     }
     well.goodbye();
     well.beat();

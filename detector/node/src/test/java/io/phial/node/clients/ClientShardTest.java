@@ -69,7 +69,7 @@ class ClientShardTest {
       fresh.nowNanos += restingTickNanos;
       fresh.clients.all().forEach(all -> all.tick(fresh.nowNanos));
     }
-    // As late as it can come before the next tick.
+    // The last possible moment before the next tick.
     fresh.nowNanos += restingTickNanos - 1;
     int given = fresh.register(new ClientSpec(first, 0, 1, Transport.UDP, 200_000_000L, false));
     for (int i = 1; i <= 3; i++) {
@@ -157,7 +157,7 @@ class ClientShardTest {
             LockSupport.parkNanos(5_000_000L);
           });
     }
-    // The first one finds out that it is late.
+    // The first tick detects the delay.
     tick(Duration.ofMillis(20));
     assertThat(ran[0]).isBetween(1, TASKS - 1);
     parts.turn();

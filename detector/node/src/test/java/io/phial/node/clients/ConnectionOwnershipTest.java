@@ -16,7 +16,9 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two nodes that doubt the same client, or of which one does. */
+/**
+ * Tests two nodes when one or both suspect the same client.
+ */
 class ConnectionOwnershipTest {
   private final RecordingStore store = new RecordingStore();
   private final ShardsFixture first = new ShardsFixture("n1", store);
@@ -143,7 +145,9 @@ class ConnectionOwnershipTest {
     assertThat(first.holds(mine)).isTrue();
   }
 
-  /** As it comes from another node. */
+  /**
+   * Builds an event as another node would send it.
+   */
   private static VerdictEvent doubt(String id, String to) {
     return new VerdictEvent(1, VerdictEvent.Kind.CLIENT, id, "ALIVE", to, "why", 4, 1);
   }

@@ -24,7 +24,9 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Beats that arrive at one node and belong to another: both ends. */
+/**
+ * Tests both the sender and the receiver of forwarded beats.
+ */
 class ForwardingTest {
   private static final Endpoint FROM = node("n1").gossip();
 
@@ -171,7 +173,7 @@ class ForwardingTest {
     ForwardedSilenceAnnouncement forwarded =
         (ForwardedSilenceAnnouncement) ingress.frames.remove(0).frame();
     owner.relay.onFrame(FROM, forwarded);
-    // Sent before it, and only late.
+    // An older beat that arrives late.
     owner.datagramBeat(session, 4);
     owner.turn();
     assertThat(store.readRecord(id).result().orElseThrow().quietUntilEpochMillis())
@@ -237,7 +239,9 @@ class ForwardingTest {
     loaded.clients.all().forEach(shard -> shard.shard().pacing().loadSteps(3));
   }
 
-  /** Beats by way of the other node until the owner wants the client to be told an interval. */
+  /**
+   * Sends beats through the other node until the owner requests a new interval.
+   */
   private int beatUntilTold(ShardsFixture loaded, int session) {
     int sequence = 0;
     while (loaded.frames.isEmpty()) {

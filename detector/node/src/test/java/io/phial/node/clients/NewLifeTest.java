@@ -11,7 +11,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Datagram clients that start again. */
+/**
+ * Tests UDP clients that restart.
+ */
 class NewLifeTest {
   private final ShardsFixture first = new ShardsFixture("n1", new RecordingStore());
   private final String mine = "device";
@@ -40,7 +42,9 @@ class NewLifeTest {
     assertThat(first.verdict(mine)).isEqualTo(Verdict.LEFT);
   }
 
-  /** A job that was over within seconds, and whose other copy waited for longer at its node. */
+  /**
+   * The job finishes within seconds, while a duplicate hello is delayed at another node.
+   */
   @Test
   void shouldNotReviveWhoLeftForAHelloThatComesLate() {
     int session = first.register(life(mine, 7));
@@ -68,7 +72,9 @@ class NewLifeTest {
     assertThat(first.told(mine)).containsExactly("UNKNOWN ALIVE", "ALIVE LEFT");
   }
 
-  /** A device that has no clock counts from the same number each time. */
+  /**
+   * A device without a clock starts from the same number every time.
+   */
   @Test
   void shouldHearWhoLeftAndBeatsAgainWithTheSameIncarnation() {
     int session = first.register(life(mine, 7));

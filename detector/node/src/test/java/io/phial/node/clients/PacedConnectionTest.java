@@ -19,7 +19,9 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Clients whose connection lives here are told another interval by an overloaded node. */
+/**
+ * Checks that an overloaded node changes the interval of its connected clients.
+ */
 class PacedConnectionTest {
   private static final long SECOND = 1_000_000_000L;
 

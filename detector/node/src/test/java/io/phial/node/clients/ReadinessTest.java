@@ -11,7 +11,9 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A node that is not ready gets no new clients, and where none is ready nobody is heard. */
+/**
+ * A node that is not ready gets no new clients. If no node is ready, no beats arrive.
+ */
 class ReadinessTest {
   private final Vertx vertx = Vertx.vertx();
   private final RecordingStore store = new RecordingStore();

@@ -114,7 +114,7 @@ class RecordCheckpointerTest {
     late.adopt(ShardsFixture.after(view, "n1", "n3"));
     assertThat(late.verdict(moving)).isEqualTo(Verdict.UNKNOWN);
 
-    // It has connected to n3 meanwhile.
+    // The client has since connected to n3.
     store.records.put(moving, record(tcp(moving), "n3", Verdict.ALIVE));
     RecordCheckpointer own = new RecordCheckpointer(late.clients, store, "n1");
     for (int i = 0; i < SLICES; i++) {

@@ -68,7 +68,9 @@ class SessionlessBeatsTest {
     assertThat(beat(beats, slower)).isEqualTo(new Registration.Accepted(0));
   }
 
-  /** Beats as often as each answer says, and returns what the last one said. */
+  /**
+   * Sends beats at the interval given in each response and returns the last interval.
+   */
   private int follow(ShardsFixture loaded, SessionlessBeats beats, ClientSpec spec, int times) {
     int millis = 0;
     for (int i = 0; i < times; i++) {

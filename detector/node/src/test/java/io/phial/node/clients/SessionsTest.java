@@ -11,7 +11,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Sessions over the life of a client that does as docs/reference/protocol.md says. */
+/**
+ * Tests the sessions of a client that follows docs/reference/protocol.md.
+ */
 class SessionsTest {
   private static final String ID = "device";
 
@@ -28,7 +30,9 @@ class SessionsTest {
     register(0);
   }
 
-  /** Gets an answer, or loses it; in the same session the counter goes on. */
+  /**
+   * Registers and may lose the reply. The sequence number continues if the session is the same.
+   */
   private void register(double lossRate) {
     int given = node.register(udp(ID));
     if (random.nextDouble() >= lossRate) {

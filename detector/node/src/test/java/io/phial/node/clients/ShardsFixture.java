@@ -37,17 +37,20 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * What a node does for clients, without threads, sockets and a clock: tasks run when the test turns
- * the shards, time passes when the test says so.
+ * A node's client handling without threads, sockets or a real clock. The test runs the shards' tasks and advances time.
  */
 public final class ShardsFixture {
   /** A frame that went out. */
   record Sent(Endpoint to, Frame frame) {}
 
-  /** What a takeover wants to do later. */
+  /**
+   * A task scheduled by a takeover.
+   */
   record Timer(long millis, Runnable task) {}
 
-  /** What a shard wants to do later. */
+  /**
+   * A task scheduled by a shard.
+   */
   private record Due(long atNanos, LongConsumer task) {
     boolean isPast(long nowNanos) {
       return nowNanos - atNanos >= 0;
@@ -67,7 +70,9 @@ public final class ShardsFixture {
   final List<VerdictEvent> events = new ArrayList<>();
   final List<String> guessed = new ArrayList<>();
 
-  /** What the cluster's log is told, as words. */
+  /**
+   * The events sent to the cluster's log, as text.
+   */
   final List<String> logged = new ArrayList<>();
 
   final List<Sent> frames = new ArrayList<>();
@@ -159,7 +164,9 @@ public final class ShardsFixture {
     }
   }
 
-  /** A beat that came as a datagram; false when its client should register again. */
+  /**
+   * Delivers a UDP beat. Returns false if the client should register again.
+   */
   boolean datagramBeat(int session, int sequence) {
     DatagramDispatcher batches = datagrams();
     boolean known = batches.beat(session, sequence);
@@ -167,18 +174,24 @@ public final class ShardsFixture {
     return known;
   }
 
-  /** A beat with a payload that came as a datagram. */
+  /**
+   * Delivers a UDP beat with a payload.
+   */
   void datagramWord(int session, int sequence, String payload) {
     byte[] bytes = payload.getBytes(java.nio.charset.StandardCharsets.UTF_8);
     datagrams().beat(session, sequence, bytes);
   }
 
-  /** An announcement of silence that came as a datagram. */
+  /**
+   * Delivers a UDP quiet announcement.
+   */
   void datagramSilence(int session, int sequence, int millis) {
     datagrams().silent(session, sequence, millis);
   }
 
-  /** A goodbye that came as a datagram. */
+  /**
+   * Delivers a UDP goodbye.
+   */
   void datagramGoodbye(int session, int sequence) {
     DatagramDispatcher batches = datagrams();
     batches.goodbye(session, sequence);
@@ -190,12 +203,16 @@ public final class ShardsFixture {
         clients, slotOwners, forwarder, reregistrations, clientRouter.taker(), null);
   }
 
-  /** Another desk of the same node, where one in a second is the most that this limit admits. */
+  /**
+   * Creates another router for this node, with the given limit set to one per second.
+   */
   ClientRouter narrow(String limit) {
     return routerWith(ConfigOverride.with(config().clients(), limit, 1));
   }
 
-  /** Another desk of the same node, with this setting. */
+  /**
+   * Creates another router for this node, with the given setting.
+   */
   ClientRouter with(String option, String value) {
     return routerWith(config(Map.of("node.id", "n1", option, value)).clients());
   }
@@ -248,7 +265,9 @@ public final class ShardsFixture {
     return Placement.compute(List.of(nodes).stream().map(ShardsFixture::node).toList(), previous);
   }
 
-  /** Some id whose slot this node owns in the view; different ones for different numbers. */
+  /**
+   * Returns an id that the given node owns in the view. Each number gives a different id.
+   */
   static String idOf(View view, String owner, int number) {
     int found = 0;
     for (int i = 0; ; i++) {
@@ -280,7 +299,9 @@ public final class ShardsFixture {
     return new ClientRecord(named, home, verdict, 1, new byte[0]);
   }
 
-  /** The first view or the next one comes into force. */
+  /**
+   * Applies a view.
+   */
   void adopt(View next) {
     View previous = slotOwners.view();
     slotOwners.adopt(next);
@@ -288,7 +309,9 @@ public final class ShardsFixture {
     turn();
   }
 
-  /** Runs all tasks that wait and those that they cause. */
+  /**
+   * Runs all queued tasks, including any that they add.
+   */
   void turn() {
     for (int i = 0; i < 4; i++) {
       for (LongConsumer next = commands.poll(); next != null; next = commands.poll()) {
@@ -298,7 +321,9 @@ public final class ShardsFixture {
     }
   }
 
-  /** Time passes, tick by tick. */
+  /**
+   * Advances time tick by tick.
+   */
   void pass(Duration time) {
     long ends = nowNanos + time.toNanos();
     while (nowNanos - ends < 0) {
@@ -311,7 +336,9 @@ public final class ShardsFixture {
     }
   }
 
-  /** Registers a client of this node's own slots and gives its session. */
+  /**
+   * Registers a client that this node owns and returns its session.
+   */
   int register(ClientSpec spec) {
     Future<Registration> answer = clientRouter.register(spec);
     turn();
@@ -327,7 +354,9 @@ public final class ShardsFixture {
     return shard.verdict(shard.rowOf(client));
   }
 
-  /** What was published of a client, as words. */
+  /**
+   * Returns the events published about a client, as text.
+   */
   List<String> told(String client) {
     return events.stream()
         .filter(event -> event.id().equals(client))

@@ -19,7 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What goes into the snapshot of the clients, and what comes out of it. */
+/**
+ * Tests saving and restoring client snapshots.
+ */
 @Timeout(60)
 class SnapshotRoundsTest {
   private static final int SLICES = 64;
@@ -65,7 +67,9 @@ class SnapshotRoundsTest {
     }
   }
 
-  /** A round that ends while the last file is being written is passed over. */
+  /**
+   * A round is skipped if it ends while the previous file is still being written.
+   */
   private int written() throws Exception {
     until(
         "the snapshot is written",
@@ -91,7 +95,7 @@ class SnapshotRoundsTest {
 
   private static void overload(ClientShard shard) {
     while (shard.offer((asked, now) -> {})) {
-      // One more fits in.
+      // Fill to capacity.
     }
   }
 

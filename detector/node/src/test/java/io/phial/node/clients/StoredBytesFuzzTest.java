@@ -27,8 +27,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * What a node reads back from the cluster's store, from files and from other nodes is understood or
- * refused as declared: a damaged value stops nobody.
+ * Checks that data from the store, files and other nodes is either parsed or rejected as documented. A corrupt value must not stop a node.
  */
 class StoredBytesFuzzTest {
   private static final ClientRecord RECORD =
@@ -115,7 +114,9 @@ class StoredBytesFuzzTest {
         IllegalArgumentException.class);
   }
 
-  /** Many together: each with its length in front. */
+  /**
+   * Covers batches of length-prefixed values.
+   */
   @Property(tries = 10_000)
   void shouldReadRegistrationsOfNodesOrRefuseThem(@ForAll long seed) {
     byte[] record = ClientRecordCodec.encode(RECORD);

@@ -37,7 +37,9 @@ class TakeoverTest {
     parts.timers.clear();
   }
 
-  /** The last timer runs. */
+  /**
+   * Runs the most recent timer.
+   */
   private void fire() {
     parts.timers.removeLast().task().run();
     parts.turn();
@@ -101,7 +103,9 @@ class TakeoverTest {
     assertThat(parts.told(theirs)).containsExactly("ALIVE UNKNOWN", "UNKNOWN ALIVE");
   }
 
-  /** A crowd that moves would push the verdicts out of the log. */
+  /**
+   * Events for a mass takeover would push the verdicts out of the log.
+   */
   @Test
   void shouldKeepOutOfTheLogWhoWasWellAndBeatsOn() {
     begin(both);
@@ -123,7 +127,9 @@ class TakeoverTest {
     assertThat(parts.logged).contains(silent + " UNKNOWN SUSPECT", silent + " SUSPECT DEAD");
   }
 
-  /** The record is there already, and a crowd that moves is large. */
+  /**
+   * The record already exists, and a takeover can move many clients.
+   */
   @Test
   void shouldWriteNothingOfADatagramsClientThatItTakesOver() {
     begin(both);
@@ -266,7 +272,9 @@ class TakeoverTest {
     assertThat(store.records.get(mine).home()).isEqualTo("n1");
   }
 
-  /** Two nodes die at once, and the first view without one of them still counts on the other. */
+  /**
+   * Two nodes die together, and the first new view still includes one of them.
+   */
   @Test
   void shouldTakeOverTheConnectionsOfADeadNodeWhoseHeirDiedBeforeItClaimedThem() {
     View four = ShardsFixture.view("n1", "n2", "n3", "n4");
@@ -293,7 +301,9 @@ class TakeoverTest {
     assertThat(parts.told(client)).endsWith("UNKNOWN SUSPECT", "SUSPECT DEAD");
   }
 
-  /** The store's halves merge some seconds after the nodes hear each other again. */
+  /**
+   * A split store merges a few seconds after gossip recovers.
+   */
   @Test
   void shouldFindWhatTheOtherSideOfASplitWroteOfItsClients() {
     begin(both);
@@ -446,7 +456,7 @@ class TakeoverTest {
   void shouldLoadItsSlotsAgainWhenItForgotThemAndMissedTheViewWithoutIt() {
     begin(both);
     parts.register(udp(mine));
-    // It was declared dead; meanwhile n2 judged, and then the slots came back.
+    // This node was declared dead, n2 took over, and then the slots came back.
     parts.takeover.forgetAll();
     parts.turn();
     keep(udp(mine), "n2", Verdict.UNKNOWN);

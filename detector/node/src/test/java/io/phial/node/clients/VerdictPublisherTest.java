@@ -37,7 +37,9 @@ class VerdictPublisherTest {
     otherSays(true);
   }
 
-  /** The other node says whether it has the client's connection. */
+  /**
+   * Sets the other node's reply on whether it holds the client's connection.
+   */
   private void otherSays(boolean connected) {
     RecordingBus other = new RecordingBus();
     Buffer answer = Buffer.buffer().appendByte((byte) (connected ? 1 : 0));
@@ -52,7 +54,9 @@ class VerdictPublisherTest {
     return connection;
   }
 
-  /** A named client whose connection closed, while its record names that node. */
+  /**
+   * Closes the connection of a named client whose record points to the given node.
+   */
   private void loseConnection(String home) {
     Connected connection = connect(tcp(mine));
     store.records.put(mine, record(tcp(mine), home, Verdict.ALIVE));
@@ -131,7 +135,7 @@ class VerdictPublisherTest {
 
   @Test
   void shouldDeclareAClientWhoseHomeHasForgottenIt() {
-    // Its home was held dead, came back and knows nothing of it.
+    // The client's home node was declared dead and came back without the client.
     otherSays(false);
     loseConnection("n2");
     parts.pass(LONG);
@@ -150,7 +154,7 @@ class VerdictPublisherTest {
 
   @Test
   void shouldNotDeclareAClientThatANodeHasWhateverTheRecordSays() {
-    // The claim of its new home was lost, or is late because the store hangs.
+    // The new home node's claim was lost, or is delayed by a hung store.
     parts.publisher.present(Set.of("n1", "n2"));
     loseConnection("n1");
     parts.pass(LONG);

@@ -28,7 +28,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a node says of all clients is whole only when every node that may have some answered. */
+/**
+ * A cluster-wide result is complete only if every node that may have clients responded.
+ */
 class WholeAnswersTest {
   private static final Duration SOON = Duration.ofMillis(20);
 

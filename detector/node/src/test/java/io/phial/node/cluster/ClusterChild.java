@@ -19,8 +19,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A member in a process of its own, told what to do line by line on its standard input; answers
- * with one line that starts with {@code =}. Ends when its input ends.
+ * A cluster member in a separate process. It reads one command per line from stdin and replies with a line that starts with {@code =}. It exits at the end of input.
  */
 final class ClusterChild {
   private ClusterChild() {}
@@ -75,7 +74,9 @@ final class ClusterChild {
     return "ok " + (System.nanoTime() - begun) / 1_000_000;
   }
 
-  /** The process as the test sees it. */
+  /**
+   * Controls the child process from the test.
+   */
   static final class Handle implements AutoCloseable {
     private final Process process;
     private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();

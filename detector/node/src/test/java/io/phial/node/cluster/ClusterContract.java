@@ -31,7 +31,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/** What every store and bus must do; one running instance serves all cases. */
+/**
+ * The contract for every store and bus. All cases share one running instance.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 abstract class ClusterContract<C extends ClusterStore & NodeBus> {
@@ -43,10 +45,14 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
   private Vertx vertx;
   private C cluster;
 
-  /** How many events it keeps. */
+  /**
+   * Returns the capacity of the event log.
+   */
   abstract int eventsMax();
 
-  /** A new one under the id {@link #SELF}, not started. */
+  /**
+   * Creates an unstarted instance with the id {@link #SELF}.
+   */
   abstract C create(Vertx vertx) throws Exception;
 
   @BeforeAll
@@ -78,7 +84,9 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
     await(vertx.close());
   }
 
-  /** Every question fails at once, and says why, while the store is not joined. */
+  /**
+   * Asserts that every operation fails immediately, with a reason, while the store is not joined.
+   */
   private void assertAway() {
     assertReason(Reason.AWAY, cluster.readView());
     assertReason(Reason.AWAY, cluster.writeView(0, view(1)));

@@ -17,7 +17,9 @@ class CompactRecordMapTest {
 
   private final CompactRecordMap records = new CompactRecordMap(SLOTS);
 
-  /** A table of one slot against the library's map: puts, replacements and removals, mixed. */
+  /**
+   * Compares one slot's table with a standard map under mixed puts, replacements and removals.
+   */
   @Property(tries = 300)
   void shouldHoldWhatAMapHolds(
       @ForAll @Size(max = 400) List<@IntRange(min = -60, max = 60) Integer> steps) {

@@ -60,7 +60,7 @@ class FounderElectionTest {
     try (ServerSocket other =
         new ServerSocket(ports.get(1), 50, InetAddress.getLoopbackAddress())) {
       CompletableFuture<Void> done = CompletableFuture.runAsync(first::await);
-      // It is the first of the list and would found a cluster of its own at once.
+      // The node is first in the list and would otherwise found its own cluster immediately.
       assertThat(other.accept().isConnected()).isTrue();
       assertThat(other.accept().isConnected()).isTrue();
       assertThat(done).isNotDone();

@@ -27,7 +27,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A member in a process of its own hangs with its connections open, and comes back. */
+/**
+ * A member in a separate process hangs with its connections open, then resumes.
+ */
 @Timeout(120)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it has no SIGSTOP")
 final class HazelcastClusterHangTest {
@@ -51,7 +53,9 @@ final class HazelcastClusterHangTest {
     await(vertx.close());
   }
 
-  /** With the master hung the survivors have to agree on another one, a different way through. */
+  /**
+   * If the master hangs, the survivors must elect another, which is a different code path.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void shouldGoOnWithoutAHungMemberAndTakeItBack(boolean masterHangs) throws Exception {
@@ -88,7 +92,7 @@ final class HazelcastClusterHangTest {
 
       child.signal("CONT");
       if (masterHangs) {
-        // What it would do if nobody told it: evict its healthy peers. Rejoining must still work.
+        // Left alone, the resumed member evicts its healthy peers. Rejoining must still work.
         until("the woken member is alone", 20, () -> !"3".equals(child.ask("members")));
       }
       String rejoined = child.ask("rejoin");

@@ -38,7 +38,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Members with keys of their own: what a wrong one sees, and how keys change. */
+/**
+ * Tests key rotation and what a member with the wrong key can see.
+ */
 @Timeout(240)
 final class HazelcastClusterKeysTest {
   private static final String OTHER = "7: AQIDBAUGBwgJCgsMDQ4PEA==\n";
@@ -115,7 +117,7 @@ final class HazelcastClusterKeysTest {
     await(first.appendEvents(List.of("secret".getBytes(StandardCharsets.UTF_8))));
     until("written", 20, () -> await(second.readRecord("ours")).isPresent());
 
-    // It reads nothing, and nobody answers or hears it.
+    // The member with the wrong key cannot read records or exchange messages.
     assertThat(await(stranger.readRecord("ours"))).isEmpty();
     assertThat(await(stranger.readRecords(allSlots(), List.of("n1")))).isEmpty();
     assertThat(await(stranger.readMark("mark"))).isEmpty();
@@ -128,7 +130,7 @@ final class HazelcastClusterKeysTest {
     until("dropped", 20, () -> dropped(0) == 2 && dropped(1) == 1);
     assertThat(heard).containsExactly("n3 lies");
 
-    // What it writes is nothing to the others, and stops none of them.
+    // The other members ignore its writes and keep working.
     stranger.putRecords(List.of(record("theirs", "n1", 9), record("ours", "n3", 9)));
     until("written", 20, () -> stranger.recordsWaiting() == 0);
     assertThat(await(first.readRecord("theirs"))).isEmpty();
@@ -137,7 +139,7 @@ final class HazelcastClusterKeysTest {
     assertThat(await(first.readView()).map(View::epoch)).contains(1L);
     first.putRecords(List.of(record("ours", "n1", 10)));
     until("healed", 20, () -> await(second.readRecord("ours")).isPresent());
-    // Those that the stranger keeps are found by their home all the same.
+    // Lookup by home node still finds records stored on the member with the wrong key.
     first.putRecords(IntStream.range(0, 60).mapToObj(i -> record("c" + i, "n2", i)).toList());
     until("all", 20, () -> await(first.readRecords(new BitSet(), List.of("n2"))).size() == 60);
   }
@@ -159,7 +161,9 @@ final class HazelcastClusterKeysTest {
     until("heard", 20, () -> heard.size() == 2);
   }
 
-  /** The id of the cluster is part of Hazelcast's name of it, and of no other. */
+  /**
+   * The cluster id is part of the Hazelcast cluster name, but of no other name.
+   */
   @Test
   void shouldNotMeetAClusterWithAnotherId() throws Exception {
     HazelcastCluster first = start(CLUSTER + KEY);
@@ -233,13 +237,15 @@ final class HazelcastClusterKeysTest {
       assertThat(count(i, "phial_cluster_records_malformed")).isZero();
       assertThat(dropped(i)).isZero();
     }
-    // Copies are sealed anew, too.
+    // Backups are re-encrypted too.
     await(nodes.remove(0).stop());
     keys.remove(0);
     assertAllReadable();
   }
 
-  /** An idle node reads every 10 s, and would tell its readers that they missed events. */
+  /**
+   * An idle node reads every 10 s and would otherwise report missed events.
+   */
   @Test
   void shouldNotOverrunAReaderAtTheEndOfTheLogWhenKeysChange() throws Exception {
     HazelcastCluster node = start(CLUSTER + KEY);
@@ -284,7 +290,9 @@ final class HazelcastClusterKeysTest {
     }
   }
 
-  /** As a node reads it that has just started: each event where it comes first. */
+  /**
+   * Reads the log like a newly started node, keeping the first occurrence of each event.
+   */
   private static Set<String> log(HazelcastCluster node) throws Exception {
     Set<String> seen = new LinkedHashSet<>();
     LogPage page = await(node.readEvents(0, SharedLog.PAGE_MAX));

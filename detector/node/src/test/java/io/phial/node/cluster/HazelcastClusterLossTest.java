@@ -18,7 +18,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** Two backups: two of four members in processes of their own are killed at once. */
+/**
+ * Kills two of four members simultaneously, with two backups configured.
+ */
 @Timeout(180)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it has no SIGKILL")
 final class HazelcastClusterLossTest {
@@ -51,7 +53,8 @@ final class HazelcastClusterLossTest {
         node.memberDead("n3", ClusterFixture.INCARNATION);
         node.memberDead("n4", ClusterFixture.INCARNATION);
       }
-      // No time for a migration between the two deaths: what is left are the second backups.
+      // There is no time to migrate between the two deaths, so the data depends on the second
+      // backups.
       settled(first, 2);
       for (HazelcastCluster node : List.of(first, second)) {
         until("usable", 30, node::isUsable);

@@ -197,7 +197,7 @@ final class HazelcastClusterMembersTest {
     try {
       return new String(input.readAllBytes(), StandardCharsets.US_ASCII);
     } catch (SocketException e) {
-      return ""; // it was reset: refused as well
+      return ""; // a reset also counts as a rejection
     }
   }
 
@@ -289,12 +289,14 @@ final class HazelcastClusterMembersTest {
     await(late.stop());
   }
 
-  /** Each drops the other: a split, which Hazelcast heals by itself after some seconds. */
+  /**
+   * The members evict each other. Hazelcast heals the split after a few seconds.
+   */
   @Test
   @Order(11)
   void shouldKeepTheHigherEpochAndTheLatestEvidenceAfterASplit() throws Exception {
     if (nodes.size() > 2) {
-      // A repeat of this case alone begins with all three.
+      // When this case runs alone, it starts with all three members.
       await(nodes.remove(2).stop());
       settled(2);
     }

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 
-/** The contract in a cluster of three members, as one of them sees it. */
+/**
+ * Runs the contract against one member of a three-member cluster.
+ */
 final class HazelcastClusterTest extends ClusterContract<HazelcastCluster> {
   private final List<HazelcastCluster> others = new ArrayList<>();
 

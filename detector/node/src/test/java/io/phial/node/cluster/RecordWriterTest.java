@@ -54,7 +54,9 @@ final class RecordWriterTest {
     ClusterFixture.until("writes " + id, 10, () -> written.containsKey(id) && queue.size() == 0);
   }
 
-  /** A crowd that connects asks so much of the store at a time. */
+  /**
+   * A burst of connecting clients can saturate the store workers like this.
+   */
   @Test
   void shouldWriteOnThoughTheWorkersHadToRefuse() throws Exception {
     write("a");

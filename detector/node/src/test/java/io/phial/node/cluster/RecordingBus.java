@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** A bus that calls the other nodes' handlers on the spot; nodes that are not linked fail. */
+/**
+ * A bus that calls other nodes' handlers synchronously. Requests to unlinked nodes fail.
+ */
 public final class RecordingBus implements NodeBus {
   public final List<String> asked = new ArrayList<>();
   public final List<Buffer> published = new ArrayList<>();
@@ -45,7 +47,9 @@ public final class RecordingBus implements NodeBus {
     listeners.add(listener);
   }
 
-  /** As if a node had published this, this one included. */
+  /**
+   * Delivers a message as if this node or another had published it.
+   */
   public void hear(Buffer body) {
     listeners.forEach(listener -> listener.accept(body));
   }

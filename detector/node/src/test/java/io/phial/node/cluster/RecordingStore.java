@@ -18,9 +18,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store in memory whose answers come when the test says so: at once, held until {@link #answer},
- * or as failures while it is away. What was true when the question came is what is answered, unless
- * it reads late.
+ * An in-memory store that the test controls. Operations complete immediately, wait for {@link #answer}, or fail while the store is away. Results reflect the state at request time, unless {@link #readsLate} is set.
  */
 public final class RecordingStore implements ClusterStore {
   public final Map<String, ClientRecord> records = new TreeMap<>();
@@ -29,7 +27,9 @@ public final class RecordingStore implements ClusterStore {
   public final List<View> written = new ArrayList<>();
   public final List<byte[]> log = new ArrayList<>();
 
-  /** So many of the oldest entries of the log are gone. */
+  /**
+   * How many of the oldest log entries have been overwritten.
+   */
   public int overwritten;
 
   public final List<List<byte[]>> appends = new ArrayList<>();
@@ -37,30 +37,42 @@ public final class RecordingStore implements ClusterStore {
   public @Nullable View view;
   public boolean away;
 
-  /** It seems well, but what it is asked fails. */
+  /**
+   * Makes operations fail while the store appears healthy.
+   */
   public boolean failing;
 
   public boolean holding;
   public boolean lasting;
   public boolean beaten;
 
-  /** Answers what is true when it answers. */
+  /**
+   * Makes results reflect the state at response time.
+   */
   public boolean readsLate;
 
   public int viewReads;
 
-  /** How many nodes share it. */
+  /**
+   * How many nodes share the store.
+   */
   public int members = 1;
 
   public Set<String> memberIds = Set.of();
 
-  /** Whom gossip held dead, with the last incarnation. */
+  /**
+   * The nodes that gossip declared dead, each with its last incarnation.
+   */
   public final List<String> dead = new ArrayList<>();
 
-  /** Whose queued records were taken back. */
+  /**
+   * The clients whose queued records were withdrawn.
+   */
   public final List<String> withdrawn = new ArrayList<>();
 
-  /** Records that are not written yet; one less each time somebody asks. */
+  /**
+   * The number of unwritten records. Each query decrements it.
+   */
   public int waiting;
 
   /** Calls of any kind. */
@@ -69,7 +81,9 @@ public final class RecordingStore implements ClusterStore {
   public Runnable beforeRead = () -> {};
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
 
-  /** Answers everything held, in order. */
+  /**
+   * Completes all held operations in order.
+   */
   public void answer() {
     holding = false;
     for (Runnable next = held.poll(); next != null; next = held.poll()) {

@@ -7,7 +7,9 @@ import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Whatever people write into settings is read or refused as declared. */
+/**
+ * Checks that any setting value is either parsed or rejected as documented.
+ */
 class ConfigTextFuzzTest {
   @Property(tries = 10_000)
   void shouldReadTargetsAndDurationsOrRefuseThem(@ForAll long seed) {

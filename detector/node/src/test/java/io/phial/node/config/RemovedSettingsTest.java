@@ -8,7 +8,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What is not a setting is refused by name; limits that were settings are derived. */
+/**
+ * Checks that removed settings are rejected by name and that their limits are now derived.
+ */
 class RemovedSettingsTest {
   @ParameterizedTest
   @CsvSource({

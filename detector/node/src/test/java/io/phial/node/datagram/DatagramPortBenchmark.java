@@ -133,7 +133,7 @@ class DatagramPortBenchmark {
     } finally {
       queued.release();
     }
-    // Time to read them, also when this thread is behind its schedule.
+    // Give the port time to read, even if this thread is behind schedule.
     LockSupport.parkNanos(300_000);
   }
 

@@ -38,14 +38,18 @@ class DatagramPortTest {
   private static final byte DEFECT = 99;
   private static final byte[] SIX_LOOPBACK = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
 
-  /** The ways to read a socket. */
+  /**
+   * The port implementations.
+   */
   enum Way {
     KERNEL,
     EPOLL,
     NIO
   }
 
-  /** What a port received, and from whom. */
+  /**
+   * A received datagram and its sender.
+   */
   private record Datagram(byte[] data, InetSocketAddress sender, int socket) {}
 
   private static final int DATAGRAM_BYTES_MAX = 256;
@@ -58,7 +62,9 @@ class DatagramPortTest {
   private final List<Vertx> machines = new ArrayList<>();
   private DatagramSocket client;
 
-  /** Sends back what comes, unless it begins with 0. */
+  /**
+   * Echoes each datagram unless it starts with 0.
+   */
   private final class Echo implements DatagramPort.Receiver {
     private final int socket;
 
@@ -191,7 +197,7 @@ class DatagramPortTest {
       for (int i = 0; i < 2_000; i++) {
         send(port, (byte) 0, (byte) burst);
       }
-      // The kernel may have dropped some; this one comes when all are read.
+      // The kernel may have dropped some datagrams. This one marks the end of the burst.
       byte last = (byte) burst;
       do {
         send(port, last);
@@ -219,7 +225,9 @@ class DatagramPortTest {
     assertThat(answer()).containsExactly(1);
   }
 
-  /** Anybody can ask from port 0, and nobody can be answered there: no defect of ours. */
+  /**
+   * A datagram can come from port 0, where no reply can go. That must not count as a bug.
+   */
   @ParameterizedTest
   @EnumSource
   void shouldCountAsUnsentWhatGoesNowhere(Way way) throws Exception {
@@ -279,7 +287,7 @@ class DatagramPortTest {
   @Test
   void shouldGoOnWhereSteeringIsRefused() throws Exception {
     DatagramPort port = open(Way.KERNEL);
-    // A division by 0, which no kernel takes.
+    // The kernel rejects a program that divides by 0.
     port.steer(0xff, 0);
     send(port, (byte) 1);
     assertThat(answer()).containsExactly(1);
@@ -291,7 +299,7 @@ class DatagramPortTest {
     assertThat(port.descriptor()).isPositive();
     Await.completed(port.close());
     assertThat(port.descriptor()).isEqualTo(-1);
-    // Once more does no harm.
+    // Closing twice is harmless.
     Await.completed(port.close());
   }
 }

@@ -36,7 +36,9 @@ class EventBroadcastTest {
         .withOrigin(new EventOrigin("n1", 1, number, 3, false));
   }
 
-  /** What a bus does: everyone hears it, the sender included. */
+  /**
+   * Delivers messages to every node, including the sender, like the real bus.
+   */
   private void deliver() {
     bus.published.forEach(bus::hear);
     bus.published.clear();
@@ -66,7 +68,7 @@ class EventBroadcastTest {
     assertThat(first.flush()).isTrue();
     assertThat(bus.published).as("others wait for the loop too").hasSize(8);
     while (first.flush()) {
-      // One turn after the other.
+      // Keep going until no work is left.
     }
     deliver();
     assertThat(heard).hasSize(16_384);

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 public class EventJournalTest {
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-  /** An event of a client; its number is one above its time. */
+  /**
+   * Builds a client event whose sequence number is its timestamp plus one.
+   */
   public static VerdictEvent event(long at) {
     return new VerdictEvent(at, VerdictEvent.Kind.CLIENT, "c", "ALIVE", "DEAD", "because", 1, 0)
         .withOrigin(new EventOrigin("n1", 1, at + 1, 1, false));
@@ -44,7 +46,9 @@ public class EventJournalTest {
     return items.get(items.size() - 1).id();
   }
 
-  /** What a reader gets that has seen this id. */
+  /**
+   * Returns the events for a reader that resumes after this id.
+   */
   private static List<Long> resumed(EventJournal journal, String id) {
     Start start = journal.after(id);
     assertThat(start.missed()).isZero();
@@ -114,7 +118,7 @@ public class EventJournalTest {
     here.caughtUp(2);
     here.tell(event(4));
     here.tell(event(5));
-    // The other way round, and one that the first has not heard of.
+    // Use the reverse order, and add an event that the first journal lacks.
     there.tell(event(5));
     there.tell(event(6));
     there.tell(event(4));
@@ -145,7 +149,9 @@ public class EventJournalTest {
     assertThat(here.awaited()).isEqualTo(2);
   }
 
-  /** Else a reader that changes nodes would get all that was told since once more. */
+  /**
+   * Otherwise a reader that switches nodes would receive all later events again.
+   */
   @Test
   void shouldGiveUpWhatTheLogNeverGets() {
     EventJournal journal = journal(8);
@@ -161,7 +167,9 @@ public class EventJournalTest {
     assertThat(journal.awaited()).as("the log was away").isEqualTo(1);
   }
 
-  /** Gossip may bring DEAD without the SUSPECT that the writer of the log saw before. */
+  /**
+   * Gossip may deliver DEAD without the earlier SUSPECT that the log's writer saw.
+   */
   @Test
   void shouldNotTellAnOlderVerdictOfANodeAfterTheOneItSawItself() {
     EventJournal journal = journal(8);

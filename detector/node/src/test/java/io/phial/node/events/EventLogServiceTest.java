@@ -40,7 +40,9 @@ class EventLogServiceTest {
         .isFalse();
   }
 
-  /** The host of one of two nodes loses power: nobody else could tell that its clients are gone. */
+  /**
+   * One of two nodes loses power. Only the survivor can report that its clients are gone.
+   */
   @Test
   void shouldTellReceiversFromASideWithoutAMajorityOnceItGoesOnAlone() {
     GossipLoop.Snapshot cut = sees(MemberState.UNREACHABLE, false, false);

@@ -13,8 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two nodes' outboxes and followers around one log whose answers the test decides. They hear of
- * each other only there unless the test connects them.
+ * Tests two nodes' outboxes and followers against one log that the test controls. The nodes communicate only through the log unless the test connects them.
  */
 class EventLogTest {
   private static final long STEP = TimeUnit.MILLISECONDS.toNanos(20);
@@ -26,7 +25,9 @@ class EventLogTest {
   private boolean fit = true;
   private boolean connected;
 
-  /** What one node has of the log. */
+  /**
+   * One node's event log components.
+   */
   private final class Side implements EventOutbox.Host {
     final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     final EventJournal journal = new EventJournal(1_000);
@@ -67,7 +68,9 @@ class EventLogTest {
       return meters.get(meter).counter().count();
     }
 
-    /** Ids of the journal in order; a gap as its size. */
+    /**
+     * Returns the journal's ids in order, with each gap shown as its size.
+     */
     List<String> read() {
       follower.poll();
       for (int i = 0; i < LogFollower.GAP_PATIENCE_TICKS; i++) {
@@ -160,7 +163,9 @@ class EventLogTest {
     assertThat(n1.count("phial.events.dropped")).isZero();
   }
 
-  /** A write that times out and is done all the same, as Hazelcast's may be. */
+  /**
+   * A Hazelcast write can time out and still succeed.
+   */
   @Test
   void shouldShowAnEventOnceThatWasAppendedTwice() {
     n1.say("a");
@@ -188,7 +193,9 @@ class EventLogTest {
     assertThat(n1.read()).containsExactly("a", "b");
   }
 
-  /** The judge of the lost entries may have died, and then no later number shows the gap. */
+  /**
+   * If the node that wrote the lost entries has died, no later sequence number reveals the gap.
+   */
   @Test
   void shouldTellWhatWasOverwrittenBeforeItWasRead() {
     Side reader = new Side("n3", 8);
@@ -287,7 +294,9 @@ class EventLogTest {
     assertThat(n1.outbox.size()).isZero();
   }
 
-  /** After a merge, a judge may append a new event before it notices that older ones are lost. */
+  /**
+   * After a merge, a node may append a new event before it notices that older ones are lost.
+   */
   @Test
   void shouldNotReportEventsAsMissedThatTheirJudgeAppendsAgain() {
     n1.say("a");
@@ -329,7 +338,9 @@ class EventLogTest {
     assertThat(n1.count("phial.events.log.restarts")).isGreaterThanOrEqualTo(1);
   }
 
-  /** So they stand after a change of keys, and in a log that began anew. */
+  /**
+   * This order occurs after a key rotation and in a log that was restarted.
+   */
   @Test
   void shouldReadOlderEventsThatFollowANewerOneInTheLog() {
     n1.say("a");

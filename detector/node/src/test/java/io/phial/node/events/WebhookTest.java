@@ -31,7 +31,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Against a real HTTP server on the loopback that answers what the test says. */
+/**
+ * Tests webhooks against a loopback HTTP server with scripted responses.
+ */
 @Timeout(60)
 class WebhookTest {
   private static final String SECRET = "00112233445566778899aabbccddeeff";

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class CrashDetectionConnectionTest {
-  /** A process that ends closes in order; a firewall can only reset. */
+  /**
+   * An exiting process closes its connections gracefully. A firewall can only reset them.
+   */
   @Test
   void shouldTellAnOrderlyEndFromAReset() throws Exception {
     Vertx vertx = Vertx.vertx();
@@ -40,7 +42,7 @@ class CrashDetectionConnectionTest {
 
   private static void end(ServerSocket server, boolean reset) throws Exception {
     try (Socket socket = server.accept()) {
-      // What is not read would make a reset of the end.
+      // Unread data would turn the close into a reset.
       assertThat(socket.getInputStream().readNBytes(2)).hasSize(2);
       socket.setSoLinger(reset, 0);
     }

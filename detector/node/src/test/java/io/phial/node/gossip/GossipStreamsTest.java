@@ -27,7 +27,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Who has shown no key yet must not keep the other nodes out. */
+/**
+ * Unauthenticated peers must not lock out other nodes.
+ */
 @Timeout(60)
 class GossipStreamsTest {
   private static final int CONNECTIONS_MAX = 64;
@@ -107,7 +109,7 @@ class GossipStreamsTest {
       try {
         connect().getOutputStream().write(half);
       } catch (IOException e) {
-        // Closed while it still wrote.
+        // The connection closed during the write.
       }
     }
     int kept = 8 * 1024 * 1024 / half.length;

@@ -102,7 +102,9 @@ class PreJoinPhaseTest {
     assertThat(start.isShutOut(true, now)).isFalse();
   }
 
-  /** Whoever comes later with wrong keys must not take a healthy node out of service. */
+  /**
+   * A node that arrives later with the wrong keys must not take a healthy node out of service.
+   */
   @Test
   void shouldNotBeShutOutByWhoComesLater() {
     begin(other.gossip());

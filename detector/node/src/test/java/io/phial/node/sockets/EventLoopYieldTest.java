@@ -28,7 +28,9 @@ class EventLoopYieldTest {
     Await.completed(vertx.close());
   }
 
-  /** A long work in many steps; it ends when a byte was read, or after too many steps. */
+  /**
+   * Runs a long job in steps, until a byte is read or the step limit is reached.
+   */
   private void work(Context loop) {
     if (heard.get() == 0 && steps.incrementAndGet() < STEPS) {
       long ends = System.nanoTime() + 10_000_000;
@@ -50,7 +52,7 @@ class EventLoopYieldTest {
       loop.runOnContext(
           unused -> {
             try {
-              // It waits in the socket from now on.
+              // The byte now waits in the socket buffer.
               out.write(1);
             } catch (java.io.IOException e) {
               throw new java.io.UncheckedIOException(e);

@@ -66,7 +66,9 @@ class TcpKeepAliveTimesTest {
     }
   }
 
-  /** As the kernel has them. */
+  /**
+   * Reads the timeouts back from the kernel.
+   */
   private static TcpKeepAliveTimes times(Channel channel) {
     ChannelConfig config = channel.config();
     return new TcpKeepAliveTimes(

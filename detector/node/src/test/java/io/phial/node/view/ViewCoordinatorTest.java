@@ -47,7 +47,9 @@ class ViewCoordinatorTest {
     return new GossipLoop.Snapshot(List.of(members), false, true, 1);
   }
 
-  /** A step that reads the store, and the one after it. */
+  /**
+   * Runs the step that reads the store, then the next step.
+   */
   private void pass(ViewCoordinator viewCoordinator) {
     nowNanos += SECOND;
     viewCoordinator.step();
@@ -208,7 +210,7 @@ class ViewCoordinatorTest {
             member("n2", MemberState.ALIVE),
             member("n3", MemberState.ALIVE),
             member("n4", MemberState.DEAD));
-    // It still has the view before: its own write is refused, it reads, and goes on from there.
+    // This coordinator has a stale view. Its write is rejected, so it reloads and continues.
     second.step();
     second.step();
     second.step();
@@ -225,7 +227,9 @@ class ViewCoordinatorTest {
     assertThat(nodes()).containsExactly("n1");
   }
 
-  /** It would throw the others out of the view that they share. */
+  /**
+   * Otherwise the node would remove the others from the shared view.
+   */
   @Test
   void shouldWriteNothingWhenGossipReachesNoneOfTheStoresOtherMembers() {
     View shared = ShardsFixture.view("n2", "n3");
@@ -237,7 +241,7 @@ class ViewCoordinatorTest {
       pass(viewCoordinator);
     }
     assertThat(store.view).isSameAs(shared);
-    // The last survivor is not wrong: nobody else is left in the store.
+    // The last survivor may proceed, because no other member is left in the store.
     store.memberIds = Set.of("n1");
     for (int i = 0; i < 15; i++) {
       pass(viewCoordinator);
@@ -286,7 +290,8 @@ class ViewCoordinatorTest {
             member("n3", MemberState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n1");
     pass(viewCoordinator);
-    // Another one coordinates for a time; then this one again, in a view with an unheard node.
+    // Another node coordinates for a while. This node then resumes, with a view that contains a
+    // node it has not heard from.
     gossip = sees(member("n0", MemberState.ALIVE), member("n1", MemberState.ALIVE));
     nowNanos += 60 * SECOND;
     pass(viewCoordinator);

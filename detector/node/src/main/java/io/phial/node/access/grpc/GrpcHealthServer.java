@@ -33,8 +33,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service {@code grpc.health.v1.Health} (Check, Watch and List) over HTTP/2 without TLS, so
- * that whatever asks for health by gRPC can ask for the verdicts. One event loop serves all.
+ * Serves verdicts through {@code grpc.health.v1.Health} (Check, Watch and List) over HTTP/2 without TLS. One event loop serves all connections.
  */
 public final class GrpcHealthServer {
   private static final Set<String> CONTENT_TYPES =
@@ -44,15 +43,15 @@ public final class GrpcHealthServer {
           HealthMessages.PATH + "Check",
           HealthMessages.PATH + "Watch",
           HealthMessages.PATH + "List");
-  // Calls of one connection beside its watches; more wait at the client.
+  // Concurrent calls per connection in addition to watches. The client queues any more.
   private static final int CHECKS_MAX = 100;
-  // Requests that have begun and not ended; whole ones end at once.
+  // Limits partially received requests.
   private static final int READING_MAX = 4096;
   private static final long ANSWER_MILLIS = 3000;
   private static final int IDLE_SECONDS = 60;
   private static final long PING_MILLIS = 20_000;
   private static final long AGAIN_MILLIS = 1_000;
-  // What the questions that are asked again cost together, each time: 256 clients or 4 groups.
+  // Budget for one round of repeated queries: 256 clients or 4 groups.
   private static final int AGAIN_COST_MAX = 256;
   private static final int PING_BYTES = 8;
 
@@ -66,7 +65,7 @@ public final class GrpcHealthServer {
   private final Counter refused;
   private final Counter malformed;
 
-  // Below: the event loop's own, but for the port.
+  // The fields below are confined to the event loop, except for the port.
   private final Map<WatchCall, HttpConnection> watches = new HashMap<>();
   private final LinkedHashSet<WatchCall> unsure = new LinkedHashSet<>();
   private final ConnectionLimit room;
@@ -79,13 +78,11 @@ public final class GrpcHealthServer {
   private volatile int port;
 
   /**
-   * Creates it; opens nothing.
-   *
+   * Creates the server without opening the port.
    * @param host address to bind
    * @param port 0 for any free one
-   * @param connectionsMax beyond, the connection that has been idle longest is closed; three
-   *     quarters of them can watch
-   * @param watchesMax open Watch calls; more are told RESOURCE_EXHAUSTED
+   * @param connectionsMax above this limit, the longest-idle connection is closed; three quarters of the connections may have watches
+   * @param watchesMax limit on open Watch calls; further calls get RESOURCE_EXHAUSTED
    */
   public GrpcHealthServer(
       Vertx vertx,
@@ -108,7 +105,9 @@ public final class GrpcHealthServer {
     this.malformed = meters.counter("phial_grpc_malformed");
   }
 
-  /** Opens the port; on an event loop of its own. Call once. */
+  /**
+   * Opens the port on a dedicated event loop. Call once.
+   */
   public Future<Void> start() {
     Context own = DedicatedEventLoop.of(vertx);
     context = own;
@@ -169,7 +168,7 @@ public final class GrpcHealthServer {
   }
 
   private void onConnection(HttpConnection connection) {
-    // Unhandled, each broken frame of a stranger would be an error in the log.
+    // Without a handler, every malformed frame would be logged as an error.
     connection.exceptionHandler(failure -> malformed.increment());
     connection.closeHandler(closed -> room.closed(connection));
     if (room.opened(connection)) {
@@ -177,7 +176,7 @@ public final class GrpcHealthServer {
     }
   }
 
-  // A quiet watch is no idle connection: the answer keeps it open, and its absence ends it.
+  // The reply keeps a quiet watch from hitting the idle timeout. A dead peer still times out.
   private void ping(HttpConnection connection) {
     connection.ping(Buffer.buffer(new byte[PING_BYTES])).otherwiseEmpty();
   }
@@ -330,7 +329,8 @@ public final class GrpcHealthServer {
     }
   }
 
-  // Each in its turn, and only so many: after a restart all watches come back at once.
+  // Repeats queries in order and within a budget, because all watches reconnect together after a
+  // restart.
   private void askAgain() {
     int cost = 0;
     for (WatchCall watch : List.copyOf(unsure)) {

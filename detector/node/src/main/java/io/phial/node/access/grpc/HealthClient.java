@@ -15,18 +15,18 @@ import io.vertx.core.http.RequestOptions;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Asks other programs for their health by gRPC, over HTTP/2 without TLS. Each question has a
- * connection of its own: one that is kept may lead to a host that is gone, long after another one
- * has taken its address. Thread-safe.
+ * Checks other programs' health with gRPC over HTTP/2 without TLS. Each check opens a new connection, because a pooled one could point to a dead host long after another host took its address. Thread-safe.
  */
 public final class HealthClient {
   private static final int ANSWER_BYTES_MAX = 1024;
-  // Who accepts a connection and says nothing over it is left after this.
+  // Closes connections to servers that accept but never respond.
   private static final int IDLE_SECONDS_MAX = 120;
 
   private final HttpClientAgent client;
 
-  /** Creates it; opens nothing. */
+  /**
+   * Creates a client without connecting.
+   */
   public HealthClient(Vertx vertx) {
     client =
         vertx.createHttpClient(

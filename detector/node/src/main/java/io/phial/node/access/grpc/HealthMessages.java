@@ -9,14 +9,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The messages of {@code grpc.health.v1} in protocol buffers, and the five bytes that gRPC puts
- * before each. They are so few and small that no generated code is needed.
+ * Encodes and decodes the {@code grpc.health.v1} protobuf messages and their five-byte gRPC prefix. They are too few and too small to need generated code.
  */
 final class HealthMessages {
   /** The path of the service. */
   static final String PATH = "/grpc.health.v1.Health/";
 
-  /** Bytes before each message: compressed or not, and the length. */
+  /**
+   * The size of the message prefix: a compression flag and the length.
+   */
   static final int PREFIX_BYTES = 5;
 
   private HealthMessages() {}
@@ -62,7 +63,9 @@ final class HealthMessages {
     return Buffer.buffer(value.build().toByteString(number).toByteArray());
   }
 
-  /** The service of a {@code HealthCheckRequest}; the empty one when it names none. */
+  /**
+   * Returns the service name in a {@code HealthCheckRequest}, or an empty string.
+   */
   static String serviceOf(Buffer message) throws InvalidProtocolBufferException {
     List<ByteString> values = firstField(message).getLengthDelimitedList();
     return values.isEmpty() ? "" : values.get(values.size() - 1).toStringUtf8();

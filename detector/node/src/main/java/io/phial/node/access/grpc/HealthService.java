@@ -8,21 +8,25 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What the health service says about whom: the empty name is this node, {@code client/<id>} a
- * client, {@code group/<prefix>} all clients whose ids begin so. A group serves while one of it is
- * alive. Thread-safe.
+ * Maps gRPC service names to statuses. The empty name is this node, {@code client/<id>} is a client, and {@code group/<prefix>} is all clients with that id prefix. A group is SERVING while at least one member is alive. Thread-safe.
  */
 final class HealthService {
-  /** The names of clients begin so. */
+  /**
+   * The service name prefix for clients.
+   */
   static final String CLIENT = "client/";
 
-  /** The names of groups begin so. */
+  /**
+   * The service name prefix for groups.
+   */
   static final String GROUP = "group/";
 
-  /** Services in a list at most. */
+  /**
+   * The maximum number of services in a list.
+   */
   static final int LIST_MAX = 1000;
 
-  private static final String SILENT = "a node does not answer";
+  private static final String SILENT = "a node did not respond";
   private static final char BEYOND_ASCII = '\u007f';
 
   private final StatusFeed feed;
@@ -32,9 +36,8 @@ final class HealthService {
   }
 
   /**
-   * What is known of a service.
-   *
-   * @param isSure false when it may be another one without a change that tells so: ask again
+   * The status of a service.
+   * @param isSure false if the status can change without an event, so the caller must poll
    */
   record Answer(ServingStatus serving, boolean isSure) {
     private static Future<Answer> sure(ServingStatus serving) {
@@ -42,10 +45,12 @@ final class HealthService {
     }
   }
 
-  /** Fails when only a node that did not answer can know. */
+  /**
+   * Looks up a service. Fails if the result depends on a node that did not respond.
+   */
   Future<Answer> check(String service) {
     if (service.isEmpty()) {
-      // No event tells when this node becomes ready, or ceases to be.
+      // Readiness changes produce no event.
       return feed.ready()
           .map(
               ready ->
@@ -94,21 +99,22 @@ final class HealthService {
     return !page.statuses().isEmpty() && page.statuses().get(0).id().startsWith(prefix);
   }
 
-  // Ids are ASCII: none is between this and the prefix.
+  // Ids are ASCII, so no id sorts between the result and the prefix.
   private static String before(String prefix) {
     int last = prefix.length() - 1;
     return prefix.substring(0, last) + (char) (prefix.charAt(last) - 1) + BEYOND_ASCII;
   }
 
-  /** May the answer about a service be another one after this change? */
+  /**
+   * Returns true if the change can affect the service's status.
+   */
   static boolean concerns(String service, Status change) {
     return (service.startsWith(CLIENT) && change.id().equals(service.substring(CLIENT.length())))
         || (service.startsWith(GROUP) && change.id().startsWith(service.substring(GROUP.length())));
   }
 
   /**
-   * Everything that has a name, but groups; one more than allowed when there are too many. Fails
-   * when a node does not answer.
+   * Lists all services except groups. Returns one entry over the limit if there are too many. Fails if a node does not respond.
    */
   Future<Map<String, ServingStatus>> list() {
     return check("").compose(self -> feed.page("", LIST_MAX).compose(page -> list(self, page)));

@@ -2,15 +2,25 @@ package io.phial.node.access.grpc;
 
 import io.phial.node.events.StatusFeed.Status;
 
-/** The words of {@code grpc.health.v1.HealthCheckResponse.ServingStatus}. */
+/**
+ * The values of {@code grpc.health.v1.HealthCheckResponse.ServingStatus}.
+ */
 enum ServingStatus {
-  /** Nobody can say at the moment: a node that may know it does not answer. */
+  /**
+   * A node that may know the status is not responding.
+   */
   UNKNOWN(0),
-  /** It is alive; a doubt is not yet a verdict. */
+  /**
+   * The client is ALIVE or SUSPECT.
+   */
   SERVING(1),
-  /** It is dead, or it left. */
+  /**
+   * The client is DEAD or LEFT.
+   */
   NOT_SERVING(2),
-  /** Nobody knows it. */
+  /**
+   * No node knows the service.
+   */
   SERVICE_UNKNOWN(3);
 
   private final int code;
@@ -29,7 +39,7 @@ enum ServingStatus {
         return serving;
       }
     }
-    // A word of a later version.
+    // A value from a later protocol version.
     return UNKNOWN;
   }
 

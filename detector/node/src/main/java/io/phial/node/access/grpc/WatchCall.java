@@ -10,18 +10,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Watch call. After each change that may concern its service it asks what is true now, one
- * question at a time, and tells the client if that differs from what it told last: so nothing piles
- * up for a slow reader. Belongs to the event loop of its call.
- *
- * <p>An answer that may become another one without a change is asked for again, when it is its
- * turn. As long as nobody can answer, what was told last holds for a while.
+ * One Watch call. After each relevant change, it queries the current status and sends it if it differs from the last one sent. Only one query runs at a time, so nothing piles up for a slow reader. Confined to the call's event loop. <p>A status that can change without an event is polled. If queries fail, the last status stands for a while.
  */
 final class WatchCall {
   private static final int READ_MAX = 256;
   private static final int UNANSWERED_MAX = 10;
   private static final int GROUP_COST = 64;
-  // A group may change often; each question goes to all nodes.
+  // Limits the query rate: a group may change often, and each query goes to all nodes.
   private static final long GAP_MILLIS = 100;
 
   private final Vertx vertx;
@@ -40,12 +35,18 @@ final class WatchCall {
   private boolean askAgain;
   private boolean isClosed;
 
-  /** What its port does for it. */
+  /**
+   * Callbacks to the server.
+   */
   interface Calls {
-    /** Has it ask once more, when it is its turn. */
+    /**
+     * Queues the watch for another query.
+     */
     void again(WatchCall watch);
 
-    /** It is over. */
+    /**
+     * Called when the watch has ended.
+     */
     void ended(WatchCall watch);
   }
 
@@ -100,7 +101,9 @@ final class WatchCall {
     }
   }
 
-  /** Asks what is true now. */
+  /**
+   * Queries the current status.
+   */
   void ask() {
     if (isClosed || response.writeQueueFull()) {
       return;
@@ -141,7 +144,9 @@ final class WatchCall {
     }
   }
 
-  /** What its question costs, in looks at a client: a group is searched among all. */
+  /**
+   * Returns the cost of a query in client lookups. A group query searches all clients.
+   */
   int cost() {
     return service.startsWith(HealthService.GROUP) ? GROUP_COST : 1;
   }
@@ -153,7 +158,9 @@ final class WatchCall {
     }
   }
 
-  /** Stops; the call itself is over already. */
+  /**
+   * Releases the watch after its call has ended.
+   */
   void close() {
     if (!isClosed) {
       isClosed = true;
@@ -164,7 +171,9 @@ final class WatchCall {
     }
   }
 
-  /** Ends the call: the node stops, and the client shall ask another one. */
+  /**
+   * Ends the call on shutdown, so that the client retries on another node.
+   */
   void end() {
     close();
     response.status(GrpcStatus.UNAVAILABLE).end().otherwiseEmpty();

@@ -16,11 +16,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes a beat on to the node that owns its client. Bounded in connections, waiting requests and
- * time; what does not fit fails at once. Neither the store nor its bus takes part.
+ * Forwards a beat to the node that owns the client, without using the store or the bus. Connections, pending requests and time are bounded. Excess requests fail immediately.
  */
 final class HttpBeatForwarder {
-  /** Marks a request that was passed on already. */
+  /**
+   * Marks a request that was already forwarded.
+   */
   static final String HEADER = "x-phial-hop";
 
   private static final int CONNECTIONS_PER_NODE_MAX = 8;
@@ -32,19 +33,16 @@ final class HttpBeatForwarder {
   private final AtomicInteger pending = new AtomicInteger();
 
   /**
-   * What the owner said.
-   *
-   * @param status of HTTP
-   * @param retryAfter seconds after which to try again, as the header has them; null when it said
-   *     nothing
+   * The owner's response.
+   * @param status the HTTP status code
+   * @param retryAfter the Retry-After header in seconds, or null
    * @param body JSON
    */
   record Answer(int status, @Nullable String retryAfter, Buffer body) {}
 
   /**
-   * Opens nothing yet.
-   *
-   * @param waitingMax beats that wait for other nodes; more fail at once
+   * Creates a forwarder without connecting.
+   * @param waitingMax limit on pending beats; further beats fail immediately
    */
   HttpBeatForwarder(Vertx vertx, int waitingMax) {
     this.waitingMax = waitingMax;
@@ -61,7 +59,7 @@ final class HttpBeatForwarder {
   Future<Answer> pass(Endpoint to, HttpMethod method, String uri, Buffer body) {
     if (pending.incrementAndGet() > waitingMax) {
       pending.decrementAndGet();
-      return Future.failedFuture("too many beats wait for other nodes");
+      return Future.failedFuture("too many forwarded beats are pending");
     }
     RequestOptions options =
         new RequestOptions()

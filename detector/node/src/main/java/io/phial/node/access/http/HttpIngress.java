@@ -24,11 +24,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Beats by {@code PUT} or {@code POST /v1/clients/{id}/beat}, goodbyes by {@code DELETE}. A request
- * that arrives at another node than the owner of the client's slot is passed to that node's API
- * once; only there is it judged. Runs on the API's event loop.
- *
- * <p>The body is the payload: one that is longer than its bound is refused before it is read.
+ * Receives beats as {@code PUT} or {@code POST /v1/clients/{id}/beat} and goodbyes as {@code DELETE}. If another node owns the client's slot, the request is forwarded to that node's API, at most once. Runs on the API's event loop. <p>The body is the payload. An oversized body is rejected without being buffered.
  */
 public final class HttpIngress {
   private static final String PREFIX = "/v1/clients/";
@@ -38,7 +34,9 @@ public final class HttpIngress {
           Set.of("interval", "incarnation", "profile", "mode", "nat", "quiet", "zone"));
   private static final int RETRY_MILLIS = 1000;
 
-  /** A body is whole after this time, or its request is refused, in milliseconds. */
+  /**
+   * The timeout for receiving a complete body, in milliseconds.
+   */
   static final long BODY_MILLIS_MAX = 10_000;
 
   private final Vertx vertx;
@@ -48,10 +46,9 @@ public final class HttpIngress {
   private final int payloadBytesMax;
 
   /**
-   * Creates it; opens nothing.
-   *
-   * @param payloadBytesMax longer bodies are refused
-   * @param forwardsMax beats that wait for the owners of their clients; more are refused
+   * Creates the ingress.
+   * @param payloadBytesMax longer bodies are rejected
+   * @param forwardsMax limit on pending forwarded beats; further beats are rejected
    */
   public HttpIngress(
       Vertx vertx,
@@ -66,7 +63,9 @@ public final class HttpIngress {
     this.hop = new HttpBeatForwarder(vertx, forwardsMax);
   }
 
-  /** Takes the request if it is a beat or a goodbye. */
+  /**
+   * Handles the request and returns true if it is a beat or a goodbye.
+   */
   public boolean take(HttpServerRequest request) {
     String path = request.path();
     if (path == null
@@ -117,7 +116,9 @@ public final class HttpIngress {
         });
   }
 
-  /** Who names a profile reads the interval in each answer, and follows it. */
+  /**
+   * A client that names a profile is expected to follow the interval in each response.
+   */
   private ClientSpec profiled(ClientSpec spec, ClientTraits usage) {
     boolean follows = !usage.profile().isEmpty();
     ClientSpec profiled = sink.profiled(spec, usage, follows);
@@ -146,9 +147,9 @@ public final class HttpIngress {
               tooLong[0] = true;
               counters.connectionsExpelled.increment();
               if (!request.response().headWritten()) {
-                answer(request, 408, error("request must be whole within 10 s"));
+                answer(request, 408, error("request body must arrive within 10 s"));
               }
-              // Also one that was refused already: its end waits for the rest of the body.
+              // Close after a rejection too, or the connection would wait for the rest of the body.
               request.connection().close().onFailure(failure -> counters.unsent.increment());
             });
     request.endHandler(
@@ -158,7 +159,7 @@ public final class HttpIngress {
             whole.accept(body);
           }
         });
-    // The connection is gone; there is nobody to answer.
+    // The connection is gone, so no response is possible.
     request.exceptionHandler(
         failure -> {
           vertx.cancelTimer(timer);
@@ -173,7 +174,7 @@ public final class HttpIngress {
 
   private void tooLong(HttpServerRequest request) {
     counters.oversized.increment();
-    // What is still to come is not read.
+    // Skip the rest of the body.
     ConnectionCloser.afterAnswer(request);
     answer(request, 413, error("payload must be at most " + payloadBytesMax + " bytes"));
   }
@@ -191,7 +192,7 @@ public final class HttpIngress {
     if (payload.length() > sink.payloadBytesMax(spec)) {
       counters.oversized.increment();
       String bound = "payload must be at most " + sink.payloadBytesMax(spec) + " bytes";
-      answer(request, 413, error(bound + " by its profile"));
+      answer(request, 413, error(bound + " for this profile"));
       return;
     }
     sink.beat(spec, "http", payload.getBytes())
@@ -230,7 +231,7 @@ public final class HttpIngress {
 
   private void pass(HttpServerRequest request, Owner.There there, Buffer payload) {
     if (request.getHeader(HttpBeatForwarder.HEADER) != null) {
-      // Two nodes with different views: a request is not worth sending in circles.
+      // The two nodes have different views. Forwarding again could cause a loop.
       refuse(request, "owner changing", RETRY_MILLIS);
       return;
     }

@@ -22,15 +22,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a CONNECT packet agreed on. A client without an id is an observer: it may subscribe, and
- * nobody judges it. It stays one when it comes back with the id that it was assigned, as many a
- * library does.
- *
- * @param id the client, or a name made up for an observer
- * @param isObserver true when it gave no id of its own
- * @param terms for as long as it is connected
- * @param profile its number
- * @param zone failure domain that it names; may be empty
+ * The values negotiated by a CONNECT packet. A client without an id is an observer: it may subscribe but is not monitored. It remains an observer if it reconnects with its assigned id, as many libraries do.
+ * @param id the client id, or a generated id for an observer
+ * @param isObserver true if the client has no id of its own
+ * @param terms the parameters of this connection
+ * @param profile the profile number
+ * @param zone the client's failure domain; may be empty
  */
 record ConnectOutcome(
     String id, boolean isObserver, SessionParameters terms, int profile, String zone) {
@@ -42,16 +39,17 @@ record ConnectOutcome(
   private static final Pattern ASSIGNED = Pattern.compile(OBSERVER + "[0-9a-f]{16}");
 
   /**
-   * The answer to a CONNECT.
-   *
-   * @param negotiation null when it is refused
+   * The response to a CONNECT.
+   * @param negotiation null if the client is rejected
    */
   record Outcome(
       MqttConnectReturnCode code,
       MqttProperties properties,
       @Nullable ConnectOutcome negotiation) {}
 
-  /** Judges a CONNECT. */
+  /**
+   * Accepts or rejects a CONNECT.
+   */
   static Outcome of(
       MqttConnectMessage connect,
       MqttIngressOptions options,
@@ -149,7 +147,9 @@ record ConnectOutcome(
     return OBSERVER + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
   }
 
-  /** Only MQTT 5 can tell a client another keep alive than it asked for. */
+  /**
+   * Only MQTT 5 lets the server override the requested keep-alive.
+   */
   private static ClientSpec profiled(
       String id, MqttProperties asked, int keepAliveSeconds, BeatSink sink, boolean v5) {
     ClientSpec spec =
@@ -173,7 +173,9 @@ record ConnectOutcome(
         : whenAbsent;
   }
 
-  /** The property that tells where else to go; empty when nobody knows. */
+  /**
+   * Returns the Server Reference property, or no properties if no other node is known.
+   */
   static MqttProperties reference(@Nullable List<String> others) {
     if (others == null || others.isEmpty()) {
       return MqttProperties.NO_PROPERTIES;
@@ -183,7 +185,9 @@ record ConnectOutcome(
     return properties;
   }
 
-  /** The answer to a CONNECT that the node has no room for now. */
+  /**
+   * Returns the CONNACK that rejects a client for lack of capacity.
+   */
   static MqttMessage refusal(Refused refused, boolean isV5) {
     return isV5
         ? OutgoingPackets.connAck(
@@ -193,7 +197,9 @@ record ConnectOutcome(
             MqttProperties.NO_PROPERTIES);
   }
 
-  /** Why a client was refused and when to come back, for people and for programs. */
+  /**
+   * Returns the rejection reason and retry delay, as text and as a user property.
+   */
   static MqttProperties retry(Refused refused) {
     MqttProperties properties = new MqttProperties();
     String millis = Integer.toString(refused.retryAfterMillis());
@@ -203,7 +209,9 @@ record ConnectOutcome(
     return properties;
   }
 
-  /** What the desk is told. */
+  /**
+   * Returns the client to register with the {@link BeatSink}.
+   */
   ClientSpec spec() {
     long intervalMillis =
         terms.keepAliveSeconds() == 0

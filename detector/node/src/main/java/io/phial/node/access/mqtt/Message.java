@@ -1,10 +1,9 @@
 package io.phial.node.access.mqtt;
 
 /**
- * A status on its way to a subscriber.
- *
- * @param topic where
- * @param payload what; not changed afterwards
+ * A status message for a subscriber.
+ * @param topic the topic to publish on
+ * @param payload the content; must not be modified afterwards
  * @param qos 0 or 1
  * @param retain the retain flag of the PUBLISH packet
  */

@@ -27,32 +27,34 @@ import io.phial.node.access.ConnectionTimingWheel;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** One MQTT connection; belongs to its event loop. */
+/**
+ * One MQTT connection. Confined to its event loop.
+ */
 final class MqttConnection extends AnsweringConnection
     implements BeatSink.Listener, ConnectionTimingWheel.Item {
-  // Until CONNECT says how long its silence may last, a connection is looked at this often.
+  // How often to check a connection until its CONNECT sets the keep-alive.
   private static final long STRANGER_NANOS = 500_000_000L;
   private static final int CODE_NOT_AUTHORIZED = 0x87;
   private static final int CODE_QUOTA = 0x97;
   private static final int CODE_PAYLOAD_INVALID = 0x99;
 
   private final SharedIngressState shared;
-  // Both from its CONNECT.
+  // Both are set by CONNECT.
   private String clientId = "";
   private @Nullable SessionParameters terms;
   private @Nullable Connected client;
   private @Nullable Subscriptions subscriptions;
   private volatile @Nullable Refused refusal;
-  // The beginning of a packet whose rest has to come.
+  // A partially received packet.
   private @Nullable ByteBuf begun;
-  // Of a connection that has said nothing: when it was opened.
+  // When the last packet arrived. Initially, when the connection opened.
   private long heardNanos;
   private long beatNanos;
   private long dueNanos;
   private long sentNanos;
-  // It keeps the keep alive that it was told, or there is no doubt which one.
+  // True once the client is known to use the negotiated keep-alive.
   private boolean isPunctual;
-  // It announced a silence, and nothing came since.
+  // True from a quiet announcement until the next beat.
   private boolean silent;
   private boolean ended;
 
@@ -74,7 +76,7 @@ final class MqttConnection extends AnsweringConnection
         more = takeNext(bytes);
       }
     } catch (RuntimeException e) {
-      // A defect on our side: this connection ends, all others go on.
+      // A bug in the node must affect only this connection.
       shared.counters().defect(e);
       end(Disconnect.UNSPECIFIED_ERROR);
     }
@@ -87,11 +89,11 @@ final class MqttConnection extends AnsweringConnection
 
   private boolean takeNext(ByteBuf bytes) {
     if (terms == null && bytes.isReadable() && !PacketCodec.isConnect(bytes)) {
-      // It speaks something else: what it would take for the rest of a packet may never come.
+      // This is not MQTT. Do not wait for the rest of a packet that may never arrive.
       expel(Disconnect.PROTOCOL_ERROR);
       return false;
     }
-    // Whoever reads a CONNECT speaks its version from then on: that of the others must not.
+    // A CONNECT switches the codec's version, so keep it away from the codecs of connected clients.
     SessionParameters agreed = PacketCodec.isConnect(bytes) ? null : terms;
     MqttMessage packet = shared.codec(agreed).read(bytes);
     if (packet == null) {
@@ -124,7 +126,7 @@ final class MqttConnection extends AnsweringConnection
     boolean tooLong = cause instanceof TooLongFrameException;
     (tooLong ? shared.counters().oversized : shared.counters().malformed).increment();
     if (terms == null && cause instanceof MqttUnacceptableProtocolVersionException) {
-      // Of 3.1.1, since the client does not speak 5 (MQTT 5, section 3.1.2.2).
+      // Use the 3.1.1 code, since the client does not support 5 (MQTT 5, section 3.1.2.2).
       send(
           OutgoingPackets.connAck(
               MqttConnectReturnCode.CONNECTION_REFUSED_UNACCEPTABLE_PROTOCOL_VERSION,
@@ -135,7 +137,7 @@ final class MqttConnection extends AnsweringConnection
 
   private void onConnect(MqttConnectMessage connect) {
     if (connect.variableHeader().willQos() > MqttQoS.EXACTLY_ONCE.value()) {
-      // The codec lets it pass.
+      // The codec does not check this.
       expel(Disconnect.PROTOCOL_ERROR);
       return;
     }
@@ -152,7 +154,8 @@ final class MqttConnection extends AnsweringConnection
       Connected speaker = shared.sink().connect(accepted.spec(), this);
       Refused known = refusal;
       if (known != null) {
-        // Better than a welcome and a DISCONNECT: after a welcome many clients come back at once.
+        // Reject in the CONNACK: many clients reconnect immediately if accepted and then
+        // disconnected.
         shared.counters().refused.increment();
         send(ConnectOutcome.refusal(known, accepted.terms().isV5()));
         close();
@@ -179,7 +182,7 @@ final class MqttConnection extends AnsweringConnection
       case PUBLISH -> onPublish((MqttPublishMessage) packet);
       case PUBREL -> {
         if (!silent) {
-          // Else it only ends the delivery of the announcement.
+          // In a quiet period, PUBREL only completes delivery of the announcement.
           beat();
         }
         int id = ((MqttMessageIdVariableHeader) packet.variableHeader()).messageId();
@@ -202,7 +205,7 @@ final class MqttConnection extends AnsweringConnection
     }
   }
 
-  // Who was told a shorter keep alive than it asked for shows by its pings whether it listens.
+  // Ping timing shows whether the client adopted a shorter keep-alive than it requested.
   private void lookAtPace(long idleNanos) {
     SessionParameters known = java.util.Objects.requireNonNull(terms);
     if (!isPunctual && known.isTold(Math.max(idleNanos, heardNanos - sentNanos))) {
@@ -230,7 +233,7 @@ final class MqttConnection extends AnsweringConnection
     if (qos == MqttQoS.AT_LEAST_ONCE) {
       answer(OutgoingPackets.reply(MqttMessageType.PUBACK, id, isV5() ? reason : 0));
     } else if (qos == MqttQoS.EXACTLY_ONCE) {
-      // A payload replaces the one before, so that a repeat does no harm.
+      // Each payload replaces the previous one, so duplicates are harmless.
       answer(OutgoingPackets.reply(MqttMessageType.PUBREC, id, 0));
     }
   }
@@ -301,7 +304,7 @@ final class MqttConnection extends AnsweringConnection
       client = null;
       if (leaving != null) {
         if (silent) {
-          // It goes to sleep and means to come back.
+          // The client is going to sleep and intends to reconnect.
           leaving.closed();
         } else {
           shared.counters().goodbyes.increment();
@@ -326,7 +329,9 @@ final class MqttConnection extends AnsweringConnection
     return terms != null && terms.isV5();
   }
 
-  /** True while its client reads what it is sent. */
+  /**
+   * Returns true while the client keeps up with reading.
+   */
   boolean hasRoom() {
     return isWritable();
   }
@@ -345,7 +350,9 @@ final class MqttConnection extends AnsweringConnection
     }
   }
 
-  /** Ends the connection because of what its client does. */
+  /**
+   * Closes the connection of a misbehaving client.
+   */
   void expel(Disconnect reason) {
     shared.counters().connectionsExpelled.increment();
     if (reason == Disconnect.PROTOCOL_ERROR || reason == Disconnect.TOPIC_NAME_INVALID) {
@@ -358,7 +365,7 @@ final class MqttConnection extends AnsweringConnection
     end(reason, MqttProperties.NO_PROPERTIES);
   }
 
-  // MQTT 3.1.1 has no DISCONNECT of the server: it only closes.
+  // In MQTT 3.1.1 the server cannot send DISCONNECT. It just closes the connection.
   private void end(Disconnect reason, MqttProperties properties) {
     if (isV5()) {
       send(OutgoingPackets.disconnect(reason, properties));
@@ -396,7 +403,7 @@ final class MqttConnection extends AnsweringConnection
     long toldNanos = known.limitNanos();
     long limitNanos = isPunctual ? toldNanos : known.patienceNanos();
     long leftNanos = limitNanos - (nowNanos - heardNanos);
-    // It may turn out to be punctual before the longer one is over.
+    // Check early, because the client may turn out to use the shorter keep-alive.
     dueNanos = nowNanos + Math.min(toldNanos, leftNanos);
     if (leftNanos <= 0) {
       shared.counters().connectionsExpelled.increment();
@@ -425,7 +432,7 @@ final class MqttConnection extends AnsweringConnection
     later(
         () -> {
           if (client != null) {
-            // The welcome was faster.
+            // The CONNACK was already sent.
             shared.counters().refused.increment();
             client = null;
             end(Disconnect.SERVER_BUSY, ConnectOutcome.retry(told));
@@ -442,7 +449,9 @@ final class MqttConnection extends AnsweringConnection
         });
   }
 
-  /** The node leaves: its client shall go elsewhere, without a verdict. */
+  /**
+   * Redirects the client without a verdict because this node is leaving.
+   */
   void leave() {
     Connected dropped = client;
     client = null;

@@ -22,12 +22,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves MQTT 3.1.1 and 5 (OASIS, 2014 and 2019); {@code docs/reference/protocol.md} tells which part of it.
- * One event loop serves all connections. This is no broker: clients cannot send messages to each
- * other. They beat, and may read what the cluster says about clients.
- *
- * <p>Netty's codec bounds and checks each packet, and leaves the keep alive and the reasons of a
- * disconnect to us.
+ * Serves the subset of MQTT 3.1.1 and 5 (OASIS, 2014 and 2019) described in {@code docs/reference/protocol.md}. One event loop serves all connections. This is not a broker: clients send beats and subscribe to verdicts, but cannot message each other. <p>Netty's codec validates each packet and limits its size. This package handles keep-alives and disconnect reasons.
  */
 public final class MqttIngress {
   private static final long STOP_MILLIS = 500;
@@ -40,7 +35,7 @@ public final class MqttIngress {
   private final SharedIngressState shared;
   private final IngressCounters counters;
 
-  // Below: the event loop's own, but for the volatile ones.
+  // The fields below are confined to the event loop.
   private final ConnectionTimingWheel<MqttConnection> rounds =
       new ConnectionTimingWheel<>(System.nanoTime());
   private final ArrayDeque<Runnable> waitingScans = new ArrayDeque<>();
@@ -48,7 +43,9 @@ public final class MqttIngress {
   private @Nullable Context context;
   private final TimerOnDemand turns;
 
-  /** Creates an ingress without TLS; starts nothing. */
+  /**
+   * Creates an ingress without TLS. Does not open the port.
+   */
   public MqttIngress(
       Vertx vertx,
       MqttIngressOptions options,
@@ -59,10 +56,8 @@ public final class MqttIngress {
   }
 
   /**
-   * Creates the ingress; starts nothing.
-   *
-   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link
-   *     ClientProtocolSettings#OFF} for none
+   * Creates the ingress without opening its ports.
+   * @param tlsPort the TLS port; 0 for any free port, {@link ClientProtocolSettings#OFF} for none
    */
   public MqttIngress(
       Vertx vertx,
@@ -84,7 +79,9 @@ public final class MqttIngress {
     this.shared = new SharedIngressState(vertx, options, sockets, sink, feed, counters, this::ask);
   }
 
-  /** Opens the port; on an event loop of its own. Call once. */
+  /**
+   * Opens the ports on a dedicated event loop. Call once.
+   */
   public Future<Void> start() {
     Context own = DedicatedEventLoop.of(vertx);
     context = own;
@@ -93,20 +90,23 @@ public final class MqttIngress {
     return started.future();
   }
 
-  /** The bound port, 0 before the start and when there is none. */
+  /**
+   * Returns the plain port, or 0 if it is not bound.
+   */
   public int port() {
     return ports.port();
   }
 
-  /** The bound port inside TLS, 0 when there is none. */
+  /**
+   * Returns the TLS port, or 0 if it is not bound.
+   */
   public int tlsPort() {
     return ports.tlsPort();
   }
 
   /**
-   * From now on newcomers are told to use another node.
-   *
-   * @param others where else to go
+   * Starts redirecting new connections.
+   * @param others the redirect targets
    */
   public void drain(AlternativeEndpoints others) {
     Context own = context;
@@ -116,10 +116,8 @@ public final class MqttIngress {
   }
 
   /**
-   * Closes the port and all connections, and tells their clients where else to go. Nobody gets a
-   * verdict for that: the clients are dropped.
-   *
-   * @param others where else to go
+   * Redirects all clients and closes the ports. The clients are dropped without a verdict.
+   * @param others the redirect targets
    */
   public Future<Void> stop(AlternativeEndpoints others) {
     Context own = context;
@@ -156,8 +154,8 @@ public final class MqttIngress {
     turns.begin();
   }
 
-  // Pages of all clients are costly for the whole cluster: few at a time, the others wait. Bounded
-  // by the number of subscribers, each of which asks for one page at a time.
+  // Listing clients loads the whole cluster, so only a few queries run concurrently. The queue is
+  // bounded because each subscriber requests one page at a time.
   private <T> Future<T> ask(Supplier<Future<T>> question) {
     Promise<T> answer = Promise.promise();
     waitingScans.add(

@@ -46,7 +46,9 @@ final class OutgoingPackets {
         new MqttConnAckVariableHeader(code, false, properties));
   }
 
-  /** A DISCONNECT with a sentence for people, its reason's name unless the properties have one. */
+  /**
+   * Builds a DISCONNECT. The reason string defaults to the name of the reason code.
+   */
   static MqttMessage disconnect(Disconnect reason, MqttProperties properties) {
     MqttProperties told = new MqttProperties();
     if (properties.getProperty(MqttProperties.REASON_STRING) == null) {
@@ -85,7 +87,9 @@ final class OutgoingPackets {
         : new MqttUnsubAckMessage(header, MqttMessageIdVariableHeader.from(packetId));
   }
 
-  /** How long the packet of {@link #publish} is. */
+  /**
+   * Returns the encoded size of the packet that {@link #publish} builds.
+   */
   static int publishBytes(Message message, boolean v5) {
     int packetId = message.qos() == 0 ? 0 : 2;
     int properties = v5 ? 1 : 0;

@@ -17,9 +17,7 @@ import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Netty's codec for MQTT, one for all connections of a version: in the pipeline of each connection
- * it would take 320 bytes. It is only given whole packets, and between them it keeps nothing but
- * the version. Belongs to the event loop of the connections.
+ * Shares one Netty MQTT codec among all connections of a protocol version, which saves 320 bytes per connection. The codec receives only complete packets, so its only state between packets is the version. Confined to the connections' event loop.
  */
 final class PacketCodec {
   private static final int CLIENT_ID_CHARACTERS_MAX = 65_535;
@@ -31,10 +29,9 @@ final class PacketCodec {
   private EmbeddedChannel codec;
 
   /**
-   * Creates it.
-   *
-   * @param messageBytesMax longest packet that is read
-   * @param isV5 for clients that said so; false for all others, and for those that said nothing yet
+   * Creates a codec.
+   * @param messageBytesMax packet size limit
+   * @param isV5 true for MQTT 5; false for older versions and before CONNECT
    */
   PacketCodec(int messageBytesMax, boolean isV5) {
     this.messageBytesMax = messageBytesMax;
@@ -46,7 +43,7 @@ final class PacketCodec {
     MqttDecoder decoder = new MqttDecoder(messageBytesMax, CLIENT_ID_CHARACTERS_MAX);
     EmbeddedChannel created = new EmbeddedChannel(MqttEncoder.INSTANCE, decoder);
     if (isV5) {
-      // It learns the version from what a client says first.
+      // Netty's codec learns the version from a CONNECT packet.
       created.writeOutbound(
           MqttMessageBuilders.connect().protocolVersion(MqttVersion.MQTT_5).clientId("").build());
       created.writeInbound(created.<ByteBuf>readOutbound());
@@ -56,18 +53,16 @@ final class PacketCodec {
   }
 
   /**
-   * The bytes of a connection that are not read yet.
-   *
-   * @param begun the beginning of a packet that came before, or null
-   * @param next what came now
+   * Appends new bytes to a connection's unread bytes.
+   * @param begun a partially received packet, or null
+   * @param next the new bytes
    */
   static ByteBuf joined(ByteBufAllocator alloc, @Nullable ByteBuf begun, ByteBuf next) {
     return begun == null ? next : ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(alloc, begun, next);
   }
 
   /**
-   * What is left for the next time, or null. The rest is given back: it would else gather for as
-   * long as each read ends within a packet.
+   * Returns the unread bytes, or null if there are none. Discards consumed bytes, which would otherwise accumulate while reads keep ending mid-packet.
    */
   static @Nullable ByteBuf left(ByteBuf bytes) {
     if (bytes.isReadable()) {
@@ -77,7 +72,9 @@ final class PacketCodec {
     return null;
   }
 
-  /** True when the next packet says a version, by which the codec goes from then on. */
+  /**
+   * Returns true if the next packet is a CONNECT, which sets the codec's version.
+   */
   static boolean isConnect(ByteBuf bytes) {
     return bytes.isReadable()
         && bytes.getByte(bytes.readerIndex()) >> TYPE_SHIFT == MqttMessageType.CONNECT.value();
@@ -85,9 +82,7 @@ final class PacketCodec {
 
   /**
    * Reads the next packet.
-   *
-   * @return to be released; null when not all of it is there. One that cannot be read says so in
-   *     its {@link MqttMessage#decoderResult}, and nothing behind it can be read either
+   * @return the packet, which the caller must release, or null if it is incomplete. A malformed packet has a failed {@link MqttMessage#decoderResult} and makes the rest of the stream unreadable
    */
   @Nullable MqttMessage read(ByteBuf bytes) {
     try {
@@ -99,7 +94,7 @@ final class PacketCodec {
   }
 
   /**
-   * The length of the packet that begins here, or 0 when more has to come to tell (section 2.1.4).
+   * Returns the next packet's length, or 0 if its header is incomplete (section 2.1.4).
    */
   private int packetBytes(ByteBuf bytes) {
     int rest = 0;
@@ -137,14 +132,18 @@ final class PacketCodec {
     }
   }
 
-  /** After a packet that it could not read it reads nothing any more, and others need it. */
+  /**
+   * Replaces the shared decoder, which discards all input after a malformed packet.
+   */
   private void renew() {
     EmbeddedChannel before = codec;
     codec = fresh();
     before.finishAndReleaseAll();
   }
 
-  /** The bytes of a packet. */
+  /**
+   * Encodes a packet.
+   */
   ByteBuf write(MqttMessage packet) {
     codec.writeOutbound(packet);
     return codec.readOutbound();

@@ -1,14 +1,12 @@
 package io.phial.node.access.mqtt;
 
 /**
- * What holds between a node and a client while they are connected. The same for most clients, which
- * share it ({@link SharedIngressState#terms}).
- *
+ * The negotiated parameters of a connection. Most clients have the same values and share an instance ({@link SharedIngressState#terms}).
  * @param isV5 true for MQTT 5
- * @param keepAliveSeconds the one that it asked for or was told; 0 when there is none
- * @param askedSeconds the one that it asked for, or 0
- * @param receiveMax unacknowledged messages that the client takes at a time
- * @param packetBytesMax longest packet that the client takes
+ * @param keepAliveSeconds the negotiated keep-alive, or 0 for none
+ * @param askedSeconds the requested keep-alive, or 0
+ * @param receiveMax the client's limit on unacknowledged messages
+ * @param packetBytesMax the client's packet size limit
  */
 record SessionParameters(
     boolean isV5, int keepAliveSeconds, int askedSeconds, int receiveMax, long packetBytesMax) {
@@ -17,22 +15,22 @@ record SessionParameters(
   private static final long UNWATCHED_NANOS = 3600 * SECOND;
 
   /**
-   * The longest silence that it may have promised: some libraries know only the keep alive that
-   * they asked for, whatever they are told. Who asked for none is taken at our word.
+   * Returns the longest keep-alive that the client may be using. Some libraries ignore the server's value and use the one they requested. If the client requested none, the server's value applies.
    */
   int patienceSeconds() {
     return keepAliveSeconds == 0 ? 0 : Math.max(keepAliveSeconds, askedSeconds);
   }
 
   /**
-   * For how long nothing may come: one and a half times the keep alive (section 3.1.2.10). Without
-   * one, when to look again.
+   * Returns the idle timeout: 1.5 times the keep-alive (section 3.1.2.10). Without a keep-alive, returns the delay until the next check.
    */
   long limitNanos() {
     return limitNanos(keepAliveSeconds);
   }
 
-  /** The same of {@link #patienceSeconds}. */
+  /**
+   * Returns the idle timeout for {@link #patienceSeconds}.
+   */
   long patienceNanos() {
     return limitNanos(patienceSeconds());
   }
@@ -42,10 +40,8 @@ record SessionParameters(
   }
 
   /**
-   * True when a ping shows that the client keeps the keep alive that it was told: with its own one
-   * it would not have sent it yet.
-   *
-   * @param idleNanos for how long one side or the other had sent nothing before
+   * Returns true if a ping fits the server's keep-alive and is too early for the requested one.
+   * @param idleNanos the longer of the two sides' idle times before the ping
    */
   boolean isTold(long idleNanos) {
     double told = (double) keepAliveSeconds * SECOND;

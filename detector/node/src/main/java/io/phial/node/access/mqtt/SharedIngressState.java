@@ -12,9 +12,13 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What all connections of an ingress share; belongs to their event loop. */
+/**
+ * State shared by all connections of an ingress. Confined to their event loop.
+ */
 final class SharedIngressState {
-  /** Kept for others to share; a power of two. */
+  /**
+   * The size of the session parameter cache; a power of two.
+   */
   private static final int KNOWN_TERMS = 64;
 
   private final Vertx vertx;
@@ -57,7 +61,9 @@ final class SharedIngressState {
     leavingFor = others;
   }
 
-  /** Where the next client shall go, others come in turn; null while this node stays. */
+  /**
+   * Returns redirect targets, rotated on each call, or null unless this node is leaving.
+   */
   @Nullable List<String> leavingFor(boolean isSecure) {
     AlternativeEndpoints others = leavingFor;
     return others == null ? null : others.of(isSecure, sentAway++);
@@ -91,7 +97,9 @@ final class SharedIngressState {
     return counters;
   }
 
-  /** The same terms, in the words of an earlier client when there is one. */
+  /**
+   * Returns an equal cached instance if there is one, to save memory.
+   */
   SessionParameters terms(SessionParameters agreed) {
     int at = agreed.hashCode() & KNOWN_TERMS - 1;
     if (!agreed.equals(known[at])) {
@@ -101,10 +109,8 @@ final class SharedIngressState {
   }
 
   /**
-   * What reads and writes the packets of a client.
-   *
-   * @param terms null before it said its version: the answer to a refused CONNECT is written as
-   *     that asks for, when it follows at once
+   * Returns the codec for a client.
+   * @param terms null until CONNECT is accepted. A rejection is encoded in the CONNECT's version only if it is written immediately
    */
   PacketCodec codec(@Nullable SessionParameters terms) {
     if (terms == null) {

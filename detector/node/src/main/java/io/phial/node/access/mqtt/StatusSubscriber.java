@@ -15,13 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection's subscriptions. It reads the changes of statuses from the shared feed as fast as
- * its own connection drains, so nothing piles up for a slow one: what it misses is made good by
- * telling it the present once more, as to a new subscriber. Belongs to the connection's event loop.
- *
- * <p>The present is asked for page by page. A change that comes in while a page is on its way is
- * newer than the page, whose row about that client is then left out. Where a node did not answer,
- * what the others know is told at once, and the whole as soon as all answer.
+ * Delivers statuses to one connection's subscriptions. It reads the shared feed only as fast as the connection drains, so nothing piles up for a slow client. A client that misses changes receives all current statuses again. Confined to the connection's event loop. <p>Current statuses are fetched page by page. A change that arrives during a fetch supersedes that client's row in the page. If a node does not respond, the subscriber gets the partial result first and the full result once all nodes respond.
  */
 final class StatusSubscriber {
   private static final int BATCH = 64;
@@ -47,28 +41,39 @@ final class StatusSubscriber {
   private boolean isClosed;
 
   /**
-   * A filter of the connection.
-   *
-   * @param qos at most this is used, 0 or 1
+   * A topic filter and its options.
+   * @param qos the maximum QoS, 0 or 1
    * @param retainAsPublished true to keep the retain flag of changes
    */
   record Subscription(String filter, int qos, boolean retainAsPublished) {}
 
-  /** Where messages go. */
+  /**
+   * The destination for messages.
+   */
   interface Sink {
-    /** May a message be sent now? If not, {@link StatusSubscriber#pump} is called when it may. */
+    /**
+     * Returns true if a message can be sent. Otherwise the sink calls {@link StatusSubscriber#pump} once it is ready.
+     */
     boolean isReady();
 
-    /** Sends one. */
+    /**
+     * Sends a message.
+     */
     void send(Message message);
 
-    /** Runs something once, after a while. */
+    /**
+     * Runs a task once after a delay.
+     */
     void later(long millis, Runnable task);
   }
 
-  /** Lets few ask for many pages at a time. */
+  /**
+   * Limits the number of concurrent page queries.
+   */
   interface Turns {
-    /** Runs the question when it is its turn; the next one follows when it is answered. */
+    /**
+     * Runs the query as soon as the limit allows.
+     */
     <T> Future<T> ask(java.util.function.Supplier<Future<T>> question);
   }
 
@@ -142,7 +147,9 @@ final class StatusSubscriber {
     }
   }
 
-  /** Sends what there is, as far as the connection takes it. */
+  /**
+   * Sends pending messages while the connection accepts them.
+   */
   void pump() {
     while (!isClosed && sink.isReady()) {
       Message next = outbox.poll();
@@ -214,8 +221,8 @@ final class StatusSubscriber {
   private void onPage(Subscription current, Present page, boolean isLast) {
     asking = false;
     if (!current.equals(replaying) || fresh.size() >= FRESH_MAX) {
-      // Nobody wants it any more. Or too much has changed meanwhile to tell which rows are old: the
-      // same page again.
+      // Either the subscription is gone, or too many changes arrived to identify stale rows. In the
+      // second case, pump() fetches the page again.
       pump();
       return;
     }
@@ -236,7 +243,7 @@ final class StatusSubscriber {
     pump();
   }
 
-  // Asks for no rows, which costs next to nothing however many clients there are.
+  // Checks whether all nodes respond. An empty page is cheap regardless of the client count.
   private void lookForTheRest() {
     if (isClosed) {
       return;

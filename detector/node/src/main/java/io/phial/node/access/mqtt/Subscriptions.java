@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The subscribing half of a connection: filters in, messages out. Belongs to its event loop. */
+/**
+ * Handles a connection's subscription packets and outgoing messages. Confined to its event loop.
+ */
 final class Subscriptions implements StatusSubscriber.Sink {
   private static final int GRANTED_QOS_MAX = 1;
   private static final int FAILURE = 0x80;
@@ -44,7 +46,7 @@ final class Subscriptions implements StatusSubscriber.Sink {
       return;
     }
     if (packet.payload().topicSubscriptions().isEmpty()) {
-      // MQTT 5, section 3.8.3: at least one.
+      // MQTT 5, section 3.8.3 requires at least one filter.
       connection.expel(Disconnect.PROTOCOL_ERROR);
       return;
     }
@@ -121,7 +123,9 @@ final class Subscriptions implements StatusSubscriber.Sink {
     }
   }
 
-  /** Sends what waits, as far as there is room. */
+  /**
+   * Sends pending messages while the connection accepts them.
+   */
   void pump() {
     if (subscriber != null) {
       subscriber.pump();

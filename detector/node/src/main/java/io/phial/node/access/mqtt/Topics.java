@@ -6,10 +6,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics that mean something here: {@code phial/clients/{id}/status} is retained and read-only,
- * {@code phial/beats/{id}} takes payloads, {@code phial/quiet/{id}} announcements of silence. In a
- * topic the characters {@code / + # %} of an id are percent-encoded. Wildcards as in MQTT 5,
- * section 4.7.
+ * Phial's MQTT topics. {@code phial/clients/{id}/status} is retained and read-only, {@code phial/beats/{id}} accepts payloads, and {@code phial/quiet/{id}} accepts quiet announcements. The characters {@code / + # %} in an id are percent-encoded. Wildcards follow MQTT 5, section 4.7.
  */
 final class Topics {
   private static final String OWN = "phial/";
@@ -26,7 +23,9 @@ final class Topics {
     return CLIENTS + encoded(id) + STATUS;
   }
 
-  /** What stands there. */
+  /**
+   * Encodes a status as JSON.
+   */
   static byte[] payload(Status status) {
     JsonObject json = new JsonObject().put("id", status.id()).put("verdict", status.verdict());
     if (status.atEpochMillis() > 0) {
@@ -36,7 +35,9 @@ final class Topics {
     return json.toBuffer().getBytes();
   }
 
-  /** The client whose status alone a filter asks for, or null. */
+  /**
+   * Returns the client id if the filter matches exactly one status topic, or null.
+   */
   static @Nullable String statusOnlyOf(String filter) {
     if (!filter.startsWith(CLIENTS)
         || !filter.endsWith(STATUS)
@@ -50,28 +51,36 @@ final class Topics {
 
   /** True when a filter can match the status of any client. */
   static boolean mayMatchStatuses(String filter) {
-    // The level of the id is whatever stands in the filter there, so any id will do.
+    // Test with the id in the filter, or with any id if the filter has a wildcard there.
     String[] levels = filter.split("/", -1);
     String id = levels.length > 2 && !levels[2].equals("#") ? levels[2] : "x";
     return matches(filter, CLIENTS + (id.equals("+") ? "x" : id) + STATUS);
   }
 
-  /** The client that a payload is for, or null when it is another topic. */
+  /**
+   * Returns the client id of a beat topic, or null for other topics.
+   */
   static @Nullable String beatOf(String topic) {
     return topic.startsWith(BEATS) ? decoded(topic.substring(BEATS.length())) : null;
   }
 
-  /** The client that announces a silence there, or null when it is another topic. */
+  /**
+   * Returns the client id of a quiet topic, or null for other topics.
+   */
   static @Nullable String silenceOf(String topic) {
     return topic.startsWith(QUIET) ? decoded(topic.substring(QUIET.length())) : null;
   }
 
-  /** True for topics that only this node may write to. */
+  /**
+   * Returns true for topics reserved for Phial.
+   */
   static boolean isOwn(String topic) {
     return topic.startsWith(OWN);
   }
 
-  /** True for a topic that a message may be sent to. */
+  /**
+   * Returns true for a valid topic name.
+   */
   static boolean isTopic(String topic) {
     return !topic.isEmpty()
         && topic.length() <= FILTER_CHARACTERS_MAX
@@ -80,7 +89,9 @@ final class Topics {
         && topic.indexOf('\0') < 0;
   }
 
-  /** True for a filter of the right form (MQTT 5, section 4.7.1). */
+  /**
+   * Returns true for a valid filter (MQTT 5, section 4.7.1).
+   */
   static boolean isFilter(String filter) {
     if (filter.isEmpty() || filter.length() > FILTER_CHARACTERS_MAX || filter.indexOf('\0') >= 0) {
       return false;
@@ -95,7 +106,9 @@ final class Topics {
     return true;
   }
 
-  /** True when a topic matches a filter; both of the right form. Allocates nothing. */
+  /**
+   * Returns true if a topic matches a filter. Both must be valid. Does not allocate.
+   */
   static boolean matches(String filter, String topic) {
     if (topic.charAt(0) == '$' && (filter.charAt(0) == '+' || filter.charAt(0) == '#')) {
       return false;
@@ -142,7 +155,7 @@ final class Topics {
     try {
       return java.net.URLDecoder.decode(level.replace("+", "%2B"), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      // Not encoded at all: then it stands for itself.
+      // Not valid percent-encoding, so use the text literally.
       return level;
     }
   }

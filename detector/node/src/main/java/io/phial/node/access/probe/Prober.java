@@ -26,11 +26,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks things that do not beat by themselves, and takes each success for a beat; a failure is
- * silence, which is judged like everybody's. Every node has the whole list and probes what it owns,
- * so a target moves with its slot when a node dies. One event loop.
- *
- * <p>Bounded: so many probes under way; one that finds no room is left out and counted.
+ * Probes targets that do not send beats. A success counts as a beat and a failure as silence. Every node has the full list and probes the targets it owns, so a target moves with its slot when a node dies. Runs on one event loop. <p>Probes beyond the concurrency limit are skipped and counted.
  */
 public final class Prober {
   private static final long MILLI = 1_000_000L;
@@ -46,14 +42,16 @@ public final class Prober {
   private final Counter failed;
   private final Counter leftOut;
 
-  // Below: the event loop's own.
+  // The fields below are confined to the event loop.
   private final ConnectionTimingWheel<Turn> rounds = new ConnectionTimingWheel<>(System.nanoTime());
   private @Nullable Context context;
   private long timer;
   private int underWay;
   private boolean stopped;
 
-  /** Creates it; asks nobody. */
+  /**
+   * Creates a prober without starting it.
+   */
   public Prober(
       Vertx vertx,
       ClientProtocolSettings.Probes config,
@@ -62,7 +60,7 @@ public final class Prober {
     this.vertx = vertx;
     this.config = config;
     this.sink = sink;
-    // Each probe has a connection of its own: one that is kept open says nothing about accepting.
+    // Each probe opens a new connection, to verify that the target still accepts connections.
     this.http =
         vertx.createHttpClient(
             new HttpClientOptions().setKeepAlive(false),
@@ -74,7 +72,9 @@ public final class Prober {
     this.leftOut = meters.counter("phial_probes", "outcome", "left_out");
   }
 
-  /** Begins to probe; on an event loop of its own. Call once. */
+  /**
+   * Starts probing on a dedicated event loop. Call once.
+   */
   public Future<Void> start() {
     context = DedicatedEventLoop.of(vertx);
     return DedicatedEventLoop.call(context, this::schedule);
@@ -88,7 +88,9 @@ public final class Prober {
     return Future.succeededFuture();
   }
 
-  /** Probes no more; those under way end by their time-outs. */
+  /**
+   * Stops probing. Running probes finish or time out.
+   */
   public Future<Void> stop() {
     return DedicatedEventLoop.callIfStarted(context, this::cancel);
   }
@@ -141,7 +143,8 @@ public final class Prober {
                   new ConnectOptions()
                       .setHost(target.host())
                       .setPort(target.port())
-                      // Else it would go on trying for a minute, without its place.
+                      // Otherwise the attempt would run for a minute, outside the concurrency
+                      // limit.
                       .setTimeout((int) millis))
               .compose(socket -> socket.close())
               .map(closed -> true);
@@ -165,7 +168,7 @@ public final class Prober {
         .compose(response -> hasStatus(response, target.expect()));
   }
 
-  // The status is enough: whatever body follows is not read.
+  // Only the status matters, so skip the body.
   private static Future<Boolean> hasStatus(HttpClientResponse response, int expected) {
     boolean matches = response.statusCode() == expected;
     response.request().connection().close();
@@ -176,7 +179,7 @@ public final class Prober {
     private final ProbeTarget target;
     private long dueNanos;
 
-    // The first probes are spread over an interval, by the id, so that they do not come in waves.
+    // Spread the first probes over one interval by id, to avoid bursts.
     Turn(ProbeTarget target, long nowNanos) {
       this.target = target;
       long spread = Math.floorMod(target.id().hashCode() * 0x9E3779B97F4A7C15L, 1_000_000);
@@ -193,7 +196,7 @@ public final class Prober {
       long interval = target.interval().toNanos();
       dueNanos += interval;
       if (nowNanos - dueNanos >= 0) {
-        // After a pause of this node: one probe for all that were missed.
+        // This node was paused. Do not catch up on the missed probes.
         dueNanos = nowNanos + Math.max(MILLI, interval);
       }
       probe(target);

@@ -1,3 +1,5 @@
-/** Probes of things that do not beat by themselves. */
+/**
+ * Probes targets that do not send beats.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.node.access.probe;

@@ -4,7 +4,9 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientTraits;
 
-/** What a client has declared over its connection, and whether a further line says anything new. */
+/**
+ * Compares a beat line with the values that the client has already declared.
+ */
 final class DeclaredParameters {
   private DeclaredParameters() {}
 
@@ -13,7 +15,9 @@ final class DeclaredParameters {
     return line.intervalMillis() * 1_000_000L;
   }
 
-  /** The interval that a client declared, which may not be the one that it keeps; or 0. */
+  /**
+   * Returns the declared interval, or 0. It may differ from the effective interval.
+   */
   static long nanos(ClientSpec spec) {
     return spec.terms().chosen()
         ? spec.terms().declaredMillis() * 1_000_000L
@@ -21,8 +25,7 @@ final class DeclaredParameters {
   }
 
   /**
-   * False for the same again: many a program says it each time, and each registration costs the
-   * store.
+   * Returns true if the line changes a declared value. Many programs repeat their values on every beat, and each registration puts load on the store.
    */
   static boolean differs(BeatLine line, ClientSpec current, ClientTraits known) {
     return (!line.id().isEmpty() && !line.id().equals(current.id()))

@@ -20,35 +20,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection of the plain protocol; belongs to its event loop.
- *
- * <p>All beats of one chunk count as one, since they waited together; the first beat of a stranger
- * makes it an anonymous client when its chunk is read, so a chunk that goes on to name the client
- * never makes an anonymous one.
+ * One connection of the TCP text protocol. Confined to its event loop. <p>All beats in one chunk count as one, because they were buffered together. An anonymous client is registered only at the end of a chunk, and only if the chunk declared no id.
  */
 final class TcpConnection extends ClientConnection
     implements LineParserListener, ConnectionTimingWheel.Movable {
-  // A client that was sent elsewhere goes within this time; a later end of the connection has
-  // another reason.
+  // A redirected client disconnects within this time. A later close has another cause.
   private static final long MOVING_NANOS_MAX = 10_000_000_000L;
 
   private final TcpIngress ingress;
-  // Only in the middle of a message, and of a stream that has not beaten or made errors.
+  // Kept only mid-message, before the first beat, or after an error.
   private @Nullable LineParser parser;
   private @Nullable ClientSpec spec;
   private ClientTraits usage = ClientTraits.NONE;
-  // Only while there is something to say: most connections are silent most of the time.
+  // Allocated only while a reply is pending, because most connections are idle.
   private @Nullable StringBuilder answer;
   private boolean beaten;
   private long beatNanos;
   private boolean ended;
-  // What the client understands.
+  // The client's capabilities.
   private boolean canPing;
   private boolean canMove;
   private boolean watched;
-  // It announced a silence, and no beat came since.
+  // True from a quiet announcement until the next beat.
   private boolean silent;
-  // When it was told to go elsewhere: most never are.
+  // When the client was redirected. Null for most clients.
   private @Nullable Long movedNanos;
   private long heardNanos;
   private long dueNanos;
@@ -84,7 +79,7 @@ final class TcpConnection extends ClientConnection
       }
       send(goesOn);
     } catch (RuntimeException e) {
-      // A defect on our side: this connection ends, all others go on.
+      // A bug in the node must affect only this connection.
       counters().defect(e);
       expel();
     }
@@ -151,7 +146,7 @@ final class TcpConnection extends ClientConnection
   @Override
   public void onPong() {
     counters().beats.increment();
-    // The answer to what was asked before an announced silence does not end it.
+    // A reply to a ping sent before the quiet period does not end that period.
     beaten |= !silent;
   }
 
@@ -165,7 +160,7 @@ final class TcpConnection extends ClientConnection
     ClientSpec current = spec;
     boolean named = current != null && !current.anonymous();
     if (named && !line.id().isEmpty() && !line.id().equals(current.id())) {
-      onError("this connection speaks for " + current.id(), false);
+      onError("this connection belongs to " + current.id(), false);
       return;
     }
     silent = false;
@@ -193,14 +188,16 @@ final class TcpConnection extends ClientConnection
       beatNanos = heardNanos;
       silent = true;
       if (watched) {
-        // Nor is it asked meanwhile whether it is there: its answer would end the silence.
+        // Do not ping during the quiet period, because the reply would end it.
         dueNanos += line.silenceMillis() * 1_000_000L;
       }
       client.silent(line.silenceMillis());
     }
   }
 
-  /** Tells it what it is judged by from now on, unless it just said so and kept it before. */
+  /**
+   * Sends the effective interval, unless it is unchanged and the client just declared it.
+   */
   private void nameInterval(BeatLine line, @Nullable ClientSpec before) {
     if (spec != null && spec.terms().follows() && spec.intervalNanos() > 0) {
       long nanos = spec.intervalNanos();
@@ -218,11 +215,12 @@ final class TcpConnection extends ClientConnection
 
   private void follow(ClientSpec told, int millis) {
     LineParser current = parser;
-    // In the middle of a message it would be read as part of the answer; it is told again.
+    // Mid-message, the line would look like part of the reply. The node will repeat the request.
     if (!ended && isLatest(told) && (current == null || current.isBetweenMessages())) {
       long nanos = millis * 1_000_000L;
       spec = told.withProfile(told.profile(), nanos);
-      // Asked at the time that held before, it might just have beaten, and be asked too late next.
+      // On the old schedule, the ping could be skipped after a recent beat and the next would be
+      // too late.
       dueNanos = watched ? Math.max(dueNanos, heardNanos + nanos) : dueNanos;
       watch();
       say(IntervalLine.encode(millis) + "\n");
@@ -230,14 +228,16 @@ final class TcpConnection extends ClientConnection
     }
   }
 
-  /** False when it has declared something else since; what it was told meanwhile is no matter. */
+  /**
+   * Returns false if the client has declared other values since. Ignores intervals set by the node.
+   */
   private boolean isLatest(ClientSpec registered) {
     return spec != null
         && spec.equals(registered.withProfile(registered.profile(), spec.intervalNanos()));
   }
 
-  // The owner of its slot judges it best: nobody has to be asked when its connection ends. Not
-  // inside TLS, since only the owner's plain port is known here.
+  // Redirect to the slot's owner, which can handle a closed connection without consulting other
+  // nodes. TLS clients stay, because only the owner's plain port is known here.
   private void nameOwner() {
     if (canMove && movedNanos == null && spec != null && !spec.anonymous() && !isSsl()) {
       String owner = ingress.sink().elsewhere(spec.id());
@@ -252,7 +252,9 @@ final class TcpConnection extends ClientConnection
     say("MOVED " + where + "\n");
   }
 
-  /** This node leaves; others are taken in turn. */
+  /**
+   * Redirects the client because this node is leaving. The turn selects the target.
+   */
   void move(AlternativeEndpoints others, int turn) {
     List<String> choice = others.of(isSsl(), turn);
     if (!ended && canMove && !choice.isEmpty()) {
@@ -268,7 +270,8 @@ final class TcpConnection extends ClientConnection
     }
   }
 
-  // Also when it declares a shorter interval, or ends a silence early: it relies on being asked.
+  // Schedules the next ping. The client relies on pings, so a shorter interval or an early end of a
+  // quiet period moves it up.
   private void watch() {
     if (canPing && spec != null && spec.intervalNanos() > 0) {
       long next = heardNanos + (watched ? spec.intervalNanos() : firstNanos(spec));
@@ -281,8 +284,7 @@ final class TcpConnection extends ClientConnection
   }
 
   /**
-   * Those that come together are not asked together from then on. In the second half of the
-   * interval: before that, who has just beaten is not asked.
+   * Staggers the first pings of clients that connect together. The ping falls in the second half of the interval, because an earlier one would be skipped after the recent beat.
    */
   private long firstNanos(ClientSpec named) {
     int phaseMillis = ingress.sink().firstBeatMillis((int) (named.intervalNanos() / 1_000_000));
@@ -317,7 +319,7 @@ final class TcpConnection extends ClientConnection
     }
     long intervalNanos = spec.intervalNanos();
     dueNanos = nowNanos + intervalNanos;
-    // Who beats by itself need not be asked.
+    // Skip the ping if the client sent something recently.
     if (nowNanos - heardNanos > intervalNanos / 2) {
       silent = false;
       say("PING\n");
@@ -354,8 +356,8 @@ final class TcpConnection extends ClientConnection
     usage = line.usage().after(usage);
     ClientSpec declared =
         new ClientSpec(id, 0, incarnation, Transport.TCP, intervalNanos, anonymous);
-    // Plain programs are not told what to do: they keep what they declare. So does who declares an
-    // interval in the background: it alone knows how long its connection lasts in silence.
+    // Clients that cannot follow interval changes keep their declared interval. So do background
+    // clients that declare one, because only they know how long their idle connection survives.
     boolean follows = line.canFollow() || (current != null && current.terms().follows());
     boolean keeps = usage.mode() == ClientTraits.Mode.BACKGROUND && line.intervalMillis() > 0;
     ClientSpec profiled = ingress.sink().profiled(declared, usage, follows && !keeps);
@@ -414,8 +416,7 @@ final class TcpConnection extends ClientConnection
   }
 
   /**
-   * Ends the connection because of what its client does or does not. At once: an orderly end would
-   * wait until the client has read what waits, and it may be expelled for just that.
+   * Resets the connection of a misbehaving client. A graceful close would wait for the client to read, and it may have stopped reading.
    */
   void expel() {
     if (!ended) {
@@ -439,7 +440,8 @@ final class TcpConnection extends ClientConnection
 
   private void onEnd() {
     ended = true;
-    // Who goes where it was sent has not gone away; silence tells if it never arrives.
+    // A close after a redirect is not a failure. If the client never reconnects, its silence shows
+    // that.
     boolean moving = movedNanos != null && System.nanoTime() - movedNanos < MOVING_NANOS_MAX;
     releaseQuietly(moving ? Connected::moving : Connected::closed);
   }

@@ -24,11 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes beats over plain TCP; {@code docs/reference/protocol.md} has the format. One event loop serves all
- * connections of an ingress.
- *
- * <p>What a client sends can change nothing but its own record and the counters; whatever goes
- * wrong while one connection is served ends that connection only.
+ * Receives beats over TCP, in the format described in {@code docs/reference/protocol.md}. One event loop serves all connections. <p>A client's input affects only its own record and the counters. An error on one connection closes only that connection.
  */
 public final class TcpIngress {
   private static final String TOO_MANY = "ERR too many connections\n";
@@ -41,9 +37,9 @@ public final class TcpIngress {
   private final BeatSink sink;
   private final IngressCounters counters;
 
-  // Below: the event loop's own, but for the port.
+  // The fields below are confined to the event loop.
   private final ConnectionGroup<TcpConnection> connections = new ConnectionGroup<>();
-  // With the time of their arrival and in that order: a sweep looks at the expired ones only.
+  // Connect times in arrival order, so a sweep can stop at the first unexpired entry.
   private final LinkedHashMap<TcpConnection, Long> unauthenticated = new LinkedHashMap<>();
   private @Nullable Context context;
   private final ConnectionTimingWheel<TcpConnection> rounds =
@@ -51,16 +47,16 @@ public final class TcpIngress {
   private long sweepTimer = -1;
   private final TimerOnDemand turns;
 
-  /** Creates an ingress without TLS; starts nothing. */
+  /**
+   * Creates an ingress without TLS. Does not open the port.
+   */
   public TcpIngress(Vertx vertx, TcpIngressOptions options, BeatSink sink, MeterRegistry meters) {
     this(vertx, options, ServerSocketSetup.plain(), ClientProtocolSettings.OFF, sink, meters);
   }
 
   /**
-   * Creates the ingress; starts nothing.
-   *
-   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link
-   *     ClientProtocolSettings#OFF} for none
+   * Creates the ingress without opening its ports.
+   * @param tlsPort the TLS port; 0 for any free port, {@link ClientProtocolSettings#OFF} for none
    */
   public TcpIngress(
       Vertx vertx,
@@ -82,7 +78,9 @@ public final class TcpIngress {
             vertx, ConnectionTimingWheel.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
   }
 
-  /** Binds the port; on an event loop of its own. Call once. */
+  /**
+   * Opens the ports on a dedicated event loop. Call once.
+   */
   public Future<Void> start() {
     context = DedicatedEventLoop.of(vertx);
     return DedicatedEventLoop.call(context, this::listen);
@@ -93,14 +91,15 @@ public final class TcpIngress {
     return ports.port();
   }
 
-  /** The bound port inside TLS, 0 when there is none. */
+  /**
+   * Returns the TLS port, or 0 if it is not bound.
+   */
   public int tlsPort() {
     return ports.tlsPort();
   }
 
   /**
-   * Tells clients that understand it to go elsewhere; they are served for as long as they stay.
-   *
+   * Redirects the clients that support it. They are served until they disconnect.
    * @param others other nodes; may be empty
    */
   public void drain(AlternativeEndpoints others) {
@@ -117,7 +116,7 @@ public final class TcpIngress {
   }
 
   /**
-   * Closes the ports and all connections. Nobody gets a verdict for that: the clients are dropped.
+   * Closes the ports and all connections. The clients are dropped without a verdict.
    */
   public Future<Void> stop() {
     return DedicatedEventLoop.callIfStarted(context, this::close);
@@ -184,17 +183,20 @@ public final class TcpIngress {
     return counters;
   }
 
-  /** A connection has become a client's. */
+  /**
+   * Called when a connection has registered a client.
+   */
   void identified(TcpConnection connection) {
     unauthenticated.remove(connection);
   }
 
-  /** A connection is due earlier than it was. */
+  /**
+   * Reschedules a connection whose deadline has moved earlier.
+   */
   void watch(TcpConnection connection) {
     rounds.sooner(connection);
   }
 
-  /** A connection is closed. */
   void ended(TcpConnection connection) {
     counters.connectionsClosed.increment();
     connections.remove(connection);

@@ -2,16 +2,13 @@ package io.phial.node.access.tcp;
 
 /**
  * Limits of the plain TCP ingress.
- *
  * @param host address to bind
  * @param port 0 for any free one
- * @param connectionsMax connections at a time; one more is told so and closed
- * @param idleMillisMax a connection silent for this long is closed; longer than any interval that
- *     may be declared, since judging silence is not the ingress's business
- * @param strangerMillisMax a connection that has not sent one beat by then is closed
- * @param errorsMax the connection is closed with this error
- * @param beatGapNanosMin beats closer than this are answered but not passed on: they come from a
- *     queue that drains, or from a client that harms itself
+ * @param connectionsMax connection limit; further connections get an error and are closed
+ * @param idleMillisMax idle timeout; longer than any valid interval, because the ingress does not judge silence
+ * @param strangerMillisMax timeout for a connection's first beat
+ * @param errorsMax number of errors that closes a connection
+ * @param beatGapNanosMin beats closer together than this are acknowledged but skipped; they come from a draining queue or a faulty client
  */
 public record TcpIngressOptions(
     String host,
@@ -32,7 +29,7 @@ public record TcpIngressOptions(
   }
 
   /**
-   * 100,000 connections, 25 hours idle, a minute for the first beat, 8 errors, 2 ms between beats.
+   * Returns the defaults: 100,000 connections, 25 hours idle, one minute for the first beat, 8 errors and 2 ms between beats.
    */
   public static TcpIngressOptions of(String host, int port) {
     return new TcpIngressOptions(host, port, 100_000, 90_000_000, 60_000, 8, 2_000_000);

@@ -16,8 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one datagram socket does with what it reads. Belongs to its event loop but for {@link
- * #close}.
+ * Handles the datagrams of one socket. Confined to its event loop, except for {@link #close}.
  */
 final class DatagramHandler implements DatagramPort.Receiver {
   private static final int AUTHENTIC = -1;
@@ -53,7 +52,9 @@ final class DatagramHandler implements DatagramPort.Receiver {
     port = opened;
   }
 
-  /** Its port while it is open. */
+  /**
+   * Returns the port, or an empty stream if it is closed.
+   */
   Stream<DatagramPort> port() {
     return Stream.ofNullable(port);
   }
@@ -78,13 +79,13 @@ final class DatagramHandler implements DatagramPort.Receiver {
         case MALFORMED -> counters.malformed.increment();
       }
     } catch (RuntimeException e) {
-      // A defect on our side must not end the socket.
+      // A bug in the node must not close the socket.
       counters.defect(e);
     }
   }
 
   /**
-   * What an authentic datagram says beside its kind: a silence in milliseconds, or one of these.
+   * Verifies the MAC. Returns an announced quiet period in milliseconds, AUTHENTIC, QUIET, or NOTHING if the MAC is invalid.
    */
   private static int said(BeatCodec.Kind kind, SessionKey key, byte[] data, int length) {
     if (BeatCodec.isAuthentic(kind, key, data, length)) {
@@ -114,7 +115,8 @@ final class DatagramHandler implements DatagramPort.Receiver {
     boolean quiet = said == QUIET;
     int silenceMillis = Math.max(-1, said);
     int flags = draining.getAsBoolean() ? BeatCodec.GO_ELSEWHERE : 0;
-    // A fleet that counts alike must not get its new keys at once; a registration ends a silence.
+    // Stagger key renewal across clients with equal sequence numbers. Skip quiet announcements,
+    // because registering would end the quiet period.
     if (isOfEarlierKey && silenceMillis < 0 && (counter - (session >>> 12) & RENEW_MASK) == 0) {
       flags |= kind == BeatCodec.Kind.GOODBYE ? 0 : BeatCodec.REGISTER_AGAIN;
     }

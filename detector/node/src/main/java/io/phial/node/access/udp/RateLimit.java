@@ -1,6 +1,8 @@
 package io.phial.node.access.udp;
 
-/** At most so many per second, with bursts of as many. Not thread-safe. */
+/**
+ * A rate limiter that allows bursts of one second's worth of permits. Not thread-safe.
+ */
 final class RateLimit {
   private static final long SECOND = 1_000_000_000L;
 
@@ -26,7 +28,9 @@ final class RateLimit {
     return true;
   }
 
-  /** Takes the last permit back: it was not needed. */
+  /**
+   * Returns the last permit unused.
+   */
   void giveBack() {
     spentNanos -= gapNanos;
   }

@@ -8,42 +8,50 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * Registrations by datagram that wait behind the beats. One costs as much as some hundred beats: in
- * a storm of them, taken in the order of arrival, beats would wait for seconds. Only for senders
- * that have answered their challenge, or strangers could fill it. Belongs to its event loop.
+ * Queues UDP registrations so that beats take priority. A registration costs as much as a hundred or so beats, so a burst handled in arrival order would delay beats for seconds. Only senders that answered their challenge are queued, so spoofed packets cannot fill the queue. Confined to its event loop.
  */
 final class RegistrationQueue {
-  /** Spent on hellos in one turn of the event loop, between two looks at the socket. */
+  /**
+   * The time budget for hellos between two polls of the socket.
+   */
   static final long TURN_NANOS_MAX = 5_000_000L;
 
-  /** Between two turns while the desk is busy. */
+  /**
+   * The pause between batches while the sink is busy.
+   */
   static final long PAUSE_NANOS = 10_000_000L;
 
   /**
-   * Taken in each turn while the desk is busy: an owner that hangs must not keep the clients of all
-   * others waiting.
+   * The batch size while the sink is busy. A hung owner must not block other owners' clients.
    */
   static final int BUSY_TURN = 4;
 
   private record Waiting(Hello hello, InetSocketAddress sender) {}
 
-  /** Takes a hello when its turn has come. */
+  /**
+   * Receives dequeued hellos.
+   */
   interface Sink {
     /** Registers a client. */
     void onHello(Hello hello, InetSocketAddress sender);
 
-    /** One was dropped: there is no room. */
+    /**
+     * Called when a hello is dropped because the queue is full.
+     */
     void onDropped();
 
-    /** True while those taken before keep it busy. */
+    /**
+     * Returns true while many earlier registrations are still in progress.
+     */
     boolean isBusy();
   }
 
-  /** Runs a task after the event loop has looked at its sockets. */
+  /**
+   * Runs a task after the event loop has polled its sockets.
+   */
   interface Turns {
     /**
-     * Runs a task after a while.
-     *
+     * Runs a task after a delay.
      * @param nanos at least 1
      */
     void run(long nanos, Runnable task);
@@ -51,7 +59,9 @@ final class RegistrationQueue {
 
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
-  /** The nonces of those that wait: who asks again meanwhile keeps its place. */
+  /**
+   * The nonces of queued hellos. A client that retries keeps its position.
+   */
   private final Set<Long> nonces = new HashSet<>();
 
   private final int hellosMax;
@@ -62,8 +72,7 @@ final class RegistrationQueue {
 
   /**
    * Creates an empty queue.
-   *
-   * @param hellosMax more are dropped; their clients ask again after a second, and then ever later
+   * @param hellosMax the capacity; further hellos are dropped, and their clients retry after one second, then back off
    * @param clock monotonic, nanoseconds
    */
   RegistrationQueue(int hellosMax, Sink sink, Turns turns, LongSupplier clock) {
@@ -73,7 +82,9 @@ final class RegistrationQueue {
     this.clock = clock;
   }
 
-  /** Adds a hello unless it waits already, or drops it when there is no room. */
+  /**
+   * Queues a hello unless it is already queued. Drops it if the queue is full.
+   */
   void add(Hello hello, InetSocketAddress sender) {
     if (nonces.contains(hello.nonce())) {
       return;

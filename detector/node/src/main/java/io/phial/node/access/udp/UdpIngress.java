@@ -19,14 +19,12 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Takes beats as datagrams; {@code docs/reference/protocol.md} has the format. Where the platform lets
- * several sockets share a port, every event loop has its own; else there is one.
- *
- * <p>Keeps nothing per client: keys and cookies follow from the secret. Nothing is answered to what
- * is malformed or has a wrong MAC, and no answer is longer than what it answers.
+ * Receives beats over UDP, in the format described in {@code docs/reference/protocol.md}. Each event loop has its own socket if the platform lets sockets share a port. Otherwise there is one socket. <p>The ingress keeps no per-client state: keys and cookies are derived from the secret. Malformed datagrams and invalid MACs get no reply, and no reply is longer than its request.
  */
 public final class UdpIngress {
-  /** More than any valid datagram, so that a longer one is told from those. */
+  /**
+   * Larger than any valid datagram, so that oversized ones can be detected.
+   */
   private static final int DATAGRAM_BYTES_MAX = 256;
 
   private final UdpIngressOptions options;
@@ -37,7 +35,9 @@ public final class UdpIngress {
   private volatile int port;
   private volatile boolean draining;
 
-  /** Creates the ingress; starts nothing. */
+  /**
+   * Creates the ingress without opening the port.
+   */
   public UdpIngress(
       UdpIngressOptions options, SessionMasterSecret secret, BeatSink sink, MeterRegistry meters) {
     this.options = options;
@@ -52,9 +52,7 @@ public final class UdpIngress {
 
   /**
    * Binds the port.
-   *
-   * @param loops the event loops to use, as many of them as can share the port; at least one. The
-   *     clients of a slot are best judged on that of the slot's number modulo their count
+   * @param loops at least one event loop; only the first is used if they cannot share the port. Ideally, a slot's shard runs on the loop at index slot modulo loop count
    */
   public Future<Void> start(List<Context> loops) {
     boolean shared = loops.size() > 1 && loops.stream().allMatch(DatagramPort::isShareable);
@@ -73,7 +71,7 @@ public final class UdpIngress {
           .<Void>map(
               all -> {
                 if (shared) {
-                  // Each to the shard that judges its client, which is that of the same loop.
+                  // Steer each datagram to the event loop that runs its client's shard.
                   sockets.get(0).port().forEach(one -> one.steer(Slots.COUNT - 1, used.size()));
                 }
                 return null;
@@ -84,8 +82,8 @@ public final class UdpIngress {
     }
   }
 
-  // Sockets that share a port do not notice when another process of the same user has it, nor does
-  // the kernel when it chooses one for them.
+  // Bind exclusively first. A shared bind succeeds even if another process of the same user holds
+  // the port, and the kernel may also pick such a port as a free one.
   private static InetSocketAddress free(InetSocketAddress address) throws IOException {
     try (DatagramSocket alone = new DatagramSocket(null)) {
       alone.setReuseAddress(false);
@@ -114,7 +112,7 @@ public final class UdpIngress {
             });
   }
 
-  // Asked when somebody reads the meters, which is done where files may be read.
+  // Called during a metrics scrape, on a thread that may block.
   private double unread() {
     return KernelDrops.of(sockets.stream().flatMap(DatagramHandler::port).toList());
   }
@@ -129,7 +127,9 @@ public final class UdpIngress {
     return sockets.size();
   }
 
-  /** While draining, every acknowledgement asks the client to use another node. Any thread. */
+  /**
+   * Sets whether acknowledgements ask clients to use another node. Thread-safe.
+   */
   public void draining(boolean value) {
     draining = value;
   }

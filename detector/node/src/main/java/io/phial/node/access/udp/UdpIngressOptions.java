@@ -4,18 +4,14 @@ import static io.phial.node.access.tcp.TcpIngressOptions.check;
 
 /**
  * Limits of the datagram ingress.
- *
  * @param host address to bind
  * @param port 0 for any free one
- * @param registrationsPendingMax registrations that wait for the desk; more are refused
- * @param registrationsWaitingMax registrations that wait behind the beats of each socket; more are
- *     dropped
- * @param registrationsPerSecondMax registrations passed to the desk; more are refused
- * @param retryAfterMillis what a client that is refused for these limits is told; it adds jitter
- * @param receiveBufferBytes what the kernel may hold for a socket while the node is busy, as far as
- *     the kernel permits (Linux: {@code net.core.rmem_max}); a ten-byte datagram takes about 830
- * @param unsentBytesMax answers that wait in the socket, as far as the kernel permits (Linux:
- *     {@code net.core.wmem_max}); more are not sent
+ * @param registrationsPendingMax limit on registrations in progress; more are rejected
+ * @param registrationsWaitingMax limit on queued registrations per socket; more are dropped
+ * @param registrationsPerSecondMax rate limit for registrations; more are rejected
+ * @param retryAfterMillis retry delay for clients rejected by these limits; the client adds jitter
+ * @param receiveBufferBytes receive buffer size per socket, capped by the kernel (Linux: {@code net.core.rmem_max}); a ten-byte datagram uses about 830 bytes
+ * @param unsentBytesMax send buffer size, capped by the kernel (Linux: {@code net.core.wmem_max}); replies that do not fit are dropped
  */
 public record UdpIngressOptions(
     String host,
@@ -40,16 +36,14 @@ public record UdpIngressOptions(
   }
 
   /**
-   * 4,096 pending, 16,384 waiting and 20,000 registrations per second, try again after 2 s; 4 MiB,
-   * 1 MiB.
+   * Returns the defaults: 4,096 pending registrations, 16,384 queued, 20,000 per second, a 2 s retry delay, a 4 MiB receive buffer and a 1 MiB send buffer.
    */
   public static UdpIngressOptions of(String host, int port) {
     return new UdpIngressOptions(host, port, 4_096, 16_384, 20_000, 2_000, 4 << 20, 1 << 20);
   }
 
   /**
-   * While so many registrations are under way, more had better wait: those beyond {@link
-   * #registrationsPendingMax} are refused, and a refusal costs a client seconds.
+   * Returns the number of pending registrations at which the queue slows down. Those beyond {@link #registrationsPendingMax} are rejected, which delays a client by seconds.
    */
   int registrationsBusy() {
     return Math.max(1, Math.min(BUSY_MAX, registrationsPendingMax / 2));

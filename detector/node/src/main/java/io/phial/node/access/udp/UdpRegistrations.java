@@ -21,8 +21,7 @@ import java.net.InetSocketAddress;
 import java.util.function.BiConsumer;
 
 /**
- * Registers clients that send datagrams: a challenge first, which costs the node no memory, then
- * the owner of the client's slot decides. Belongs to one event loop.
+ * Registers UDP clients. The client first answers a stateless challenge. The owner of its slot then accepts or rejects it. Confined to one event loop.
  */
 final class UdpRegistrations implements RegistrationQueue.Sink {
   private static final long MILLI = 1_000_000L;
@@ -84,7 +83,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
         register(hello, sender);
       }
     } catch (RuntimeException e) {
-      // A defect on our side must not end the queue.
+      // A bug in the node must not stop the queue.
       counters.defect(e);
     }
   }
@@ -94,7 +93,6 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
     counters.dropped.increment();
   }
 
-  /** So many are under way that more would only wait behind them. */
   @Override
   public boolean isBusy() {
     return pending >= options.registrationsBusy();
@@ -110,12 +108,12 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
             hello.intervalMillis() * MILLI,
             false);
     ClientSpec profiled = sink.profiled(declared, hello.usage(), true);
-    // Who says how it is used knows this part of the protocol, and that acks may tell an interval.
+    // A client that declares traits also understands intervals in acknowledgements.
     ClientSpec spec =
         hello.usage().isSaid() ? profiled.withTerms(profiled.terms().following()) : profiled;
     Future<BeatSink.Registration> decision = sink.register(spec);
     if (decision.succeeded() && decision.result() instanceof BeatSink.Registration.Refused no) {
-      // It cost nobody any work. Counted, the storm of one tenant would use up what others need.
+      // This rejection was cheap. Refund it, so that one tenant's burst cannot starve the others.
       rate.giveBack();
       refuse(hello, no.reason(), no.retryAfterMillis(), sender);
       return;
@@ -132,7 +130,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
       InetSocketAddress sender) {
     pending--;
     if (decided.failed()) {
-      // The owner of its slot could not be asked; the client tries again.
+      // The slot's owner was unreachable. The client will retry.
       refuse(hello, "no answer from the owner", options.retryAfterMillis(), sender);
     } else if (decided.result() instanceof Accepted accepted) {
       counters.registrations.increment();
@@ -149,7 +147,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
     int intervalMillis =
         Math.min(Math.max(millis, ClientIds.INTERVAL_MILLIS_MIN), ClientIds.INTERVAL_MILLIS_MAX);
     SessionKey key = secret.keyOf(session);
-    // Who says nothing of its usage may be too old to read a longer answer.
+    // A client that declares no traits may be too old to parse the longer reply.
     int firstBeatMillis = hello.usage().isSaid() ? sink.firstBeatMillis(intervalMillis) : -1;
     answer.accept(
         new Welcome(hello.nonce(), session, key, intervalMillis, firstBeatMillis).encode(), sender);

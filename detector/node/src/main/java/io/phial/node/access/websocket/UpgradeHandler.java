@@ -26,8 +26,7 @@ import io.phial.node.access.NettyConnection;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A connection that is no WebSocket yet: it may ask once, for the example page or to become one
- * (RFC 6455, section 4.2). Netty's codecs on its channel; belongs to its event loop.
+ * Handles a connection before the WebSocket upgrade. It serves one request, either for the example page or for the upgrade (RFC 6455, section 4.2). Confined to its event loop.
  */
 final class UpgradeHandler extends NettyConnection {
   private static final int LINE_BYTES_MAX = 2_048;
@@ -45,7 +44,9 @@ final class UpgradeHandler extends NettyConnection {
     this.openedNanos = nowNanos;
   }
 
-  /** Begins to read. */
+  /**
+   * Installs the HTTP codecs and starts reading.
+   */
   void start() {
     HttpDecoderConfig limits =
         new HttpDecoderConfig()
@@ -58,7 +59,9 @@ final class UpgradeHandler extends NettyConnection {
     return openedNanos;
   }
 
-  /** Nothing was asked in time. */
+  /**
+   * Closes a connection that sent no request in time.
+   */
   void expel() {
     asked = true;
     closeInOrder();
@@ -82,7 +85,7 @@ final class UpgradeHandler extends NettyConnection {
   private void onRequest(FullHttpRequest request) {
     if (request.decoderResult().isFailure()) {
       ingress.counters().malformed.increment();
-      refuse(HttpResponseStatus.BAD_REQUEST, "this is no HTTP");
+      refuse(HttpResponseStatus.BAD_REQUEST, "malformed HTTP request");
     } else if (request
         .headers()
         .containsValue(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true)) {
@@ -131,7 +134,7 @@ final class UpgradeHandler extends NettyConnection {
             .allowExtensions(false)
             .maxFramePayloadLength(messageBytesMax)
             .build();
-    // Throws when the request lacks something: only then it counts.
+    // This throws on an incomplete request, so count the handshake only afterwards.
     var done = new WebSocketServerHandshaker13(null, null, limits).handshake(channel(), request);
     ingress.opening(1);
     done.addListener(

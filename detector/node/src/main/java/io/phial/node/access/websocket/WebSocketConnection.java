@@ -27,14 +27,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One client's WebSocket; belongs to its event loop. */
+/**
+ * One client's WebSocket. Confined to its event loop.
+ */
 final class WebSocketConnection extends ClientConnection implements ConnectionTimingWheel.Item {
   private static final int NORMAL = 1000;
   private static final int GOING_AWAY = 1001;
   private static final int NOT_TEXT = 1007;
   private static final int TOO_BIG = 1009;
   private static final int TRY_LATER = 1013;
-  // Codes from 4000 on are the application's own (RFC 6455, section 7.4.2).
+  // Codes from 4000 up are application-defined (RFC 6455, section 7.4.2).
   private static final int TAKEN_OVER = 4001;
   private static final int SILENT = 4002;
   private static final int REASON_BYTES_MAX = 123;
@@ -48,17 +50,15 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
   private long dueNanos;
   private long heardNanos;
   private long beatNanos;
-  // Until when it announced to be silent; in the past when it did not.
+  // The end of the announced quiet period. In the past if there is none.
   private long silentNanos;
-  // Either side said goodbye, or the connection is gone: nothing counts any more.
+  // True once either side has started to close. Later messages are ignored.
   private boolean ended;
 
   /**
-   * What a client asked for.
-   *
+   * The parameters of a client's upgrade request.
    * @param spec with a positive interval
-   * @param messagesOnly true when neither pings nor pongs are beats: they come from a browser, and
-   *     say nothing about the page in it
+   * @param messagesOnly true if pings and pongs do not count as beats, because the browser sends them even when the page is frozen
    */
   record Claim(ClientSpec spec, boolean messagesOnly) {}
 
@@ -79,7 +79,9 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     counters().registrations.increment();
   }
 
-  /** Who comes, or is told another interval, together is not pinged together from then on. */
+  /**
+   * Staggers the pings of clients that connect or change their interval at the same time.
+   */
   private void startSomewhere(BeatSink sink, long nowNanos) {
     int intervalMillis = (int) (intervalNanos / 1_000_000);
     dueNanos = nowNanos + sink.firstBeatMillis(intervalMillis) * 1_000_000L;
@@ -99,7 +101,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
         closeInOrder();
       }
     } catch (RuntimeException e) {
-      // A defect on our side, or an exception of the desk, ends nothing but this turn.
+      // A bug here or in the sink must affect only this message.
       counters().defect(e);
     } finally {
       ReferenceCountUtil.release(message);
@@ -111,7 +113,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
       answer(new PongWebSocketFrame(ping.content().retain()));
       signal();
     } else if (message instanceof PongWebSocketFrame) {
-      // The answer to a ping that was under way does not end a silence.
+      // A reply to a ping that was already in flight does not end the quiet period.
       if (!isSilent(System.nanoTime())) {
         signal();
       }
@@ -161,7 +163,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
       counters().beats.increment();
       heardNanos = System.nanoTime();
       beatNanos = heardNanos;
-      // No ping before it is over: a browser would answer, and that would end it.
+      // Do not ping during the quiet period, because the browser's reply would end it.
       silentNanos = heardNanos + millis * 1_000_000L;
       if (client != null) {
         client.silent(millis);
@@ -213,7 +215,9 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     answer(new TextWebSocketFrame(text));
   }
 
-  /** Ends the connection when its client sends, but does not read: so it gets no close either. */
+  /**
+   * Sends a reply. Resets the connection, without a close frame, if the client has stopped reading.
+   */
   private void answer(WebSocketFrame frame) {
     write(frame);
     if (!isWritable()) {
@@ -230,7 +234,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     ended = true;
     int code = close.statusCode();
     boolean orderly = code < 0 || code == NORMAL || code == GOING_AWAY;
-    // Who announced a silence means to come back after it.
+    // A client in a quiet period intends to reconnect.
     if (orderly && !isSilent(System.nanoTime())) {
       goodbye();
     }
@@ -246,7 +250,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     if (tooBig) {
       counters().oversized.increment();
     } else if (cause instanceof TooLongFrameException) {
-      // Its parts were within the bound, and the decoder content.
+      // Each fragment passed the decoder's limit, but the whole message is too long.
       counters().oversized.increment();
       close(TOO_BIG, "message must be shorter");
       flush();
@@ -264,7 +268,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
   public void onDue(long nowNanos) {
     long interval = intervalNanos;
     if (isSilent(nowNanos)) {
-      // It may end its silence early, and relies on pings then.
+      // Keep checking: the client may end its quiet period early and then relies on pings.
       dueNanos = nowNanos + Math.min(interval, silentNanos - nowNanos);
       heardNanos = silentNanos;
       return;
@@ -283,14 +287,16 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     return ended;
   }
 
-  /** This node pings, so the client follows by itself. */
+  /**
+   * Changes the ping interval. The client follows automatically by replying.
+   */
   @Override
   public void interval(ClientSpec told, int millis) {
     later(() -> follow(millis * 1_000_000L));
   }
 
-  // It is told after each beat until it follows: only the first time is new. The next ping comes no
-  // sooner than it was due, whatever the phase.
+  // The node repeats the request after each beat, so ignore repeats. The next ping is never sent
+  // earlier than already scheduled.
   private void follow(long nanos) {
     if (nanos != intervalNanos) {
       intervalNanos = nanos;
@@ -298,7 +304,9 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     }
   }
 
-  /** It answers a ping in each interval, and may say more in between. */
+  /**
+   * The client answers one ping per interval and may send messages in between.
+   */
   @Override
   public boolean isKeepAlive() {
     return !claim.messagesOnly();
@@ -329,14 +337,18 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
         });
   }
 
-  /** The node leaves: its client shall go elsewhere, without a verdict; others come in turn. */
+  /**
+   * Redirects the client without a verdict because this node is leaving. The turn rotates the targets.
+   */
   void leave(AlternativeEndpoints others, int turn) {
     List<String> choice = others.of(isSsl(), turn);
     releaseQuietly(Connected::dropped);
     close(GOING_AWAY, use(choice));
   }
 
-  /** As many whole addresses as there is room for: half of one would lead nowhere. */
+  /**
+   * Builds a close reason with as many complete addresses as fit.
+   */
   private static String use(List<String> choice) {
     StringBuilder reason = new StringBuilder("use");
     for (String address : choice) {

@@ -39,14 +39,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes beats over WebSocket (RFC 6455); {@code docs/reference/protocol.md} has the rules. One event loop
- * serves all connections. Plain {@code GET /} answers with an example page.
- *
- * <p>The node pings each client once per interval and answers pings; either is a beat, and so is
- * any message. Compression is off: it costs memory per connection and beats are short.
- *
- * <p>Netty's codecs on connections that Vert.x accepts: its own WebSocket keeps the handshake and
- * several queues, three times what all the rest of an idle client takes.
+ * Receives beats over WebSocket (RFC 6455), as described in {@code docs/reference/protocol.md}. One event loop serves all connections. A plain {@code GET /} returns an example page. <p>The node pings each client once per interval. Pings, pongs and messages from the client count as beats. Compression is off, because it costs memory per connection and beats are short. <p>The ingress uses Netty's codecs directly. A Vert.x WebSocket retains the handshake and several queues, three times the memory of an idle client's other state.
  */
 public final class WebSocketIngress {
   static final String PATH = "/v1/beat";
@@ -67,28 +60,28 @@ public final class WebSocketIngress {
   private final IngressCounters counters;
   private final ByteBuf page;
 
-  // Below: the event loop's own, but for the port.
+  // The fields below are confined to the event loop.
   private final ConnectionGroup<WebSocketConnection> connections = new ConnectionGroup<>();
   private final ConnectionTimingWheel<WebSocketConnection> rounds =
       new ConnectionTimingWheel<>(System.nanoTime());
-  // Connections that are no WebSocket yet, in order of arrival.
+  // Connections that have not upgraded yet, in arrival order.
   private final LinkedHashSet<UpgradeHandler> unauthenticated = new LinkedHashSet<>();
   private int opening;
   private @Nullable Context context;
   private boolean leaving;
   private final TimerOnDemand turns;
 
-  /** Creates an ingress without TLS; starts nothing. */
+  /**
+   * Creates an ingress without TLS. Does not open the port.
+   */
   public WebSocketIngress(
       Vertx vertx, WebSocketIngressOptions options, BeatSink sink, MeterRegistry meters) {
     this(vertx, options, ServerSocketSetup.plain(), ClientProtocolSettings.OFF, sink, meters);
   }
 
   /**
-   * Creates the ingress; starts nothing.
-   *
-   * @param tlsPort a second port, inside TLS; 0 for any free one, {@link
-   *     ClientProtocolSettings#OFF} for none
+   * Creates the ingress without opening its ports.
+   * @param tlsPort the TLS port; 0 for any free port, {@link ClientProtocolSettings#OFF} for none
    */
   public WebSocketIngress(
       Vertx vertx,
@@ -113,34 +106,38 @@ public final class WebSocketIngress {
   private static ByteBuf examplePage() {
     try (InputStream in = WebSocketIngress.class.getResourceAsStream("beat.html")) {
       byte[] bytes = Objects.requireNonNull(in, "beat.html").readAllBytes();
-      // On the heap, so that nobody has to release it.
+      // A heap buffer does not need to be released.
       return Unpooled.unreleasableBuffer(Unpooled.wrappedBuffer(bytes));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Opens the port; on an event loop of its own. Call once. */
+  /**
+   * Opens the ports on a dedicated event loop. Call once.
+   */
   public Future<Void> start() {
     context = DedicatedEventLoop.of(vertx);
     return DedicatedEventLoop.call(context, () -> ports.open(options.port(), tlsPortWanted));
   }
 
-  /** The bound port, 0 before the start and when there is none. */
+  /**
+   * Returns the plain port, or 0 if it is not bound.
+   */
   public int port() {
     return ports.port();
   }
 
-  /** The bound port inside TLS, 0 when there is none. */
+  /**
+   * Returns the TLS port, or 0 if it is not bound.
+   */
   public int tlsPort() {
     return ports.tlsPort();
   }
 
   /**
-   * Closes the port and all connections, and tells their clients where else to go. Nobody gets a
-   * verdict for that: the clients are dropped.
-   *
-   * @param others where else to go
+   * Redirects all clients and closes the ports. The clients are dropped without a verdict.
+   * @param others the redirect targets
    */
   public Future<Void> stop(AlternativeEndpoints others) {
     return DedicatedEventLoop.callIfStarted(context, () -> close(others));
@@ -216,7 +213,9 @@ public final class WebSocketIngress {
     return !leaving && connections.size() + opening < options.connectionsMax();
   }
 
-  /** So many more connections are being made WebSockets. */
+  /**
+   * Adjusts the number of upgrades in progress.
+   */
   void opening(int more) {
     opening += more;
   }
@@ -231,7 +230,7 @@ public final class WebSocketIngress {
     boolean anonymous = given == null;
     String id = anonymous ? anonymousId : given;
     if (!anonymous && !ClientIds.isValid(id)) {
-      throw new BeatUrlParameters.Unreadable("id is out of bounds");
+      throw new BeatUrlParameters.Unreadable("invalid id");
     }
     String count = parameters.getOrDefault("count", "any");
     if (!count.equals("any") && !count.equals("messages")) {
@@ -242,7 +241,7 @@ public final class WebSocketIngress {
         declared.intervalNanos() > 0 ? declared.intervalNanos() : options.intervalNanos();
     ClientSpec spec =
         new ClientSpec(id, 0, declared.incarnation(), Transport.TCP, interval, anonymous);
-    // The node pings, so it may choose; but a page's own messages follow the page's clock.
+    // The node can choose the ping interval, but not how often a page sends messages.
     boolean messagesOnly = count.equals("messages");
     ClientTraits usage = BeatUrlParameters.usage(parameters);
     ClientSpec profiled = sink.profiled(spec, usage, !messagesOnly);
@@ -251,7 +250,9 @@ public final class WebSocketIngress {
         : new WebSocketConnection.Claim(profiled.withTerms(profiled.terms().following()), false);
   }
 
-  /** A connection has become a WebSocket. */
+  /**
+   * Called when an upgrade has completed.
+   */
   void opened(UpgradeHandler stranger, WebSocketConnection connection) {
     unauthenticated.remove(stranger);
     counters.connectionsOpened.increment();
@@ -263,12 +264,13 @@ public final class WebSocketIngress {
     }
   }
 
-  /** A connection is closed that never became one. */
+  /**
+   * Called when a connection closes before its upgrade.
+   */
   void ended(UpgradeHandler stranger) {
     unauthenticated.remove(stranger);
   }
 
-  /** A WebSocket is closed. */
   void ended(WebSocketConnection connection) {
     connections.remove(connection);
   }

@@ -34,7 +34,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Room for four connections, asked by grpc-java. */
+/**
+ * Tests a server limited to four connections, using grpc-java.
+ */
 @Timeout(60)
 class GrpcHealthServerTest {
   private static final int CONNECTIONS_MAX = 4;
@@ -145,7 +147,7 @@ class GrpcHealthServerTest {
             .setMethod(HttpMethod.POST)
             .setURI(HealthMessages.PATH + "Check")
             .putHeader("content-type", "application/grpc");
-    // More than may be under way, if none were forgotten.
+    // Enough requests to exceed the limit if they leaked.
     for (int i = 0; i < 45; i++) {
       HttpClientConnection connection = Await.completed(breaking.connect(to));
       for (int j = 0; j < 100; j++) {

@@ -24,7 +24,7 @@ class HealthClientTest {
     Await.completed(vertx.close());
   }
 
-  // Whoever has answered once loses power: its connections stand, and nobody answers there.
+  // Simulates power loss after one response: the connection stays open but silent.
   private void answerOnce(HttpServerRequest request) {
     if (gone.add(request.connection())) {
       request

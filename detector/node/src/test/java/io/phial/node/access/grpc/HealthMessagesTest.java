@@ -25,7 +25,9 @@ class HealthMessagesTest {
     assertThat(HealthMessages.statusOf(HealthMessages.response(serving))).isEqualTo(serving);
   }
 
-  /** Questions of strangers, and answers of what is probed. */
+  /**
+   * Covers untrusted requests and responses from probe targets.
+   */
   @Property(tries = 20_000)
   void shouldReadMessagesOrRefuseThem(@ForAll long seed) {
     List<byte[]> valid =

@@ -118,8 +118,8 @@ class HttpIngressTest {
                   throw new UncheckedIOException(e);
                 }
               });
-      // Some bytes, none near the end of its patience: one that comes after it would reset the
-      // answer.
+      // Stop sending well before the timeout. A late byte would cause a reset and lose the
+      // response.
       for (int i = 0; i < 4 && !answer.isDone(); i++) {
         out.write('x');
         answer.copy().completeOnTimeout("", 1, TimeUnit.SECONDS).join();

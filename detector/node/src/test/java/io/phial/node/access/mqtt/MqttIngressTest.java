@@ -32,7 +32,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Bytes in, bytes out; the programs of others speak in {@code RealClientsTest}. */
+/**
+ * Tests MQTT at the byte level. {@code RealClientsTest} covers third-party clients.
+ */
 @Timeout(60)
 class MqttIngressTest {
   private final Vertx vertx = Vertx.vertx();
@@ -117,7 +119,7 @@ class MqttIngressTest {
     sink.chosenNanos = 1_000_000_000L;
     Client client = connect5("dev", 200, "");
     for (int i = 0; i < 20 && !sink.calls.contains("keeps dev 1000"); i++) {
-      // On a slow machine a pause may be too long to tell; the next one is as good.
+      // On a slow machine, one pause may be too long to count. A later one will do.
       LockSupport.parkNanos(600_000_000L);
       client.send("c000");
       assertThat(client.read(2)).isEqualTo("d000");
@@ -331,7 +333,7 @@ class MqttIngressTest {
     feed.set("a", "ALIVE");
     assertThat(client.publication()).contains("ALIVE");
     synchronized (feed) {
-      // Both changes are gone before anybody can read them.
+      // Both changes are discarded before the subscriber can read them.
       feed.set("a", "SUSPECT");
       feed.set("a", "DEAD");
       feed.forget();
@@ -418,7 +420,7 @@ class MqttIngressTest {
       assertThat(aimless.atEnd()).as("subscribed to nothing, or ended that").isTrue();
     }
     Client will = new Client();
-    // CONNECT with a will of QoS 3, which there is not.
+    // CONNECT with a will of QoS 3, which is invalid.
     will.send("1014" + hex16("MQTT") + "041e003c" + hex16("dev") + hex16("a") + hex16("b"));
     assertThat(will.atEnd()).isTrue();
   }
@@ -436,7 +438,7 @@ class MqttIngressTest {
         }
         socket.getOutputStream().write(bytes);
       } catch (IOException e) {
-        // It was faster to close than we to write.
+        // The server closed the connection before the write finished.
       }
     }
     Await.isTrue(() -> count("connections_opened") + count("connections_refused") >= 200);

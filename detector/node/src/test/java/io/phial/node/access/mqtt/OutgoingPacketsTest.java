@@ -25,7 +25,7 @@ class OutgoingPacketsTest {
       @ForAll boolean isV5) {
     Message message = new Message(topic, new byte[payloadBytes], qos, false);
     EmbeddedChannel channel = new EmbeddedChannel(MqttEncoder.INSTANCE);
-    // The encoder looks at the version of the CONNECT or CONNACK that went before.
+    // The encoder uses the version of the preceding CONNECT or CONNACK.
     MqttConnectMessage connect =
         MqttMessageBuilders.connect()
             .clientId("a")

@@ -75,7 +75,9 @@ class RawMqtt {
     return "%02x".formatted(type) + length("00".repeat(length)) + read(length);
   }
 
-  /** One PUBLISH as words. */
+  /**
+   * Reads one PUBLISH and returns it as text.
+   */
   String publication() throws IOException {
     int type = in.readUnsignedByte();
     int first = in.readUnsignedByte();

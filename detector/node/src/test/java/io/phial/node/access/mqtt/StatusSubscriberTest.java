@@ -27,7 +27,9 @@ class StatusSubscriberTest {
   private final StatusSubscriber subscriber =
       new StatusSubscriber(new ReadySink(), feed, new HeldTurns(), context);
 
-  /** Answers nothing before the test says so. */
+  /**
+   * Holds queries until the test releases them.
+   */
   private final class HeldTurns implements StatusSubscriber.Turns {
     @Override
     public <T> Future<T> ask(Supplier<Future<T>> question) {
@@ -105,7 +107,9 @@ class StatusSubscriberTest {
     assertThat(sent.size()).isEqualTo(1);
   }
 
-  /** No change tells of its next beat. */
+  /**
+   * The client's next beat produces no change event.
+   */
   @Test
   void shouldTellOfAClientThatWasTakenOverAsItWas() throws Exception {
     feed.set("a", "UNKNOWN");

@@ -60,7 +60,9 @@ class ProberTest {
     }
   }
 
-  /** Connects until the queue of the port is full, so that the kernel drops who comes next. */
+  /**
+   * Fills the port's accept queue, so that the kernel drops further attempts.
+   */
   private void fill(int port) throws IOException {
     while (true) {
       Socket socket = new Socket();
@@ -73,7 +75,9 @@ class ProberTest {
     }
   }
 
-  /** Connections to a port that nobody has answered yet (state 02 in proc(5)). */
+  /**
+   * Counts unanswered connection attempts to a port (state 02 in proc(5)).
+   */
   private static long connecting(int port) throws IOException {
     String to = ":%04X 02 ".formatted(port);
     long count = 0;

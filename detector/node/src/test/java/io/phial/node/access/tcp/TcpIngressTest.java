@@ -98,7 +98,7 @@ class TcpIngressTest {
 
   @Test
   void shouldRegisterNamedClients() throws Exception {
-    // No gap is asked for here: the two beats below may follow within a millisecond.
+    // No minimum gap, because the two beats below may arrive within a millisecond.
     start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 60_000, 8, 0));
     Client client = client();
     client.send("HEARTBEAT worker interval=30s incarnation=3\n");
@@ -281,7 +281,7 @@ class TcpIngressTest {
     client.send("HEARTBEAT worker\n");
     client.read(4);
     client.send("HEARTBEAT other\n");
-    assertThat(client.line()).isEqualTo("ERR this connection speaks for worker");
+    assertThat(client.line()).isEqualTo("ERR this connection belongs to worker");
     client.close();
     Await.until(
         () -> sink.calls,
@@ -476,7 +476,7 @@ class TcpIngressTest {
       try {
         return socket.getInputStream().read() < 0;
       } catch (java.net.SocketException e) {
-        return true; // reset: as ended as it gets
+        return true; // a reset also counts as closed
       }
     }
 

@@ -109,7 +109,9 @@ class UdpIngressTest {
     assertThat(count("unknown_session")).isEqualTo(1);
   }
 
-  /** The secret was changed, and the one before is still accepted. */
+  /**
+   * The previous secret is still accepted after a rotation.
+   */
   @Test
   void shouldTakeBeatsWithAnEarlierKeyAndAskForRegistrationNowAndThen() throws Exception {
     Await.completed(ingress.stop());
@@ -161,7 +163,7 @@ class UdpIngressTest {
     send(Arrays.copyOf(hello, 63));
     send(new RegistrationMessage.Challenge(42, 7).encode());
     send(new byte[1_400]);
-    // The next answer is the one to this beat: nothing above was answered.
+    // If the next reply is for this beat, none of the datagrams above got one.
     send(BeatCodec.beat(KEY, SESSION, 9));
     byte[] ack = receive();
     assertThat(BeatCodec.readAck(KEY, 9, ack, ack.length)).isNotNull();
@@ -357,7 +359,7 @@ class UdpIngressTest {
     send(BeatCodec.beat(KEY, SESSION, 1));
     sent.countDown();
     while (BeatCodec.session(receive()) != SESSION) {
-      // Somebody's welcome.
+      // Skip welcome messages.
     }
     assertThat(sink.specs.size()).isLessThan(hellos / 2);
   }
