@@ -9,9 +9,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admits the registrations that one node takes in: each costs work at the owner of the slot and in
- * the cluster's store. Connections have a bucket of their own, for they cannot beat while they
- * wait. Thread-safe.
+ * Rate-limits the registrations at one node, because each loads the slot's owner and the shared store. Connections have their own bucket, since they cannot beat while they wait. Thread-safe.
  */
 final class AdmissionControl {
   private final RegistrationRateLimit datagrams;
@@ -50,19 +48,23 @@ final class AdmissionControl {
     }
   }
 
-  /** Null when a client without a connection may register now; else what to tell it. */
+  /**
+   * Returns the rejection for a connectionless client, or null if it may register now.
+   */
   @Nullable Refused refuseDatagrams(String id) {
     return refusal(datagrams, id);
   }
 
-  /** The same for a client with a connection. */
+  /**
+   * Returns the rejection for a connected client, or null if it may register now.
+   */
   @Nullable Refused refuseConnection(String id) {
     return refusal(connections, id);
   }
 
   private @Nullable Refused refusal(RegistrationRateLimit admission, String id) {
     int retryAfterMillis;
-    // A few instructions for each registration: loops rarely meet here.
+    // The lock covers a few instructions per registration, so contention is rare.
     synchronized (admission) {
       retryAfterMillis = admission.retryAfterMillis(id, System.nanoTime());
     }

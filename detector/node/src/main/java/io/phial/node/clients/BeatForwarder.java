@@ -17,9 +17,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers the beats that belong to other nodes and hands them over in batches: when one is full,
- * and every flush, for which there is a timer only while beats come. A batch lives for one flush at
- * most, so nothing piles up here; a lost batch is a lost beat, as on any network. Thread-safe.
+ * Batches beats that belong to other nodes. A batch is sent when it is full or at the next flush, so nothing piles up. The flush timer runs only while beats arrive. A lost batch counts as ordinary packet loss. Thread-safe.
  */
 final class BeatForwarder {
   private final ConcurrentHashMap<Endpoint, Batch> batches = new ConcurrentHashMap<>();
@@ -32,9 +30,8 @@ final class BeatForwarder {
   private volatile Set<String> reachable = Set.of();
 
   /**
-   * Creates it; what it is given must be callable from any thread.
-   *
-   * @param soon runs a task after some milliseconds: the next flush
+   * Creates the forwarder. The callbacks must be thread-safe.
+   * @param soon schedules the next flush a few milliseconds from now
    */
   BeatForwarder(
       String sender,
@@ -49,8 +46,7 @@ final class BeatForwarder {
   }
 
   /**
-   * Which nodes answer; beats for the others are dropped and counted. A node that is silent cannot
-   * judge them, and they would only fill the sockets that it reads first when it wakes.
+   * Sets the reachable nodes. Beats for other nodes are dropped and counted: a silent node cannot judge them, and they would fill the sockets that it reads first when it resumes.
    */
   void reachable(Set<String> nodes) {
     reachable = Set.copyOf(nodes);
@@ -85,24 +81,27 @@ final class BeatForwarder {
       return;
     }
     flushing.set(false);
-    // A beat that came just before has not begun the flushes anew.
+    // A beat added just before the flag was cleared did not restart the timer.
     if (!batches.isEmpty()) {
       flushSoon();
     }
   }
 
-  /** Hands a beat with a payload over at once. */
+  /**
+   * Forwards a beat with a payload immediately.
+   */
   void word(NodeInfo owner, int session, int sequence, byte[] payload) {
     alone(owner, new ForwardedBeatWithPayload(sender, session, (char) sequence, payload));
   }
 
-  /** Hands an announcement of silence over at once. */
+  /**
+   * Forwards a silence announcement immediately.
+   */
   void silence(NodeInfo owner, int session, int sequence, int millis) {
     alone(owner, new ForwardedSilenceAnnouncement(sender, session, (char) sequence, millis));
   }
 
-  // Behind what has gathered: else it would overtake the beats before it, and they would count as
-  // lost.
+  // Send the pending batch first. If this frame overtook earlier beats, they would count as lost.
   private void alone(NodeInfo owner, Frame frame) {
     if (!reachable.contains(owner.id())) {
       unreachable.increment();
@@ -117,7 +116,9 @@ final class BeatForwarder {
     send.accept(owner.gossip(), frame);
   }
 
-  /** Sends what has gathered; nodes without traffic are forgotten. */
+  /**
+   * Sends the pending batches and removes those of idle nodes.
+   */
   void flush() {
     batches.forEach(
         (to, batch) -> {
@@ -130,7 +131,7 @@ final class BeatForwarder {
         });
   }
 
-  // The lock is held for a few array writes; ingress loops rarely meet here.
+  // The lock covers a few array writes, so contention is rare.
   private final class Batch {
     private static final int EMPTY_FLUSHES_MAX = 1000;
 

@@ -3,12 +3,10 @@ package io.phial.node.clients;
 import io.vertx.core.buffer.Buffer;
 
 /**
- * What one node says to another that doubts a client: where it is. Earlier nodes read, and say, the
- * first byte alone.
- *
- * @param here its connection lives there, or it announced a silence there
- * @param sentAwayMillis how long ago it was there and told to come back later
- * @param waitMillis how much longer it was told to wait; 0 when it was not
+ * A reply to a node that suspects a client and asks where it is. Older versions read and write only the first byte.
+ * @param here whether the client is connected to the replying node, or announced a silence there
+ * @param sentAwayMillis how long ago that node told the client to retry later
+ * @param waitMillis the client's remaining wait; 0 if it is not waiting
  */
 record ClientLocationReply(boolean here, int sentAwayMillis, int waitMillis) {
   static final ClientLocationReply UNKNOWN = new ClientLocationReply(false, 0, 0);
@@ -21,7 +19,9 @@ record ClientLocationReply(boolean here, int sentAwayMillis, int waitMillis) {
     return here || waitMillis > 0;
   }
 
-  /** Which of two answers counts. */
+  /**
+   * Returns the reply that takes precedence.
+   */
   ClientLocationReply or(ClientLocationReply other) {
     return here || (!other.here && waitMillis >= other.waitMillis) ? this : other;
   }

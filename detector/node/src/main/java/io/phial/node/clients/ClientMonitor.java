@@ -57,7 +57,9 @@ public final class ClientMonitor {
   private final WarmRestart warm;
   private final ClusterQueries queries;
 
-  /** Creates it; starts nothing. */
+  /**
+   * Creates the monitor without starting it.
+   */
   public ClientMonitor(
       Vertx vertx,
       NodeConfig config,
@@ -102,12 +104,16 @@ public final class ClientMonitor {
     clientRouter.meter(meters);
   }
 
-  /** Takes the beats of clients with a connection or a session. */
+  /**
+   * Returns the sink for clients with a connection or a session.
+   */
   public BeatSink beats() {
     return clientRouter;
   }
 
-  /** Takes the beats of clients that give their id each time. */
+  /**
+   * Returns the sink for clients that send their id with every beat.
+   */
   public SessionlessBeatSink sessionlessBeats() {
     return sessionless;
   }
@@ -146,7 +152,9 @@ public final class ClientMonitor {
         .mapEmpty();
   }
 
-  /** Gives the store the saved records that it has lost, and starts to save regularly. */
+  /**
+   * Restores the saved records that the store lacks, and starts periodic saving.
+   */
   public Future<Void> restore() {
     return warm.revive().onSuccess(this::onRestored).mapEmpty();
   }
@@ -172,14 +180,18 @@ public final class ClientMonitor {
     takeover.onView(previous, next);
   }
 
-  /** Takes the state of the nodes that share clients with this one; on the gossip loop. */
+  /**
+   * Handles a membership update of the nodes that share clients. Runs on the gossip loop.
+   */
   public void onMembers(GossipLoop.Snapshot now) {
     partitions.onSnapshot(now);
     forwarder.reachable(now.ids(MemberState.ALIVE, MemberState.SUSPECT));
     publisher.present(now.ids(MemberState.ALIVE, MemberState.SUSPECT, MemberState.UNREACHABLE));
   }
 
-  /** Takes beats, or answers to beats, that another node has forwarded. */
+  /**
+   * Handles forwarded beats, or replies to them, from another node.
+   */
   public void onForwarded(Endpoint from, Frame frame) {
     forwarded.onFrame(from, frame);
   }
@@ -189,12 +201,16 @@ public final class ClientMonitor {
     shards.all().forEach(shard -> shard.command((c, at) -> c.shard().impaired(paused, at)));
   }
 
-  /** Forgets every client without a verdict, because other nodes judge them now. */
+  /**
+   * Drops all clients without publishing verdicts, because other nodes judge them now.
+   */
   public void forgetAll() {
     takeover.forgetAll();
   }
 
-  /** Whether any client was heard within so many nanoseconds; never fails. */
+  /**
+   * Whether any client beat within the given nanoseconds. Never fails.
+   */
   public Future<Boolean> isAnyHeardWithin(long nanos) {
     List<Future<Boolean>> answers =
         shards.all().stream()
@@ -207,7 +223,7 @@ public final class ClientMonitor {
 
   private void onVerdict(VerdictEvent event, boolean partial, boolean handover) {
     TransitionLogger.log(event);
-    // The clients of a dead node would push everything else out of the log.
+    // Skip handovers: those of a dead node's clients would flood the log.
     if (!handover) {
       events.offer(event, partial);
     }

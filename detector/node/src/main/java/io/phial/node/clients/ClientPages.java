@@ -17,18 +17,22 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the clients that this node judges. A shard first looks for the ids of the page, then makes
- * their rows, both a short stretch at a time: between two of them its loop reads beats and judges,
- * however many clients there are. So a page is no picture of one instant. Thread-safe.
+ * Lists the clients that this node judges. Each shard first finds the ids of the page, then builds their rows. Both steps run in short chunks so that the event loop keeps handling beats. A page is therefore not a consistent snapshot. Thread-safe.
  */
 final class ClientPages {
-  /** Rows looked at in one stretch; well below a millisecond once the code is compiled. */
+  /**
+   * Rows scanned per chunk. Takes well under a millisecond after JIT compilation.
+   */
   private static final int LOOKS = 2_048;
 
-  /** Rows made in one stretch; one costs as much as ten looks or more. */
+  /**
+   * Rows built per chunk. Building a row costs at least ten times as much as scanning one.
+   */
   private static final int ROWS = 128;
 
-  /** Ids found beyond the page, in place of those that change before their rows are made. */
+  /**
+   * Extra ids that replace clients that change before their rows are built.
+   */
   private static final int SPARE = 256;
 
   private static final long PAUSE_MILLIS = 1;
@@ -41,7 +45,9 @@ final class ClientPages {
     this.selfId = selfId;
   }
 
-  /** One page, sorted by id; fails when a shard has too much to do. */
+  /**
+   * Returns one page, sorted by id. Fails if a shard is overloaded.
+   */
   Future<ClientsAnswer> page(ClientsQuery query) {
     List<Search> searches = clients.all().stream().map(shard -> new Search(shard, query)).toList();
     return Future.all(searches.stream().map(search -> run(search.shard, search)).toList())
@@ -74,9 +80,13 @@ final class ClientPages {
     return query.limit() == 0 ? 0 : query.limit() + SPARE;
   }
 
-  /** Work on a shard's thread, a stretch at a time. */
+  /**
+   * Work that runs in chunks on a shard's thread.
+   */
   private interface Stretches {
-    /** Does the next one; true when there are more. */
+    /**
+     * Runs the next chunk and returns whether more remain.
+     */
     boolean next(long nowNanos);
   }
 
@@ -100,11 +110,13 @@ final class ClientPages {
     }
   }
 
-  /** Finds the smallest ids after the last page, a bounded number, and counts all that match. */
+  /**
+   * Finds a bounded number of the lowest ids after the previous page, and counts all matches.
+   */
   private static final class Search implements Stretches {
     private final ClientShard shard;
     private final ClientsQuery query;
-    // A set: a client that moves to another row meanwhile is met twice.
+    // A set, because the scan can see a client twice if it moves to another row.
     private final TreeSet<String> page = new TreeSet<>();
     private int bound = Integer.MAX_VALUE;
     private long total;
@@ -144,7 +156,9 @@ final class ClientPages {
     }
   }
 
-  /** Makes the rows of a shard's ids; one that is gone or changed meanwhile is left out. */
+  /**
+   * Builds the rows for a shard's ids, skipping clients that are gone or no longer match.
+   */
   private final class Rows implements Stretches {
     private final ClientShard shard;
     private final ClientsQuery query;
@@ -171,7 +185,9 @@ final class ClientPages {
     }
   }
 
-  /** One client with everything that is known here; on the shard's thread. */
+  /**
+   * Returns everything this node knows about a client. Shard thread only.
+   */
   ClientRow rowOf(ClientShard shard, int row, long nowNanos) {
     ClientSnapshot client = shard.shard().snapshot(row, nowNanos);
     String id = client.spec().id();

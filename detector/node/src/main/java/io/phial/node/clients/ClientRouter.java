@@ -24,13 +24,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings what the ingresses hear to the shard that judges it: a connection's client here, a
- * datagram's client at the owner of its slot. Thread-safe.
+ * Routes incoming beats to the shard that judges the client. A connected client is judged on this node, a datagram client on the owner of its slot. Thread-safe.
  */
 final class ClientRouter implements BeatSink {
   private static final int RETRY_MILLIS = 500;
 
-  /** Of a datagram: its client has to register again, since nobody here knows its session. */
+  /**
+   * Result for an unknown session: the client must register again.
+   */
   static final int UNKNOWN = -1;
 
   private final ClientShards clients;
@@ -70,7 +71,6 @@ final class ClientRouter implements BeatSink {
     this.sessions = new SessionAllocator(random);
   }
 
-  /** Tells the meters what was refused or not known. */
   void meter(MeterRegistry meters) {
     profiles.meter(meters);
     gate.meter(meters);
@@ -79,7 +79,9 @@ final class ClientRouter implements BeatSink {
     told.meter(meters);
   }
 
-  /** Answers the other nodes; call once before the store starts. */
+  /**
+   * Registers the bus handlers. Call once, before the store starts.
+   */
   void serve() {
     claims.serve();
     bus.serve(
@@ -87,7 +89,6 @@ final class ClientRouter implements BeatSink {
         request -> RemoteRegistrations.answer(request, this::registerForOther));
   }
 
-  /** Says which node judges a client with a connection. */
   ConnectionOwnership claims() {
     return claims;
   }
@@ -109,7 +110,9 @@ final class ClientRouter implements BeatSink {
     return connection;
   }
 
-  /** Null when a client without a connection may register here now; else what to tell it. */
+  /**
+   * Returns the rejection for a connectionless client, or null if it may register now.
+   */
   Registration.@Nullable Refused refuseNewcomer(String id) {
     return gate.refuseDatagrams(id);
   }
@@ -167,7 +170,7 @@ final class ClientRouter implements BeatSink {
 
   @Override
   public int firstBeatMillis(int intervalMillis) {
-    // Once for each registration, a few instructions: loops rarely meet here.
+    // The lock covers a few instructions per registration, so contention is rare.
     synchronized (phases) {
       long nanos = phases.firstBeatNanos(intervalMillis * 1_000_000L, System.nanoTime());
       return (int) (nanos / 1_000_000);
@@ -202,7 +205,9 @@ final class ClientRouter implements BeatSink {
         clients, slotOwners, forwarder, unknown, taker(), clients.on(loop));
   }
 
-  /** Takes what datagrams say, on the thread of the shard given. */
+  /**
+   * Returns the datagram handler, which runs on the target shard's thread.
+   */
   DatagramDispatcher.Taker taker() {
     return new DatagramDispatcher.Taker() {
       @Override
@@ -227,7 +232,7 @@ final class ClientRouter implements BeatSink {
     };
   }
 
-  // Only of clients that beat to this node: others hear from the node that acknowledges them.
+  // Only for clients that beat to this node. Others get the reply from the node that acks them.
   private void answerNext(int session, int sequence, int taken, long nowNanos) {
     if (taken == UNKNOWN) {
       unknown.add(session, nowNanos);
@@ -237,9 +242,7 @@ final class ClientRouter implements BeatSink {
   }
 
   /**
-   * Takes one datagram's beat with a payload on the shard's thread. A repeat changes nothing, so an
-   * old word cannot be played back.
-   *
+   * Handles a datagram beat with a payload on the shard's thread. Duplicates are ignored, so an old payload cannot be replayed.
    * @return as {@link #takeDatagram}
    */
   int takePayload(ClientShard shard, int session, int sequence, byte[] payload, long nowNanos) {
@@ -254,8 +257,7 @@ final class ClientRouter implements BeatSink {
   }
 
   /**
-   * Takes a client's announcement of silence on the shard's thread. A repeat changes nothing.
-   *
+   * Handles a silence announcement on the shard's thread. Duplicates are ignored.
    * @return 0, or {@link #UNKNOWN} when the session is not known here
    */
   int takeSilence(ClientShard shard, int session, int sequence, int millis, long nowNanos) {
@@ -265,17 +267,15 @@ final class ClientRouter implements BeatSink {
     }
     long untilNanos = nowNanos + millis * 1_000_000L;
     if (shard.shard().onQuiet(row, sequence, untilNanos, nowNanos)) {
-      // Whoever takes the client over must not expect it before.
+      // Save the record so that the next owner honours the silence.
       claims.save(shard, shard.shard().id(row), nowNanos);
     }
     return 0;
   }
 
   /**
-   * Takes one datagram's beat or goodbye on the shard's thread.
-   *
-   * @return the interval that the client should be told with its next ack, in milliseconds; 0 to
-   *     say nothing, {@link #UNKNOWN} when it should register again
+   * Handles a datagram beat or goodbye on the shard's thread.
+   * @return the interval for the client's next ack in milliseconds, 0 for none, or {@link #UNKNOWN} if the client must register again
    */
   int takeDatagram(ClientShard shard, int session, int sequence, boolean goodbye, long nowNanos) {
     int row = SessionAllocator.rowOf(shard.shard(), session);
@@ -297,7 +297,9 @@ final class ClientRouter implements BeatSink {
     return answer(shard, row, session, sequence, nowNanos);
   }
 
-  /** What {@link #takeDatagram} returns of a client that is known. */
+  /**
+   * Returns the result of {@link #takeDatagram} for a known client.
+   */
   private int answer(ClientShard shard, int row, int session, int sequence, long nowNanos) {
     if (SessionAllocator.isToRenew(session, sequence) || shard.shard().isLost(row, sequence)) {
       return UNKNOWN;
@@ -305,19 +307,23 @@ final class ClientRouter implements BeatSink {
     return toTellMillis(shard, row, nowNanos);
   }
 
-  /** The interval that a client should be told after a beat, in milliseconds; 0 for nothing. */
+  /**
+   * Returns the interval to send to a client after a beat, in milliseconds; 0 for none.
+   */
   int toTellMillis(ClientShard shard, int row, long nowNanos) {
     IntervalAdjuster pacing = shard.shard().pacing();
     long before = pacing.changes();
     int millis = pacing.toTellMillis(row);
     if (pacing.changes() != before) {
-      // Whoever takes the client over has to expect it as late as this node does from now on.
+      // Save the record so that the next owner expects the new interval.
       claims.save(shard, shard.shard().spec(row).id(), nowNanos);
     }
     return millis;
   }
 
-  /** Has the ack after that of this beat tell a client its new interval; any thread. */
+  /**
+   * Queues a new interval for the ack of the client's next beat. Thread-safe.
+   */
   void tell(int session, int sequence, int millis, long nowNanos) {
     if (millis > 0) {
       told.put(session, sequence, millis, nowNanos);
@@ -329,7 +335,9 @@ final class ClientRouter implements BeatSink {
     return told.take(session, sequence);
   }
 
-  /** Forgets what clients did not come for; call now and then. */
+  /**
+   * Removes expired entries. Call periodically.
+   */
   void sweep(long nowNanos) {
     unknown.sweep(nowNanos);
     told.sweep(nowNanos);

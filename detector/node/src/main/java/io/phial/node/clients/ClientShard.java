@@ -27,56 +27,67 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one {@link Shard} on one event loop, together with the connections whose clients it judges.
- * Everything crosses over here as a task in a bounded queue, drained in batches; beyond the bound a
- * task is refused and counted, so that a slow shard never grows the heap.
+ * Runs one {@link Shard} and its clients' connections on one event loop. Work arrives as tasks in a bounded queue, which is drained in batches. A full queue rejects and counts tasks, so a slow shard cannot grow the heap.
  */
 final class ClientShard extends VerticleBase {
   private static final Logger LOG = LoggerFactory.getLogger(ClientShard.class);
   private static final int DRAIN_MAX = 2048;
 
   /**
-   * Others wait for the loop too. Usually 2,048 tasks take a millisecond or two, but registrations
-   * in a young process on a busy machine took seconds.
+   * Time limit per turn on the shared event loop. 2,048 tasks usually take 1 to 2 ms, but registrations in a cold JVM on a busy machine took seconds.
    */
   private static final long TURN_NANOS_MAX = 50_000_000L;
 
-  /** A task can be a whole frame of beats that each change a verdict. */
+  /**
+   * Tasks per clock check. One task can hold a frame of beats that each change a verdict.
+   */
   private static final int LOOK_AT_CLOCK = 8;
 
-  /** After this time clients are judged although tasks wait that may hold their beats. */
+  /**
+   * After this long, judging resumes even though queued tasks may hold beats.
+   */
   private static final long BEHIND_NANOS_MAX = 5_000_000_000L;
 
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
-  /** A tick that is so late comes after a pause of the process, during which beats have come. */
+  /**
+   * A tick this late means that the process paused and beats may be unread.
+   */
   private static final long PAUSE_NANOS = 5_000_000L;
 
-  /** Something to do on the shard's own thread. */
+  /**
+   * Work that runs on the shard's thread.
+   */
   @FunctionalInterface
   interface Task {
-    /** Runs with the time read once for the whole batch. */
+    /**
+     * Runs the task. All tasks of a batch get the same time.
+     */
     void run(ClientShard clients, long nowNanos);
   }
 
   /**
-   * Takes verdict changes after the task that caused them, on the shard's thread; may use the
-   * shard.
+   * Receives verdict changes on the shard's thread, after their task. May use the shard.
    */
   @FunctionalInterface
   interface Sinks {
-    /** Takes one change. */
+    /**
+     * Handles one change.
+     */
     void onVerdict(ClientShard clients, VerdictChange change, long nowNanos);
   }
 
-  /** Where a shard runs; tasks get the time at which they run. */
+  /**
+   * The executor of a shard. Passes the current time to each task.
+   */
   interface Loop {
-    /** Runs a task soon; any thread. */
+    /**
+     * Schedules a task. Thread-safe.
+     */
     void run(LongConsumer task);
 
     /**
-     * Runs a task after a while; any thread.
-     *
+     * Schedules a task with a delay. Thread-safe.
      * @param millis at least 1
      */
     void later(long millis, LongConsumer task);
@@ -112,10 +123,14 @@ final class ClientShard extends VerticleBase {
   /** The timer of the next tick. */
   private long ticking;
 
-  /** The shard holds nobody: it only has to notice when it stands still, and ticks rarely. */
+  /**
+   * The shard is empty and ticks only often enough to detect stalls.
+   */
   private boolean resting;
 
-  /** Tasks of takeover under way. */
+  /**
+   * Number of takeover loads in progress.
+   */
   private int loading;
 
   private @Nullable View caughtUp;
@@ -146,12 +161,16 @@ final class ClientShard extends VerticleBase {
     return Future.succeededFuture();
   }
 
-  /** The shard; only on its own thread. */
+  /**
+   * Returns the shard. Shard thread only.
+   */
   Shard shard() {
     return shard;
   }
 
-  /** The connection that speaks for a client here, or null; only on the shard's thread. */
+  /**
+   * Returns the client's current connection to this node, or null. Shard thread only.
+   */
   @Nullable ConnectedClient connection(String id) {
     return connections.get(id);
   }
@@ -161,67 +180,85 @@ final class ClientShard extends VerticleBase {
   }
 
   /**
-   * Clients whose worse verdict waits for the answer whether they moved; at most one question for
-   * each.
+   * Worse verdicts that wait for a check whether the client moved. At most one per client.
    */
   Map<String, PendingVerdict> asking() {
     return asking;
   }
 
   /**
-   * Clients that just connected, with the question for the record of their former home. No record
-   * of theirs is written before the answer: the store might read what this node wrote since.
+   * Newly connected clients with a pending read of their previous record. Their records are not written until it completes, or the read might return this node's own write.
    */
   Map<String, Future<?>> claiming() {
     return claiming;
   }
 
-  /** What the clients said last; only on the shard's thread. */
+  /**
+   * Returns the clients' latest payloads. Shard thread only.
+   */
   LatestPayloads words() {
     return words;
   }
 
-  /** For beats that come together; empty between tasks, and only on the shard's thread. */
+  /**
+   * Returns the reusable batch, which is empty between tasks. Shard thread only.
+   */
   ShardBeatBatch beats() {
     return beats;
   }
 
-  /** Clients held at the last tick; any thread. */
+  /**
+   * Number of clients at the last tick. Thread-safe.
+   */
   int sizeSeen() {
     return sizeSeen;
   }
 
-  /** How often a DEAD was put off for a common cause, until the last tick; any thread. */
+  /**
+   * DEAD verdicts deferred for a common cause, as of the last tick. Thread-safe.
+   */
   long heldBackSeen() {
     return heldBackSeen;
   }
 
-  /** How often many clients fell silent together, until the last tick; any thread. */
+  /**
+   * How often many clients fell silent together, as of the last tick. Thread-safe.
+   */
   long commonCausesSeen() {
     return commonCausesSeen;
   }
 
-  /** Datagrams refused because their counter was used, until the last tick; any thread. */
+  /**
+   * Datagrams rejected for a reused sequence number, as of the last tick. Thread-safe.
+   */
   long repeatedSeen() {
     return repeatedSeen;
   }
 
-  /** Steps of overload of this event loop; any thread. */
+  /**
+   * Overload level of this event loop. Thread-safe.
+   */
   int loadStepsSeen() {
     return loadStepsSeen;
   }
 
-  /** Share of the last second that this event loop was busy; any thread. */
+  /**
+   * Fraction of the last second that this event loop was busy. Thread-safe.
+   */
   double busySeen() {
     return busySeen;
   }
 
-  /** Clients told another interval, until the last second; any thread. */
+  /**
+   * Number of interval changes, updated every second. Thread-safe.
+   */
   long intervalsChangedSeen() {
     return intervalsChangedSeen;
   }
 
-  /** Has the loop watch how busy it is, and slow its clients down for it; before the start. */
+  /**
+   * Makes the shard lengthen client intervals under overload. Call before the start.
+   */
   void watchLoad(double busyMax) {
     load = new EventLoopLoad(busyMax);
   }
@@ -231,7 +268,9 @@ final class ClientShard extends VerticleBase {
     endLoading();
   }
 
-  /** All that this view brings has at least begun to be loaded. */
+  /**
+   * Records that all loads for this view have started.
+   */
   void caughtUp(View view) {
     caughtUp = view;
     endLoading();
@@ -244,22 +283,22 @@ final class ClientShard extends VerticleBase {
   }
 
   /**
-   * True while a session that is not known may be one that is just being loaded.
-   *
-   * @param current the view in force: it is there a moment before its takeover begins
+   * Whether an unknown session may belong to a client that is still loading.
+   * @param current the current view, which is visible shortly before its takeover begins
    */
   boolean isLoading(@Nullable View current) {
     return loading > 0 || !Objects.equals(current, caughtUp);
   }
 
-  /** Beats that came before the records of their clients; only on the shard's thread. */
+  /**
+   * Beats that arrived before their clients' records. Shard thread only.
+   */
   EarlyBeats earlyBeats() {
     return earlyBeats;
   }
 
   /**
-   * The record of a client for the cluster, or null when it is not here; only on the shard's
-   * thread.
+   * Builds a client's record, or returns null if the client is unknown. Shard thread only.
    */
   @Nullable ClientRecord record(String id, String home, long nowNanos) {
     int row = shard.rowOf(id);
@@ -268,8 +307,7 @@ final class ClientShard extends VerticleBase {
 
   /**
    * Queues a task.
-   *
-   * @return false when the queue is full: the task was refused and counted
+   * @return false if the queue is full; the rejection is counted
    */
   boolean offer(Task task) {
     if (!inbox.offer(task)) {
@@ -280,7 +318,9 @@ final class ClientShard extends VerticleBase {
     return true;
   }
 
-  /** Runs a task at once; only on the shard's thread. */
+  /**
+   * Runs a task immediately. Shard thread only.
+   */
   void now(Task task) {
     run(task, System.nanoTime());
   }
@@ -299,16 +339,14 @@ final class ClientShard extends VerticleBase {
   }
 
   /**
-   * Runs a rare task that must not be refused, past the bounded queue. Only for what comes a few
-   * times for each view, never for what clients cause.
+   * Runs a task that must not be rejected, bypassing the queue. Use it only for work that occurs a few times per view, never for work that clients trigger.
    */
   void command(Task task) {
     requireLoop().run(now -> run(task, now));
   }
 
   /**
-   * Runs a task that must not be refused in its turn, or past the queue when that is full. Only for
-   * tasks that are bounded by something else, as by one for each connection.
+   * Queues a task, or bypasses the queue if it is full. Use it only for tasks that have another bound, such as one per connection.
    */
   void insist(Task task) {
     if (!offer(task)) {
@@ -317,8 +355,7 @@ final class ClientShard extends VerticleBase {
   }
 
   /**
-   * Runs a task after a while, on the shard's thread.
-   *
+   * Runs a task on the shard's thread after a delay.
    * @param millis less than 1 counts as 1
    */
   void later(long millis, Task task) {
@@ -333,12 +370,16 @@ final class ClientShard extends VerticleBase {
     return own;
   }
 
-  /** Gives it another loop than the one of its deployment; instead of the start. */
+  /**
+   * Runs the shard on the given loop. Call this instead of deploying it.
+   */
   void runOn(Loop other) {
     loop = other;
   }
 
-  /** Queues a question; fails when the queue is full. */
+  /**
+   * Queues a query. Fails if the queue is full.
+   */
   <T> Future<T> ask(BiFunction<ClientShard, Long, T> question) {
     Promise<T> answer = Promise.promise();
     boolean taken =
@@ -362,17 +403,21 @@ final class ClientShard extends VerticleBase {
     }
   }
 
-  /** Runs what waits, as of one instant; only on the shard's thread. */
+  /**
+   * Runs the queued tasks, all with the same timestamp. Shard thread only.
+   */
   void drain(long nowNanos) {
     drain(nowNanos, Long.MAX_VALUE);
   }
 
-  /** The same for a limited time; what is left runs after the next look at the sockets. */
+  /**
+   * Runs queued tasks for a limited time. The rest runs after the next socket poll.
+   */
   void drain(long nowNanos, long turnNanosMax) {
     try {
       runWaiting(nowNanos, turnNanosMax);
     } finally {
-      // Not before: who offers a task meanwhile would have it run before that look.
+      // If the flag were cleared earlier, a newly offered task would run before the socket poll.
       scheduled.set(false);
       if (!inbox.isEmpty() && started && scheduled.compareAndSet(false, true)) {
         EventLoopYield.run(context, () -> drain(System.nanoTime(), TURN_NANOS_MAX));
@@ -396,7 +441,9 @@ final class ClientShard extends VerticleBase {
     }
   }
 
-  /** Runs what waits, for one turn; true when nothing is left. */
+  /**
+   * Runs queued tasks for one turn and returns whether the queue is empty.
+   */
   private boolean isDrained(long nowNanos) {
     long begunNanos = System.nanoTime();
     for (long left = TURN_NANOS_MAX; left > 0 && !inbox.isEmpty(); ) {
@@ -413,7 +460,7 @@ final class ClientShard extends VerticleBase {
         sinks.onVerdict(this, change, nowNanos);
       }
     } catch (RuntimeException e) {
-      LOG.error("shard task failed; the shard goes on", e);
+      LOG.error("shard task failed; the shard keeps running", e);
     }
     if (resting && shard.size() > 0) {
       wake();
@@ -422,15 +469,14 @@ final class ClientShard extends VerticleBase {
 
   private void wake() {
     resting = false;
-    // One that has fired is about to arm the next.
+    // A timer that has already fired will schedule the next tick itself.
     if (vertx.cancelTimer(ticking)) {
       armTick();
     }
   }
 
-  // A timer that re-arms itself, not a periodic one: after a stall a periodic timer fires all its
-  // missed turns at once, which
-  // looks like many ticks on time.
+  // Not a periodic timer: after a stall, that would fire all missed ticks in a burst, and they
+  // would look punctual.
   private void armTick() {
     resting = shard.size() == 0 && !shard.isSettling();
     long pauseNanos = resting ? restNanos() : options.tickNanos();
@@ -445,8 +491,7 @@ final class ClientShard extends VerticleBase {
                 load.late(lateNanos);
               }
               if (lateNanos > PAUSE_NANOS) {
-                // Beats that came during the pause may be read by a timer that is due after this
-                // one.
+                // Yield first: a later timer may read the beats that arrived during the pause.
                 context.runOnContext(v -> tickAndArm());
               } else {
                 tickAndArm();
@@ -454,12 +499,16 @@ final class ClientShard extends VerticleBase {
             });
   }
 
-  /** Short enough that no tick in time is taken for a stall, and that no stall is missed. */
+  /**
+   * Idle tick period: short enough to neither look like a stall nor miss one.
+   */
   long restNanos() {
     return Math.max(options.tickNanos(), options.stallNanos() * 4 / 5);
   }
 
-  /** True while ticks are rare because there is nobody to judge; only on the shard's thread. */
+  /**
+   * Whether the shard is empty and ticks slowly. Shard thread only.
+   */
   boolean isResting() {
     return resting;
   }
@@ -473,10 +522,7 @@ final class ClientShard extends VerticleBase {
   }
 
   /**
-   * Judges what is due; only on the shard's thread. Not while more waits than one turn could run:
-   * the ticks left out count as a stall, which is nobody's silence. After a stall all that waits
-   * here is run first, in as many turns as it takes, or beats behind the first batch would miss the
-   * end of the stall.
+   * Judges the clients that are due. Skips the tick while the backlog exceeds one turn; skipped ticks count as a stall, not as client silence. After a stall, the whole queue is drained first so that every queued beat counts before the stall ends. Shard thread only.
    */
   void tick(long nowNanos) {
     if (!behind && (!shard.isSettling() || isDrained(nowNanos))) {

@@ -14,19 +14,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shards of this node. A client's shard follows from its slot, so that everyone finds it
- * without asking.
+ * The shards of this node. A client's slot determines its shard, so no lookup is needed.
  */
 final class ClientShards {
   private final List<ClientShard> shards = new ArrayList<>();
   private final Profiles profiles;
 
   /**
-   * Creates them; starts nothing.
-   *
-   * @param options of each shard; their limit of clients holds for all together
-   * @param payloadsMax clients whose latest payload is kept, in all shards together
-   * @param queueMax tasks that may wait for each shard
+   * Creates the shards without starting them.
+   * @param options shard options; the client limit applies to all shards together
+   * @param payloadsMax how many clients' payloads to keep across all shards
+   * @param queueMax queue capacity per shard
    */
   ClientShards(
       int count,
@@ -43,7 +41,9 @@ final class ClientShards {
     }
   }
 
-  /** One bound for all: ids do not spread evenly, and no shard is full while others have room. */
+  /**
+   * One limit for all shards. Ids spread unevenly, and no shard should fill up early.
+   */
   private static final class Places implements SharedCapacity {
     private final int max;
     private final AtomicInteger taken = new AtomicInteger();
@@ -67,7 +67,6 @@ final class ClientShards {
     }
   }
 
-  /** What kinds of clients there are. */
   Profiles profiles() {
     return profiles;
   }
@@ -76,7 +75,9 @@ final class ClientShards {
     return shards.get(indexOfSlot(slot));
   }
 
-  /** The place of a slot's shard in {@link #all}. */
+  /**
+   * Returns the index of a slot's shard in {@link #all}.
+   */
   int indexOfSlot(int slot) {
     return slot % shards.size();
   }
@@ -89,7 +90,9 @@ final class ClientShards {
     return ofSlot(Slots.slotOfSession(session));
   }
 
-  /** Clients held at the last ticks; any thread. */
+  /**
+   * Number of clients as of each shard's last tick. Thread-safe.
+   */
   int size() {
     return shards.stream().mapToInt(ClientShard::sizeSeen).sum();
   }
@@ -99,7 +102,6 @@ final class ClientShards {
     shards.forEach(shard -> shard.watchLoad(busyMax));
   }
 
-  /** Tells the meters what is held here and what is held back. */
   void meter(MeterRegistry meters) {
     Gauge.builder("phial.clients", this, ClientShards::size).register(meters);
     Gauge.builder(

@@ -41,8 +41,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the API from this node's shards and, over the bus, from those of the others. A node that
- * does not answer in time makes the answer partial, never late.
+ * Answers API queries from this node's shards and, over the bus, from the other nodes. If a node times out, the answer is marked partial.
  */
 public final class ClusterQueries implements NodeQueries {
   private static final String CLIENTS = "clients";
@@ -50,7 +49,9 @@ public final class ClusterQueries implements NodeQueries {
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
   private static final Class<ClientsAnswer> ANSWER = ClientsAnswer.class;
 
-  /** Up to so many rows are written, read and merged on the loop that has them. */
+  /**
+   * Larger pages are encoded, decoded and merged on a worker thread.
+   */
   private static final int ROWS_ON_LOOP_MAX = 128;
 
   private final Vertx vertx;
@@ -63,9 +64,8 @@ public final class ClusterQueries implements NodeQueries {
   private final Supplier<SavedNodeState> memory;
 
   /**
-   * Creates it.
-   *
-   * @param vertx whose workers take what is large
+   * Creates the query service.
+   * @param vertx provides worker threads for large pages
    */
   ClusterQueries(
       Vertx vertx,
@@ -84,7 +84,9 @@ public final class ClusterQueries implements NodeQueries {
     this.memory = memory;
   }
 
-  /** Answers the other nodes; call once before the store starts. */
+  /**
+   * Registers the bus handlers. Call once, before the store starts.
+   */
   void serve() {
     bus.serve(
         CLIENTS,
@@ -101,7 +103,7 @@ public final class ClusterQueries implements NodeQueries {
   private static Future<Buffer> told(Found found) {
     ClientRow row = found.row();
     if (row == null && !found.isWhole()) {
-      return Future.failedFuture("still taking clients over");
+      return Future.failedFuture("takeover still in progress");
     }
     return Future.succeededFuture(row == null ? Buffer.buffer() : Buffer.buffer(Json.encode(row)));
   }
@@ -120,7 +122,9 @@ public final class ClusterQueries implements NodeQueries {
             slotOwners.selfId(), slotOwners.epoch(), store.isUsable(), members.problems(), rows));
   }
 
-  /** Nodes that existed before a restart of all and were not heard of since. */
+  /**
+   * Adds saved nodes that have not been seen since the cluster restarted.
+   */
   private void addRemembered(List<NodeRow> rows) {
     Set<String> present = rows.stream().map(NodeRow::id).collect(Collectors.toSet());
     for (SavedNodeState.Row row : memory.get().nodes()) {
@@ -195,7 +199,9 @@ public final class ClusterQueries implements NodeQueries {
                     () -> merge(query, parts.stream().map(Future::result).toList())));
   }
 
-  /** Clients of this node; partial while it is still taking some over. */
+  /**
+   * Lists this node's clients. The answer is partial during a takeover.
+   */
   private Future<ClientsAnswer> localPage(ClientsQuery query) {
     View view = slotOwners.view();
     return Future.all(
@@ -211,7 +217,9 @@ public final class ClusterQueries implements NodeQueries {
             });
   }
 
-  /** What takes as long as the page is large: on a worker, unless the page is small. */
+  /**
+   * Runs a task inline for a small page, or on a worker for a large one.
+   */
   private <T> Future<T> work(int rows, Callable<T> task) {
     if (rows > ROWS_ON_LOOP_MAX) {
       return vertx.executeBlocking(task, false);
@@ -223,8 +231,7 @@ public final class ClusterQueries implements NodeQueries {
     }
   }
 
-  // The same client may stand on two nodes for a moment while it moves: the one that heard it last
-  // is right.
+  // A moving client can briefly appear on two nodes. The node with the latest beat wins.
   private static ClientsAnswer merge(ClientsQuery query, List<@Nullable ClientsAnswer> answers) {
     TreeMap<String, ClientRow> rows = new TreeMap<>();
     long total = 0;
@@ -257,16 +264,17 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   /**
-   * What is known of a client.
-   *
-   * @param row null when nobody who answered knows it
-   * @param isWhole false when a node that may know it, or know it better, did not answer
+   * The result of a client lookup.
+   * @param row null if no responding node knows the client
+   * @param isWhole false if a node that may have better information did not respond
    */
   record Found(@Nullable ClientRow row, boolean isWhole) {
     private static final Found UNANSWERED = new Found(null, false);
   }
 
-  /** Asks for a client wherever it is judged. */
+  /**
+   * Looks up a client across the cluster.
+   */
   Future<Found> find(String id) {
     return localClient(id)
         .compose(
@@ -276,7 +284,7 @@ public final class ClusterQueries implements NodeQueries {
                     : askPeers(id, here));
   }
 
-  // Who is DEAD or LEFT here may have come back to another node since.
+  // A client that is DEAD or LEFT here may have reconnected to another node.
   private static boolean isOver(ClientRow row) {
     return row.verdict().equals(Verdict.DEAD.name()) || row.verdict().equals(Verdict.LEFT.name());
   }
@@ -298,7 +306,9 @@ public final class ClusterQueries implements NodeQueries {
         body.length() == 0 ? null : Json.decode(body.getBytes(), ClientRow.class), true);
   }
 
-  /** Who heard it last is right; who hears it now is so whatever others say. */
+  /**
+   * Picks the answer with the latest beat. ALIVE is conclusive even if answers are missing.
+   */
   private static Found best(List<Found> answers) {
     ClientRow best = null;
     boolean isWhole = true;
@@ -330,7 +340,9 @@ public final class ClusterQueries implements NodeQueries {
     return slotOwners.footing(members.all()).isPartial(guess);
   }
 
-  /** The other nodes that can be expected to answer: asking the silent would make all wait. */
+  /**
+   * Returns the peers that are likely to respond. Silent ones would delay every query.
+   */
   public List<String> peers() {
     return members.sharing().members().stream()
         .filter(m -> m.state() == MemberState.ALIVE || m.state() == MemberState.SUSPECT)
@@ -339,7 +351,7 @@ public final class ClusterQueries implements NodeQueries {
         .toList();
   }
 
-  // Before the first view nobody knows whom to ask.
+  // The set of nodes is unknown until the first view.
   private boolean allAsked() {
     View view = slotOwners.view();
     List<String> asked = peers();
@@ -362,13 +374,13 @@ public final class ClusterQueries implements NodeQueries {
     View view = slotOwners.view();
     boolean member =
         view != null && view.nodes().stream().anyMatch(n -> n.id().equals(slotOwners.selfId()));
-    // What befalls all nodes alike must not take them all out of service: they still answer beats.
-    // So the store counts only until the first view came from it, and an ill node turns clients
-    // away only while most others are there to take them.
+    // A cluster-wide fault must not make every node unready, because they still acknowledge beats.
+    // So the store matters only until the first view, and an impaired node is unready only while a
+    // majority can serve its clients.
     boolean others = now.majority();
     checks.put("view", member ? HealthReport.OK : "this node is not in the view");
-    checks.put("gossip", now.impaired() && others ? "this node cannot judge now" : HealthReport.OK);
-    checks.put("join", now.shutOut() ? "the nodes to join refuse this one" : HealthReport.OK);
+    checks.put("gossip", now.impaired() && others ? "this node has paused judging" : HealthReport.OK);
+    checks.put("join", now.shutOut() ? "the nodes listed in join reject this node" : HealthReport.OK);
     return Future.succeededFuture(new HealthReport(checks, members.problems()));
   }
 }

@@ -13,8 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the cluster says about clients: changes from this node's copy of the log, and the present
- * from queries to all nodes, so that nothing has to be kept twice.
+ * Serves client status without keeping state. Changes come from this node's journal, and current verdicts from queries to all nodes.
  */
 final class ClusterStatusFeed implements StatusFeed {
   private final EventJournal journal;
@@ -41,7 +40,7 @@ final class ClusterStatusFeed implements StatusFeed {
         missed += item.missed();
       } else if (event.kind() == VerdictEvent.Kind.CLIENT) {
         if (item.late()) {
-          // Something newer may have been said of the client already.
+          // A newer event about this client may already have been delivered.
           missed++;
         } else {
           changes.add(

@@ -11,8 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * A client whose connection lives here. It is its own task for beats, so that a beat allocates
- * nothing. The state is touched on the shard's thread only.
+ * A client connected to this node. The object doubles as its beat task, so a beat allocates nothing. Only the shard's thread accesses its state.
  */
 final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
   private static final long MILLI = 1_000_000L;
@@ -23,7 +22,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
   private final ConnectionOwnership claims;
   private final ProfileSelector profiles;
   private final ClientSpec spec;
-  // NOBODY after its end: a mark of its own would take 8 bytes for each connection.
+  // NOBODY once the connection has ended. A separate flag would cost 8 bytes per connection.
   private BeatSink.Listener listener;
 
   ConnectedClient(
@@ -57,10 +56,8 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
   }
 
   /**
-   * It lives, but has to come back later: it is not expected before, here or by another node that
-   * judges it.
-   *
-   * @param waitMillis what it was told to wait
+   * Records that the client is alive but must retry later. No node expects a beat before then.
+   * @param waitMillis the retry delay sent to the client
    */
   void sentAway(int waitMillis) {
     offer(
@@ -74,12 +71,16 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
         });
   }
 
-  /** Tells it that it does not speak for its client any more. */
+  /**
+   * Notifies the connection that it no longer represents its client.
+   */
   void takenOver() {
     listener.takenOver();
   }
 
-  /** How its beats travel, one lower-case word. */
+  /**
+   * Returns the protocol name, one lower-case word.
+   */
   String protocol() {
     return listener.protocol();
   }
@@ -109,7 +110,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
     offer(
         (clients, nowNanos) -> {
           if (clients.connections().get(spec.id()) == null) {
-            // Forgotten meanwhile, as for a beat.
+            // The client was dropped in the meantime. Register it again, as a beat would.
             run(clients, nowNanos);
           }
           int row = clients.shard().rowOf(spec.id());
@@ -147,15 +148,15 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
     end(this::onGoodbye);
   }
 
-  // No end of the connection: whoever watches the program goes on when it was started again. A beat
-  // that this overtakes past a full queue can revive the client, until its silence tells.
+  // The connection stays open, because the agent resumes when the program restarts. If this task
+  // bypasses a full queue, an earlier beat can revive the client until it times out again.
   @Override
   public void gone(String how) {
     insist((clients, nowNanos) -> onGone(clients, how, nowNanos));
   }
 
-  // A lost beat is followed by the next one, a lost end by nothing. So ends go past a full queue;
-  // what bounds them is that each connection has one. They overtake what waits there.
+  // Unlike a beat, the end of a connection is never repeated, so it bypasses a full queue and
+  // overtakes the tasks there. Each connection ends once, which bounds these tasks.
   private void end(ClientShard.Task task) {
     insist(
         (clients, nowNanos) -> {
@@ -191,15 +192,14 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
   }
 
   /**
-   * Puts its client on the books.
-   *
-   * @param again it may keep an interval that it was told since it opened
+   * Registers the client with the shard.
+   * @param again true if the client may use an interval that it received since it connected
    */
   private void register(ClientShard clients, long nowNanos, boolean again) {
     ConnectedClient before = clients.connections().put(spec.id(), this);
     boolean isHome = before != null && clients.shard().rowOf(spec.id()) != Shard.NONE;
-    // Asked before the shard writes the client's new record, else this node would only find itself.
-    // Who only says something new of itself, as often as it likes, costs the store no question.
+    // Read the record before the shard overwrites it with this node's id. A client that only
+    // updates its registration causes no store read, however often it does so.
     Future<Optional<ClientRecord>> record =
         isHome || spec.anonymous()
             ? Future.succeededFuture(Optional.empty())
@@ -222,7 +222,9 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
     }
   }
 
-  /** It beat. */
+  /**
+   * Handles a beat.
+   */
   @Override
   public void run(ClientShard clients, long nowNanos) {
     ConnectedClient speaker = clients.connections().get(spec.id());
@@ -231,8 +233,8 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
     }
     int row = clients.shard().rowOf(spec.id());
     if (speaker == null || row == Shard.NONE) {
-      // Forgotten meanwhile (its slot moved away and back, or it was long dead): it is here and
-      // it beats.
+      // The client was dropped (its slot moved away and back, or it was long dead), but it is
+      // beating here.
       register(clients, nowNanos, true);
     } else {
       if (listener.isKeepAlive()) {
@@ -249,7 +251,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
     long before = pacing.changes();
     int millis = pacing.toTellMillis(row);
     if (pacing.changes() != before) {
-      // Whoever takes the client over has to expect it as late as this node does from now on.
+      // Save the record so that the next owner expects the new interval.
       claims.saveClaimed(clients, spec, nowNanos);
     }
     if (millis > 0) {

@@ -22,16 +22,16 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Which node judges a client with a connection: the one that holds the newest one. Tells the node
- * before, and answers the others. Thread-safe.
+ * Ensures that a connected client is judged by its home, the node with its newest connection. Notifies the previous home and answers other nodes' queries. Thread-safe.
  */
 final class ConnectionOwnership {
-  /** Bus operation: a client that was judged by the asked node has connected elsewhere. */
+  /**
+   * Bus operation: a client of the receiving node has connected elsewhere.
+   */
   static final String MOVED = "moved";
 
   /**
-   * Bus operation: does this client's connection live at the asked node, or has the client
-   * announced a silence or been told to wait there? The answer is {@link ClientLocationReply}.
+   * Bus operation: asks whether a client is connected to the receiving node, announced a silence there or is waiting to retry. The reply is a {@link ClientLocationReply}.
    */
   static final String CONNECTED = "connected";
 
@@ -57,34 +57,36 @@ final class ConnectionOwnership {
     this.sentAway = sentAway;
   }
 
-  /** Answers the other nodes; call once before the store starts. */
+  /**
+   * Registers the bus handlers. Call once, before the store starts.
+   */
   void serve() {
     bus.serve(CONNECTED, this::onConnected);
     bus.serve(MOVED, this::onMoved);
   }
 
-  /** The record of a client as the cluster holds it now. */
+  /**
+   * Reads a client's record from the shared store.
+   */
   Future<Optional<ClientRecord>> record(String id) {
     return store.readRecord(id);
   }
 
   /**
-   * Makes this node the home of a client whose connection lives here: whoever judged it before
-   * forgets it without a verdict, then the record names this node. On the shard's thread.
-   *
-   * @param before its record from before the connection
+   * Makes this node the home of a connected client. The previous home drops the client without a verdict, and the record then names this node. Shard thread only.
+   * @param before the client's record from before this connection
    */
   void claim(ClientShard own, String id, Future<Optional<ClientRecord>> before) {
     own.claiming().put(id, before);
     before.onComplete(
         done -> {
-          // Or nothing would be written of this client any more. There is one for each claim.
+          // Losing this task would block all writes of the record. There is only one per claim.
           own.insist((shard, now) -> endClaim(shard, id, before, now));
         });
   }
 
-  // The answer may be late, and the client at home elsewhere since: then the record that it read is
-  // a newer one, and its home must not forget the client for a connection that ended here.
+  // A late read may return a newer record if the client has moved again. Its new home must not drop
+  // it because of a connection that has ended here.
   private void tellFormerHome(Optional<ClientRecord> before, String id) {
     before
         .map(this::homeOf)
@@ -92,19 +94,21 @@ final class ConnectionOwnership {
         .ifPresent(home -> tellMoved(home, id));
   }
 
-  /** Who judged it: its record keeps the name of a slot's former owner for a while. */
+  /**
+   * Returns the node that judged the client. A record may still name a slot's previous owner.
+   */
   private String homeOf(ClientRecord record) {
     NodeInfo owner = slotOwners.ownerOf(Slots.slotOf(record.spec().id()));
     return record.spec().transport() == Transport.UDP && owner != null ? owner.id() : record.home();
   }
 
   private void tellMoved(String home, String id) {
-    // A node that does not answer is dead, or asks the others itself before it declares anything.
+    // Ignore failures: that node is dead, or will ask its peers before it publishes a verdict.
     bus.request(home, MOVED, Buffer.buffer(id), BUS_TIMEOUT).otherwiseEmpty();
   }
 
-  // A connection that ended meanwhile has no claim: its client may be at home elsewhere by now. But
-  // one that said goodbye here, or died, is over, and its record with it.
+  // If the connection has ended, give up the claim, because the client may have moved. If the
+  // client said goodbye or died here, retire its record.
   private void endClaim(
       ClientShard shard, String id, Future<Optional<ClientRecord>> claim, long nowNanos) {
     int row = shard.shard().rowOf(id);
@@ -130,26 +134,34 @@ final class ConnectionOwnership {
     }
   }
 
-  /** True when its end was told; a death that is still in doubt is recorded when it is. */
+  /**
+   * Whether LEFT or DEAD was published. A pending DEAD is recorded once it is confirmed.
+   */
   private static boolean isOver(ClientShard shard, String id, int row) {
     Verdict verdict = shard.shard().verdict(row);
     return verdict == Verdict.LEFT || (verdict == Verdict.DEAD && !shard.asking().containsKey(id));
   }
 
-  /** True for a client that announced a silence: its connection may end, its home stays here. */
+  /**
+   * Whether the client announced a silence. If so, its home stays here when it disconnects.
+   */
   private boolean isSilent(ClientShard shard, String id, long nowNanos) {
     ClientRecord record = shard.record(id, slotOwners.selfId(), nowNanos);
     return record != null && record.quietUntilEpochMillis() > 0;
   }
 
-  /** Writes the record of a client with a connection now, or at the end of its claim. */
+  /**
+   * Writes a connected client's record now, or when its pending claim ends.
+   */
   void saveClaimed(ClientShard shard, ClientSpec spec, long nowNanos) {
     if (!spec.anonymous() && !shard.claiming().containsKey(spec.id())) {
       save(shard, spec.id(), nowNanos);
     }
   }
 
-  /** Writes the record of a client that lives here; on the shard's thread. */
+  /**
+   * Writes the record of a local client. Shard thread only.
+   */
   void save(ClientShard shard, String id, long nowNanos) {
     ClientRecord record = shard.record(id, slotOwners.selfId(), nowNanos);
     if (record != null) {
@@ -170,13 +182,15 @@ final class ConnectionOwnership {
     return here ? ClientLocationReply.HERE : sentAway.of(id, nowNanos);
   }
 
-  /** Clients that were told to come back later; whoever judges them will ask. */
+  /**
+   * Clients asked to retry later. The node that judges them queries this table.
+   */
   RetryLaterClients sentAway() {
     return sentAway;
   }
 
-  // A connection that this node doubts itself may be a dead one, and vouches for nobody: else the
-  // death of a client that has moved would be told by none.
+  // A suspect connection may be dead and does not count. Otherwise no node would report the death
+  // of a client that has moved.
   private static boolean isConnected(ClientShard shard, String id) {
     int row = shard.shard().rowOf(id);
     if (row == Shard.NONE || shard.connection(id) == null) {
@@ -186,7 +200,7 @@ final class ConnectionOwnership {
     return verdict == Verdict.ALIVE || verdict == Verdict.UNKNOWN;
   }
 
-  // One that was just taken over is given time too, but nobody has heard it here.
+  // Require ALIVE: a client that was just taken over also gets extra time, but has not beaten here.
   private boolean isQuiet(ClientShard shard, String id, long nowNanos) {
     int row = shard.shard().rowOf(id);
     return row != Shard.NONE
@@ -209,7 +223,9 @@ final class ConnectionOwnership {
     return Future.succeededFuture(Buffer.buffer());
   }
 
-  /** Without a word: another node has said all about it, and has the newer record. */
+  /**
+   * Drops a client without an event. Another node has reported on it and has the newer record.
+   */
   private void forget(ClientShard shard, String id) {
     store.withdrawRecord(id);
     shard.asking().remove(id);
@@ -220,9 +236,7 @@ final class ConnectionOwnership {
   }
 
   /**
-   * Another node doubts a client: if its connection lives here and it beats, this node says so and
-   * has the other one forget it. If it is not here, an end that is told already is not told again.
-   *
+   * Handles another node's verdict. If the client is connected here and ALIVE, this node refutes SUSPECT or DEAD and asks that node to drop the client. If it is not connected here, this node avoids publishing the same DEAD or LEFT again.
    * @param refute publishes the better verdict
    */
   void onDoubt(String node, VerdictEvent doubt, Consumer<VerdictEvent> refute) {
@@ -253,14 +267,14 @@ final class ConnectionOwnership {
                       doubt.id(),
                       doubt.to(),
                       Verdict.ALIVE.name(),
-                      "it beats over a connection to " + slotOwners.selfId(),
+                      "still sending beats over a connection to " + slotOwners.selfId(),
                       0,
                       shard.shard().spec(row).incarnation()));
             });
   }
 
-  // A client that is sent on to another node before its claim is answered leaves a row behind, and
-  // both nodes would tell of its end.
+  // A client that is redirected before its claim completes leaves a row behind. Both nodes would
+  // then report its end.
   private boolean endedElsewhere(ClientShard shard, VerdictEvent doubt, long nowNanos) {
     String id = doubt.id();
     int row = shard.shard().rowOf(id);

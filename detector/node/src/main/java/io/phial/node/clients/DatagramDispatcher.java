@@ -10,25 +10,33 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the datagrams that one event loop reads to their shards, a batch at a time: to the shard
- * of the same loop directly, to others by their queues, to other nodes by the forwarder. Nothing is
- * allocated for a beat of the own shard. Belongs to its event loop.
+ * Dispatches the datagrams of one event loop in batches: directly to the shard on the same loop, through queues to other shards, and through the forwarder to other nodes. A beat for the same loop allocates nothing. Confined to its event loop.
  */
 final class DatagramDispatcher implements BeatSink.Datagrams {
   private static final int BATCH_MAX = 256;
 
-  /** Takes one datagram on its shard's thread. */
+  /**
+   * Handles one datagram on its shard's thread.
+   */
   interface Taker {
-    /** Takes a beat or goodbye. */
+    /**
+     * Handles a beat or goodbye.
+     */
     void take(ClientShard shard, int session, int sequence, boolean goodbye, long nowNanos);
 
-    /** Told after a beat that the shard has taken already. */
+    /**
+     * Called after the shard has processed a beat.
+     */
     void taken(ClientShard shard, int session, int sequence, int row, long nowNanos);
 
-    /** Takes a beat with a payload. */
+    /**
+     * Handles a beat with a payload.
+     */
     void word(ClientShard shard, int session, int sequence, byte[] payload, long nowNanos);
 
-    /** Takes an announcement of silence. */
+    /**
+     * Handles a silence announcement.
+     */
     void silent(ClientShard shard, int session, int sequence, int millis, long nowNanos);
   }
 
@@ -80,8 +88,8 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
         (shard, now) -> taker.silent(shard, session, sequence, millis, now));
   }
 
-  // Rare beside bare beats, so they go one by one; behind what has gathered, or they would overtake
-  // the beats before them.
+  // These messages are rare and not batched. Flush first so that they do not overtake earlier
+  // beats.
   private boolean alone(int session, Consumer<NodeInfo> there, ClientShard.Task here) {
     int slot = Slots.slotOfSession(session);
     NodeInfo owner = slotOwners.ownerOf(slot);
@@ -143,7 +151,7 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
       shard.now((asked, now) -> take(asked, batches[index], count, now));
     } else {
       long[] batch = Arrays.copyOf(batches[index], count);
-      // A batch that finds the queue full is counted there; to its clients it is a lost beat.
+      // A full queue drops and counts the batch. Its clients each lose a beat.
       shard.offer((asked, now) -> take(asked, batch, count, now));
     }
   }

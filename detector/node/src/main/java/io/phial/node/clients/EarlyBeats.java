@@ -6,9 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Beats of sessions whose records are still being loaded after a takeover: they count as soon as
- * their client is here, not an interval later. Bounded; beyond the bound a client is judged from
- * its next beat, and counted. Belongs to its shard's thread.
+ * Buffers beats whose records are still loading after a takeover, so that they count as soon as the client is loaded. When the buffer is full, the overflow is counted and the client is judged from its next beat. Confined to its shard's thread.
  */
 final class EarlyBeats {
   private static final int SESSIONS_MAX = 1 << 17;
@@ -28,7 +26,9 @@ final class EarlyBeats {
     }
   }
 
-  /** Takes the newest beat of a session away; -1 when there was none. */
+  /**
+   * Removes and returns a session's latest sequence number, or -1 if there is none.
+   */
   int take(int session) {
     Integer sequence = sequences.remove(session);
     return sequence == null ? -1 : sequence;

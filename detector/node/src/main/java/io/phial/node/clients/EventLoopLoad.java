@@ -6,14 +6,12 @@ import java.lang.management.ThreadMXBean;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How busy one event loop is, measured by itself: the larger of the processor time that it used and
- * of the time for which its ticks were late. The second one speaks where the processor is shared or
- * rationed, so that the loop can never use a whole one. Belongs to that loop.
+ * Measures an event loop's load as the larger of its CPU time and its total tick delay. The delay reveals overload on a shared or throttled CPU, where the loop never gets a whole core. Confined to that loop.
  */
 final class EventLoopLoad {
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-  // Timers have whole milliseconds and are never early.
+  // Timers have millisecond resolution and never fire early.
   private static final long USUAL_NANOS = 2_000_000;
 
   private final OverloadTracker steps;
@@ -23,21 +21,24 @@ final class EventLoopLoad {
   private boolean began;
   private double busy;
 
-  /** Begins; {@code busyMax} is the share of the time that may be used without overload. */
+  /**
+   * Starts measuring. A busy fraction above {@code busyMax} counts as overload.
+   */
   EventLoopLoad(double busyMax) {
     this.steps = new OverloadTracker(busyMax);
   }
 
-  /** A tick came this much later than it was wanted. */
+  /**
+   * Records how late a tick ran.
+   */
   void late(long nanos) {
     lateNanos += Math.max(0, nanos - USUAL_NANOS);
   }
 
   /**
    * Call about once a second on the loop.
-   *
    * @param reachNanos how long a step takes to show in the load
-   * @return the steps of overload from now on
+   * @return the new overload level
    */
   int onSecond(long nowNanos, long reachNanos) {
     long used = THREADS.isCurrentThreadCpuTimeSupported() ? THREADS.getCurrentThreadCpuTime() : 0;
@@ -50,7 +51,9 @@ final class EventLoopLoad {
     return steps.onSecond(busy, TimeUnit.NANOSECONDS.toSeconds(reachNanos));
   }
 
-  /** Share of the last second, 0 to about 1. */
+  /**
+   * Busy fraction of the last second, from 0 to about 1.
+   */
   double busy() {
     return busy;
   }

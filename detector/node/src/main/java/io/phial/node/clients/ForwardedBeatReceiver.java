@@ -17,8 +17,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 
 /**
- * The receiving end of forwarded beats: brings them to their shards, and tells the sender of
- * sessions that nobody knows here.
+ * Passes forwarded beats to their shards and reports unknown sessions to the sender.
  */
 final class ForwardedBeatReceiver {
   private final ClientShards clients;
@@ -43,7 +42,9 @@ final class ForwardedBeatReceiver {
     this.misrouted = Counter.builder("phial.forwarded.misrouted").register(meters);
   }
 
-  /** Takes a frame of another node; any thread. */
+  /**
+   * Handles a frame from another node. Thread-safe.
+   */
   void onFrame(Endpoint from, Frame frame) {
     if (frame instanceof ForwardedBeats beats) {
       for (ClientShard shard : clients.all()) {
@@ -81,7 +82,9 @@ final class ForwardedBeatReceiver {
     }
   }
 
-  /** Takes what came in a frame of its own, and tells the sender what the desk says to it. */
+  /**
+   * Handles an unbatched message and returns the router's result to the sender.
+   */
   private void takeAlone(
       Endpoint from, int session, char sequence, BiFunction<ClientShard, Long, Integer> take) {
     clients
@@ -106,7 +109,7 @@ final class ForwardedBeatReceiver {
         continue;
       }
       if (!slotOwners.isMine(Slots.slotOfSession(session))) {
-        // The sender's view is older or newer than ours; a beat is not worth sending in circles.
+        // The sender has a different view. Drop the beat to avoid a forwarding loop.
         misrouted.increment();
       } else {
         int sequence = beats.sequences()[i];
@@ -118,7 +121,9 @@ final class ForwardedBeatReceiver {
     answer.send(from);
   }
 
-  /** What the node that forwarded beats is told of their clients. */
+  /**
+   * The reply to the forwarding node: unknown sessions and new intervals.
+   */
   private final class Answer {
     private final int[] unknown;
     private final int[] told;
@@ -138,7 +143,7 @@ final class ForwardedBeatReceiver {
       if (taken == ClientRouter.UNKNOWN) {
         unknown[unknownCount++] = session;
       } else if (taken > 0 && toldCount < told.length) {
-        // One that finds no room is told after its next beat.
+        // An interval that does not fit is sent after the client's next beat.
         told[toldCount] = session;
         sequences[toldCount] = (char) sequence;
         codes[toldCount++] = (char) IntervalCode.encode(taken);

@@ -8,11 +8,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the clients of one shard said last, beside their records: most clients say nothing, and a
- * record has a fixed size. Only on the shard's thread.
- *
- * <p>Bounded: when a newcomer finds no room, whoever spoke longest ago is forgotten and counted.
- * Words of clients that are gone are swept out some at a time.
+ * The latest payloads of one shard's clients. They are kept apart from the fixed-size records, and most clients send none. Shard thread only. <p>A full table evicts and counts the oldest payload. Payloads of removed clients are swept incrementally.
  */
 final class LatestPayloads {
   private static final int SWEPT_AT_ONCE = 4096;
@@ -23,11 +19,10 @@ final class LatestPayloads {
   private final ArrayDeque<String> toSweep = new ArrayDeque<>();
 
   /**
-   * The latest word of a client.
-   *
-   * @param protocol how it came, empty when a connection tells
-   * @param payload empty when nothing was said
-   * @param atNanos when
+   * A client's latest payload.
+   * @param protocol the protocol it arrived over; empty if the connection provides that
+   * @param payload empty if the client sent none
+   * @param atNanos arrival time
    */
   record Word(String protocol, byte[] payload, long atNanos) {}
 
@@ -41,7 +36,7 @@ final class LatestPayloads {
   }
 
   void put(String id, String protocol, byte[] payload, long nowNanos) {
-    // Taken out first, so that the order stays that of speaking.
+    // Remove first to keep the map in arrival order.
     if (words.remove(id) == null && words.size() >= clientsMax) {
       words.remove(words.keySet().iterator().next());
       forgotten.increment();
@@ -57,7 +52,9 @@ final class LatestPayloads {
     return words.size();
   }
 
-  /** Looks at some words and forgets those of clients that are gone. */
+  /**
+   * Checks a batch of payloads and removes those whose client is gone.
+   */
   void sweep(Predicate<String> isHere) {
     if (toSweep.isEmpty()) {
       toSweep.addAll(words.keySet());

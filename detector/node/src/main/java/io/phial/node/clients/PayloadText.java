@@ -5,13 +5,17 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/** Payloads as text that people and JSON can hold. */
+/**
+ * Converts payloads to text for display and JSON.
+ */
 final class PayloadText {
   private static final String BASE64 = "base64:";
 
   private PayloadText() {}
 
-  /** The payload itself when it is UTF-8, else its Base64 after {@value #BASE64}. */
+  /**
+   * Returns the payload as text if it is UTF-8, otherwise as Base64 prefixed by {@value #BASE64}.
+   */
   static String of(byte[] payload) {
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(payload)).toString();

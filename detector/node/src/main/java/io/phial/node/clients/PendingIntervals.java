@@ -7,20 +7,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What the next acknowledgement to a datagram client says about its interval: put by the owner of
- * its slot, taken once. Bounded in count and time; what finds no room or gets lost is put again
- * after the client's next beat. Thread-safe.
- *
- * <p>A client can go to another node before it comes for this, be told other intervals there and
- * come back. An old interval would then be kept by the client alone, while the owner expects it by
- * the newest: so what is told holds for the next few beats only.
+ * New intervals that wait for a datagram client's next ack. The slot's owner supplies them, and each is delivered once. Size and age are bounded; a dropped or lost entry is added again after the client's next beat. Thread-safe. <p>An entry is valid for only a few beats. A client can switch nodes, get a newer interval there and return. A stale entry would then give it an interval that the owner does not expect.
  */
 public final class PendingIntervals {
   private static final int SESSIONS_MAX = 1 << 16;
   private static final int BEATS_MAX = 4;
   private static final int SEQUENCE_MASK = 0xFFFF;
   private static final long MILLI = 1_000_000L;
-  // A client is answered when it beats next: up to the interval that it still keeps.
+  // Delivery waits for the next beat, which can be a full interval away.
   private static final long KEEP_NANOS = 2 * IntervalCode.MILLIS_MAX * MILLI;
 
   private record Told(int sequence, int millis, long atNanos) {}
@@ -28,17 +22,23 @@ public final class PendingIntervals {
   private final ConcurrentHashMap<Integer, Told> waiting = new ConcurrentHashMap<>();
   private final LongAdder full = new LongAdder();
 
-  /** Tells the meters how many found no room. */
+  /**
+   * Registers the overflow counter.
+   */
   void meter(MeterRegistry meters) {
     FunctionCounter.builder(PendingReregistrations.FULL, full, LongAdder::sum)
         .tag("table", "pending_intervals")
         .register(meters);
   }
 
-  /** Nobody is told anything yet. */
+  /**
+   * Creates an empty table.
+   */
   public PendingIntervals() {}
 
-  /** Puts what the owner said of the beat with this counter. */
+  /**
+   * Stores the interval that the owner chose for the beat with this sequence number.
+   */
   public void put(int session, int sequence, int millis, long nowNanos) {
     if (waiting.size() < SESSIONS_MAX) {
       waiting.put(session, new Told(sequence, millis, nowNanos));
@@ -47,7 +47,9 @@ public final class PendingIntervals {
     }
   }
 
-  /** What to say to the beat with this counter: milliseconds, or 0 for nothing. */
+  /**
+   * Removes and returns the interval for this beat's ack, in milliseconds; 0 for none.
+   */
   public int take(int session, int sequence) {
     if (waiting.isEmpty()) {
       return 0;
@@ -60,12 +62,16 @@ public final class PendingIntervals {
     return later <= BEATS_MAX ? told.millis() : 0;
   }
 
-  /** Its client has registered anew, and was told an interval with that. */
+  /**
+   * Removes the entry of a client that registered again and got its interval that way.
+   */
   public void remove(int session) {
     waiting.remove(session);
   }
 
-  /** Forgets what nobody came for. */
+  /**
+   * Removes expired entries.
+   */
   public void sweep(long nowNanos) {
     waiting.values().removeIf(told -> nowNanos - told.atNanos() > KEEP_NANOS);
   }

@@ -6,12 +6,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Sessions whose clients are told with their next ack to register again: their owner does not know
- * them, or they end soon. Bounded in count and time; beyond the count a session is simply not
- * remembered, and its client hears of it a beat later or by its own time-out. Thread-safe.
+ * Sessions whose next ack asks the client to register again, because they are unknown to their owner or expire soon. Size and age are bounded. If the table is full, the client finds out a beat later or through its own timeout. Thread-safe.
  */
 final class PendingReregistrations {
-  /** The meter of entries that a table had no room for. */
+  /**
+   * Name of the metric that counts table overflows.
+   */
   static final String FULL = "phial_table_full";
 
   private static final int SESSIONS_MAX = 1 << 16;
@@ -19,13 +19,17 @@ final class PendingReregistrations {
   /** The next ack may be as far away as the longest interval. */
   private static final long KEEP_NANOS = 25 * 3_600_000_000_000L;
 
-  /** Who was told has another session soon. A client that did not hear it beats again. */
+  /**
+   * A notified client soon has a new session. One that missed the ack beats again.
+   */
   private static final long KEEP_TOLD_NANOS = 30_000_000_000L;
 
   private final ConcurrentHashMap<Integer, Long> until = new ConcurrentHashMap<>();
   private final LongAdder full = new LongAdder();
 
-  /** Tells the meters how many found no room. */
+  /**
+   * Registers the overflow counter.
+   */
   void meter(MeterRegistry meters) {
     FunctionCounter.builder(FULL, full, LongAdder::sum)
         .tag("table", "pending_reregistrations")
@@ -48,7 +52,9 @@ final class PendingReregistrations {
     return !until.isEmpty() && until.containsKey(session);
   }
 
-  /** True when the ack that leaves now has to tell the client to register again. */
+  /**
+   * Whether the current ack must ask the client to register again.
+   */
   boolean tell(int session) {
     if (!contains(session)) {
       return false;
@@ -57,7 +63,9 @@ final class PendingReregistrations {
     return true;
   }
 
-  /** Forgets what is old. */
+  /**
+   * Removes expired entries.
+   */
   void sweep(long nowNanos) {
     until.values().removeIf(end -> nowNanos - end > 0);
   }

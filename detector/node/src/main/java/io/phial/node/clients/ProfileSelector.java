@@ -13,12 +13,11 @@ import io.phial.node.config.NodeConfig;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Chooses at a registration what kind of client it is, and holds the client to what follows from
- * that: its interval and the length of its payloads. Thread-safe.
+ * Selects a client's profile at registration and enforces its interval and payload limits. Thread-safe.
  */
 final class ProfileSelector {
   private static final int INTERVAL_MILLIS_DEFAULT = 1000;
-  // Of each second of a path's limit, by IntervalRule.
+  // How much of each second of a NAT timeout IntervalRule uses.
   private static final int NAT_MILLIS_USED = 900;
 
   private final NodeConfig.Clients limits;
@@ -31,7 +30,9 @@ final class ProfileSelector {
     this.profiles = profiles;
   }
 
-  /** Tells the meters how often a client named a profile that nobody knows, or said too much. */
+  /**
+   * Registers the counters for unknown profiles and oversized payloads.
+   */
   void meter(MeterRegistry meters) {
     FunctionCounter.builder("phial.profiles.unknown", unknownProfiles, LongAdder::sum)
         .register(meters);
@@ -40,8 +41,7 @@ final class ProfileSelector {
   }
 
   /**
-   * Gives a client its profile, and the zone that it names.
-   *
+   * Assigns a client its profile and its declared zone.
    * @see BeatSink#profiled
    */
   ClientSpec profiled(ClientSpec declared, ClientTraits usage, boolean mayChoose) {
@@ -56,7 +56,7 @@ final class ProfileSelector {
     Profile profile = profiles.of(number);
     int natLimitSeconds = Math.max(0, usage.natLimitSeconds());
     if (!mayChoose || !profile.isAdaptive()) {
-      // Its limit tells people why it beats as it does.
+      // Keep the NAT timeout: it explains the client's interval to operators.
       return spec.withProfile(number, spec.intervalNanos())
           .withTerms(
               natLimitSeconds == 0
@@ -82,7 +82,7 @@ final class ProfileSelector {
         : Math.max(profile.intervalNanosMax(), profile.backgroundNanos());
   }
 
-  // The rule stays below the limit of a path, but nobody may beat more often than all clients may.
+  // The interval stays below the NAT timeout, but must not fall below the global minimum.
   private int natLimitSeconds(ClientTraits usage) {
     long secondsMin = limits.intervalMin().toMillis() / NAT_MILLIS_USED + 1;
     int said = usage.natLimitSeconds();
@@ -94,7 +94,9 @@ final class ProfileSelector {
     return profiles.of(spec.profile()).payloadBytesMax();
   }
 
-  /** True when a payload of this many bytes is not too long; counts one that is. */
+  /**
+   * Whether a payload fits the client's limit. Counts oversized payloads.
+   */
   boolean isPayloadWithin(int bytes, ClientSpec spec) {
     if (bytes <= payloadBytesMax(spec)) {
       return true;
@@ -104,7 +106,7 @@ final class ProfileSelector {
   }
 
   /**
-   * The interval within the bounds that are configured, in milliseconds; 0 or less: the default.
+   * Clamps an interval to the configured bounds, in milliseconds. 0 or less gives the default.
    */
   int intervalMillis(long declaredNanos) {
     long millis = declaredNanos <= 0 ? INTERVAL_MILLIS_DEFAULT : declaredNanos / 1_000_000;

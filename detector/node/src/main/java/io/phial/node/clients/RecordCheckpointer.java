@@ -12,16 +12,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes the records of the living again at a slow pace, in slices, so that a takeover finds
- * estimates that are not too old and the store heals from losses of its own. A slice is a small
- * share of the clients, so that neither shard nor store sees a wave. Many clients take longer than
- * the period: they would cost the store as much as their beats cost this node.
+ * Periodically rewrites the records of live clients, so that a takeover finds recent estimates and the store recovers lost records. Small slices avoid bursts on the shards and the store. With many clients a pass takes longer than the period; otherwise it would load the store as much as the beats load this node.
  */
 final class RecordCheckpointer {
   private static final int SLICES = 64;
   private static final double RECORDS_PER_MILLI = 1;
 
-  /** Without clients it only looks whether there are any by now. */
+  /**
+   * Polling period while the node has no clients.
+   */
   private static final long REST_MILLIS = 2_000;
 
   private final ClientShards clients;
@@ -50,7 +49,9 @@ final class RecordCheckpointer {
         });
   }
 
-  /** Some time has passed: queues the next slice if this node may write so many records by now. */
+  /**
+   * Credits the elapsed time and queues the next slice if the write budget allows.
+   */
   void pass(long millis) {
     double price = (double) clients.size() / SLICES;
     credit += millis * RECORDS_PER_MILLI;
@@ -102,8 +103,7 @@ final class RecordCheckpointer {
         .mapEmpty();
   }
 
-  // A client whose connection is not here may be at home elsewhere by now: its record belongs to
-  // the node that holds the connection.
+  // A disconnected client may have moved. Its record belongs to the node that holds the connection.
   private void add(List<ClientRecord> records, ClientShard asked, int row, long nowNanos) {
     ClientRecord record = asked.shard().record(row, selfId, nowNanos, System.currentTimeMillis());
     ClientSpec spec = record.spec();

@@ -3,14 +3,16 @@ package io.phial.node.clients;
 import io.phial.node.access.BeatSink.Registration;
 import io.vertx.core.buffer.Buffer;
 
-/** The answer to a registration as it travels between nodes. */
+/**
+ * Encodes and decodes registration replies between nodes.
+ */
 final class RegistrationReplyCodec {
   private RegistrationReplyCodec() {}
 
   static Buffer encode(Registration registration) {
     if (registration instanceof Registration.Accepted accepted) {
       Buffer answer = Buffer.buffer().appendByte((byte) 1).appendInt(accepted.session());
-      // Nodes that are older read the session only.
+      // Older versions read only the session.
       return accepted.intervalMillis() == 0 ? answer : answer.appendInt(accepted.intervalMillis());
     }
     Registration.Refused refused = (Registration.Refused) registration;

@@ -18,16 +18,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Brings registrations of datagram clients to the owners of their slots. One alone leaves at once;
- * what comes while two requests to that owner are under way waits and leaves together. So a crowd
- * that comes back after an outage costs the bus a few requests, not one for each client.
- * Thread-safe.
+ * Forwards registrations of datagram clients to their slots' owners. A registration is sent immediately unless two requests to that owner are in flight; then it joins the next batch. A mass reconnect after an outage therefore needs few bus requests. Thread-safe.
  */
 final class RemoteRegistrations {
   /** Bus operation: register datagram clients at their owner. */
   static final String REGISTER = "register";
 
-  // A client asks another node long before, but an answer slower than its patience still counts.
+  // The client tries another node much sooner, but a late reply still counts.
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final int UNDER_WAY_MAX = 2;
   private static final int BATCH_MAX = 512;
@@ -37,7 +34,9 @@ final class RemoteRegistrations {
   private final NodeBus bus;
   private final ConcurrentHashMap<String, Owner> owners = new ConcurrentHashMap<>();
 
-  /** One client that waits for its answer. */
+  /**
+   * A client waiting for its reply.
+   */
   private record Waiting(ClientSpec spec, Promise<Registration> answer) {}
 
   RemoteRegistrations(NodeBus bus) {
@@ -97,7 +96,7 @@ final class RemoteRegistrations {
               });
     }
 
-    // Whoever waits behind them would wait in vain too, and had better try another node soon.
+    // Queued registrations would fail too. Reject them so that their clients try another node.
     private void refuse(List<Waiting> batch) {
       List<Waiting> all = new ArrayList<>(batch);
       synchronized (this) {
@@ -141,7 +140,7 @@ final class RemoteRegistrations {
       int end = from > body.length() ? from : from + body.getUnsignedShort(at);
       if (end > body.length() || parts.size() == BATCH_MAX) {
         throw new IllegalArgumentException(
-            "registrations must be whole and at most " + BATCH_MAX + ", broken at byte " + at);
+            "registration batch is truncated or longer than " + BATCH_MAX + " entries, at byte " + at);
       }
       parts.add(body.getBuffer(from, end));
       at = end;
@@ -153,12 +152,14 @@ final class RemoteRegistrations {
   static List<Registration> decodeAnswers(Buffer body, int expected) {
     List<Registration> answers = parts(body).stream().map(RegistrationReplyCodec::decode).toList();
     if (answers.size() != expected) {
-      throw new IllegalArgumentException("answers must be " + expected + ", was " + answers.size());
+      throw new IllegalArgumentException("number of replies must be " + expected + ", was " + answers.size());
     }
     return answers;
   }
 
-  /** The owner's side: answers each client of a request, in their order. */
+  /**
+   * Handles a batch on the owner and replies in request order.
+   */
   static Future<Buffer> answer(
       Buffer request, Function<ClientSpec, Future<Registration>> register) {
     List<Future<Registration>> answers =

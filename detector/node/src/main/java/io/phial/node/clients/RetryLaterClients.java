@@ -9,9 +9,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients whose connections this node had no room for and told to come back later. Whoever judges
- * one of them asks before it gives a verdict, and hears that the client lives. Beyond the bound the
- * one that was sent away first is forgotten, and judged by its silence. Thread-safe.
+ * Tracks connecting clients that this node asked to retry later. The node that judges such a client checks here before it publishes a verdict. A full table evicts the oldest entry, and that client is judged by its silence. Thread-safe.
  */
 final class RetryLaterClients {
   private record Wait(long sinceNanos, long untilNanos) {}
@@ -24,7 +22,9 @@ final class RetryLaterClients {
     this.clientsMax = clientsMax;
   }
 
-  /** Tells the meters how many were forgotten before they were expected back. */
+  /**
+   * Registers the counter for entries evicted before their retry time.
+   */
   void meter(MeterRegistry meters) {
     FunctionCounter.builder(PendingReregistrations.FULL, full, LongAdder::sum)
         .tag("table", "retry_later_clients")
@@ -54,7 +54,9 @@ final class RetryLaterClients {
         (int) ((wait.untilNanos - nowNanos) / 1_000_000) + 1);
   }
 
-  /** Forgets those that are expected back by now; call now and then. */
+  /**
+   * Removes expired entries. Call periodically.
+   */
   synchronized void sweep(long nowNanos) {
     clients.values().removeIf(wait -> wait.untilNanos - nowNanos <= 0);
   }

@@ -13,12 +13,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What a node remembers of the cluster over a restart: its own incarnation, which life of the
- * cluster it belonged to, and the nodes with their last states.
- *
- * @param incarnation its own, the highest it used
- * @param era names one life of the cluster; empty when it never heard it
- * @param nodes all that were known, this one included
+ * The cluster state that a node keeps across a restart.
+ * @param incarnation the highest incarnation that this node used
+ * @param era identifies one run of the cluster; empty if unknown
+ * @param nodes all known nodes, including this one
  */
 public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
   private static final int SEEDS_MAX = 64;
@@ -26,9 +24,8 @@ public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
   static final SavedNodeState NONE = new SavedNodeState(0, "", List.of());
 
   /**
-   * A node as it was.
-   *
-   * @param state the last state by gossip
+   * A saved node.
+   * @param state its last gossip state
    */
   record Row(NodeInfo node, String state, long incarnation) {
     static Row of(Member member) {
@@ -36,7 +33,9 @@ public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
     }
   }
 
-  /** The first entry is this node's own, one follows for each node. */
+  /**
+   * Encodes the incarnation and era as the first entry, then one entry per node.
+   */
   List<byte[]> encode() {
     List<byte[]> entries = new ArrayList<>();
     byte[] name = era.getBytes(StandardCharsets.US_ASCII);
@@ -53,9 +52,8 @@ public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
   }
 
   /**
-   * Reads it back.
-   *
-   * @throws IOException when the entries are no memory of a node
+   * Decodes the state.
+   * @throws IOException if the entries are malformed
    */
   static SavedNodeState decode(List<byte[]> entries) throws IOException {
     try {
@@ -73,7 +71,7 @@ public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
       }
       return new SavedNodeState(incarnation, era, List.copyOf(rows));
     } catch (RuntimeException | MalformedFrameException e) {
-      throw new IOException("not a memory of nodes", e);
+      throw new IOException("malformed node snapshot", e);
     }
   }
 

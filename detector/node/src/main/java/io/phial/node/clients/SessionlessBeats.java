@@ -13,8 +13,7 @@ import io.phial.node.view.SlotOwners;
 import io.vertx.core.Future;
 
 /**
- * Takes beats that name their client each time, at the owner of its slot. To the judge they are
- * datagrams without a counter: where they arrive says nothing about the client. Thread-safe.
+ * Handles beats that carry the client id, on the slot's owner. They are judged like datagrams without a sequence number, so it does not matter which node receives them. Thread-safe.
  */
 final class SessionlessBeats implements SessionlessBeatSink {
   private static final int RETRY_MILLIS = 5000;
@@ -77,33 +76,35 @@ final class SessionlessBeats implements SessionlessBeatSink {
         0, toTellMillis > 0 ? toTellMillis : chosenMillis(shard.shard(), spec));
   }
 
-  /** What the node chose for a client to keep; 0 for who keeps what it declares. */
+  /**
+   * Returns the interval that the node chose, or 0 if the client sets its own.
+   */
   private static int chosenMillis(Shard shard, ClientSpec spec) {
     if (!spec.terms().chosen()) {
       return 0;
     }
     int row = shard.rowOf(spec.id());
-    // The pace of who does not do as it is told is no advice.
+    // If the client ignores its assigned interval, do not recommend its observed one.
     long nanos = shard.isFoundOut(row) ? spec.intervalNanos() : shard.spec(row).intervalNanos();
     return (int) (nanos / 1_000_000);
   }
 
-  // While clients are being loaded, one that is not here yet may be among them: sent away, it would
-  // be missed as soon as it is here.
+  // During a takeover, an unknown client may still be loading. If it were rejected, it would look
+  // silent once loaded.
   private boolean isNew(ClientShard shard, int row) {
     return row == Shard.NONE
         ? !shard.isLoading(slotOwners.view())
         : shard.shard().verdict(row) == Verdict.LEFT;
   }
 
-  // A connection's client stays one: the request is a further sign of its life.
+  // A connected client stays connected. The request counts as an extra beat.
   private static boolean isKnown(ClientShard shard, int row, ClientSpec spec) {
     if (shard.shard().verdict(row) == Verdict.LEFT) {
       return false;
     }
     ClientSpec known = shard.shard().spec(row);
-    // Who repeats an interval that it does not keep is not judged by it anew with every beat.
-    // Nor is who repeats what its interval was chosen from: it was told another one since.
+    // Do not register a client again just because it repeats an interval that it does not keep, or
+    // the preferences from which its interval was chosen.
     boolean sameInterval =
         spec.terms().chosen()
             ? spec.terms().equals(known.terms())
@@ -147,7 +148,7 @@ final class SessionlessBeats implements SessionlessBeatSink {
                 return false;
               }
               shard.shard().onQuiet(row, -1, now + millis * 1_000_000L, now);
-              // Whoever takes the client over must not expect it before.
+              // Save the record so that the next owner honours the silence.
               clientRouter.claims().save(shard, id, now);
               return true;
             });

@@ -3,12 +3,12 @@ package io.phial.node.clients;
 import io.phial.core.registry.Shard;
 
 /**
- * Beats of datagrams that a shard takes at one instant. With many clients the cost of a beat is the
- * wait for its record; taken together, all records are fetched at the same time. Belongs to the
- * thread of its shard.
+ * A batch of datagram beats with one timestamp. With many clients, memory latency dominates the cost of a beat, and a batch fetches its records in parallel. Confined to its shard's thread.
  */
 final class ShardBeatBatch {
-  /** Beats taken together at most. */
+  /**
+   * Maximum batch size.
+   */
   static final int BEATS_MAX = 64;
 
   private final int[] sessions = new int[BEATS_MAX];
@@ -31,13 +31,11 @@ final class ShardBeatBatch {
   }
 
   /**
-   * Gives the beats to the shard, in the order in which they were added, and starts anew.
-   *
-   * @return how many sessions are not known there; {@link #session} and {@link #sequence} tell
-   *     them, {@link #known} and {@link #row} the others, until the next beat is added
+   * Passes the beats to the shard in order and resets the batch.
+   * @return the number of unknown sessions. Until the next add, {@link #session} and {@link #sequence} describe them, and {@link #known} and {@link #row} describe the others
    */
   int take(Shard shard, long nowNanos) {
-    // Whatever goes wrong below must not keep these beats here: the next ones need their place.
+    // Reset first, so that an exception below cannot leave the batch full.
     int added = count;
     count = 0;
     known = 0;

@@ -9,11 +9,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tells the shards when clients may have gone out of sight together with a node. The rule is {@link
- * PartitionTracker}'s. Runs on the gossip loop.
+ * Notifies the shards when clients may be cut off together with a node, as decided by {@link PartitionTracker}. Runs on the gossip loop.
  */
 final class ShardPartitionNotifier {
-  /** What a node that was cut off needs to join the store, take its slots up and pass beats on. */
+  /**
+   * Time for a returning node to join the store, load its slots and forward beats.
+   */
   private static final Duration SETTLE = Duration.ofSeconds(15);
 
   private final String selfId;
@@ -25,7 +26,9 @@ final class ShardPartitionNotifier {
     this.clients = clients;
   }
 
-  /** Takes what gossip says now. */
+  /**
+   * Handles a membership update.
+   */
   void onSnapshot(GossipLoop.Snapshot now) {
     Map<String, MemberState> others = new HashMap<>();
     for (Member member : now.members()) {

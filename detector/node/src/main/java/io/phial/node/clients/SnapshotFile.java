@@ -22,16 +22,9 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * A file of byte strings that is either whole or not there: written beside its place, forced to the
- * disk, and moved into place at once. Blocks; call on a worker.
- *
- * <p>Layout, big-endian: {@code PHIALSNP} (8 bytes), version (1), wall clock of writing in
- * milliseconds (8), number of entries (4), each entry after its length (2), then CRC-32C of all
- * before (4, RFC 3720 appendix B.4 for the polynomial). A file that is cut short, damaged, of
- * another version or with more entries than allowed is refused as a whole.
- *
- * @param path where it is
- * @param entriesMax no file has more entries
+ * A file of byte strings that is replaced atomically: written to a temporary file, synced and renamed. Methods block, so call them on a worker. <p>Layout, big-endian: {@code PHIALSNP} (8 bytes), version (1), write time in epoch milliseconds (8), entry count (4), each entry prefixed by its length (2), then the CRC-32C of all preceding bytes (4, RFC 3720 appendix B.4). The whole file is rejected if it is truncated, corrupt, of another version or has too many entries.
+ * @param path the file's location
+ * @param entriesMax maximum number of entries
  */
 record SnapshotFile(Path path, int entriesMax) {
   private static final byte[] MAGIC = "PHIALSNP".getBytes(StandardCharsets.US_ASCII);
@@ -39,18 +32,16 @@ record SnapshotFile(Path path, int entriesMax) {
   private static final int ENTRY_BYTES_MAX = 0xFFFF;
 
   /**
-   * What was read.
-   *
+   * The content of a file.
    * @param atEpochMillis when it was written
    * @param entries in the order of writing
    */
   record Content(long atEpochMillis, List<byte[]> entries) {}
 
   /**
-   * Writes the file anew; after a failure the former one is still there.
-   *
+   * Replaces the file. A failure leaves the previous file intact.
    * @throws IllegalArgumentException when an entry is too long or there are too many
-   * @throws IOException when the disk does not take it
+   * @throws IOException if the write fails
    */
   void write(long atEpochMillis, List<byte[]> entries) throws IOException {
     if (entries.size() > entriesMax) {
@@ -85,16 +76,13 @@ record SnapshotFile(Path path, int entriesMax) {
     Files.move(beside, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
-  /** True when there is something to read. */
   boolean exists() {
     return Files.exists(path);
   }
 
   /**
    * Reads the file.
-   *
-   * @throws IOException when it cannot be read or is not a whole file of this version; the message
-   *     says which
+   * @throws IOException if the file is unreadable, corrupt or of another version; the message says which
    */
   Content read() throws IOException {
     try (CheckedInputStream checked =
@@ -123,7 +111,7 @@ record SnapshotFile(Path path, int entriesMax) {
       }
       return new Content(at, entries);
     } catch (EOFException e) {
-      throw new IOException("the file is cut short", e);
+      throw new IOException("the file is truncated", e);
     }
   }
 }

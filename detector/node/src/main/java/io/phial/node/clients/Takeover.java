@@ -24,10 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out what a new view means for this node's clients. Lost slots are dropped without a word.
- * The clients of gained slots, and those whose connections died with their node, are loaded from
- * their records and armed with a full grace: nobody is judged by data older than the takeover. Runs
- * on the view coordinator's loop.
+ * Applies a new view to this node's clients. Clients of lost slots are dropped without an event. Clients of gained slots, and clients that were connected to a dead node, are loaded from the store. Each gets a full grace period, so silence before the takeover does not count. Runs on the view coordinator's loop.
  */
 final class Takeover {
   private static final Logger LOG = LoggerFactory.getLogger(Takeover.class);
@@ -43,17 +40,25 @@ final class Takeover {
   private final VerdictPublisher publisher;
   private final long spreadNanos;
 
-  /** Runs something once on the view coordinator's loop, after a while. */
+  /**
+   * Schedules delayed tasks on the view coordinator's loop.
+   */
   @FunctionalInterface
   interface Later {
-    /** Runs it then. */
+    /**
+     * Runs the task once after the delay.
+     */
     void run(long millis, Runnable task);
   }
 
-  /** The slots whose clients this node has taken up; guarded by this. */
+  /**
+   * The slots whose clients this node has loaded. Guarded by this.
+   */
   private final BitSet loaded = new BitSet(Slots.COUNT);
 
-  /** Views after which the store's halves may merge; guarded by this. */
+  /**
+   * Counts the views after which a split store may merge. Guarded by this.
+   */
   private int merges;
 
   Takeover(
@@ -79,7 +84,7 @@ final class Takeover {
   private void begin(@Nullable View previous, View next) {
     BitSet now = slotsOf(next);
     if (!names(next).contains(slotOwners.selfId())) {
-      // Others judge all clients; also those whose connections ended with this node.
+      // Other nodes now judge all clients, including those that were connected here.
       if (!loaded.isEmpty()) {
         forgetAll();
       }
@@ -95,7 +100,7 @@ final class Takeover {
     loaded.or(now);
     Set<String> homes = previous == null ? new HashSet<>() : gone(previous, next);
     if (anew) {
-      // Its own earlier life, or the time before it was held dead.
+      // Include clients connected here before this node restarted or was declared dead.
       homes.add(slotOwners.selfId());
     }
     if (!gained.isEmpty() || !homes.isEmpty()) {
@@ -107,8 +112,7 @@ final class Takeover {
     }
   }
 
-  // Nodes that are back from a split, or started apart, hear each other some time before their
-  // stores are one.
+  // After a partition or separate starts, gossip reconnects before the stores merge.
   private static boolean mayMerge(@Nullable View previous, View next) {
     int nodes = next.nodes().size();
     if (previous == null || previous.nodes().size() == 1) {
@@ -117,8 +121,8 @@ final class Takeover {
     return next.epoch() == previous.epoch() && nodes > previous.nodes().size();
   }
 
-  // What the other side wrote of this node's clients can be read some seconds after its members
-  // joined: they must be there at two looks.
+  // The other side's records become readable a few seconds after its members join, so require all
+  // members in two consecutive checks.
   private void awaitMerge(int merge, boolean whole) {
     later.run(MERGE_MILLIS, () -> lookForMerge(merge, whole));
   }
@@ -136,7 +140,9 @@ final class Takeover {
     }
   }
 
-  /** Looks again for clients of the slots that this node has: others brought some back. */
+  /**
+   * Reads the records of this node's slots again, because other nodes may have added some.
+   */
   synchronized void again() {
     View view = slotOwners.view();
     if (view != null && !loaded.isEmpty()) {
@@ -145,7 +151,9 @@ final class Takeover {
     }
   }
 
-  /** Forgets every client without a verdict: this node was held dead and others judge them now. */
+  /**
+   * Drops all clients without events. This node was declared dead and others judge them now.
+   */
   synchronized void forgetAll() {
     loaded.clear();
     eachShard(
@@ -175,14 +183,13 @@ final class Takeover {
   }
 
   /**
-   * What a view brings, as wanted in one life of this node.
-   *
+   * What to load for a view. Obsolete once this node is declared dead.
    * @param homes nodes whose connections ended
    */
   private record Gain(
       @Nullable View previous, View view, BitSet slots, Set<String> homes, int life) {
-    // A record keeps the name of the owner that wrote it last. Who comes back to its slots does not
-    // know who had them meanwhile.
+    // A record names the owner that last wrote it. A node that regains its slots does not know who
+    // owned them in between.
     ClientRecord ofLastOwner(ClientRecord record) {
       int slot = Slots.slotOf(record.spec().id());
       if (previous == null
@@ -202,7 +209,7 @@ final class Takeover {
 
   private void load(Gain gain) {
     if (gain.life() != slotOwners.life()) {
-      // It was held dead since: what it wanted then is for others to take up.
+      // This node has since been declared dead, so other nodes load these clients.
       eachShard((shard, now) -> shard.loading(-1));
       return;
     }
@@ -226,20 +233,21 @@ final class Takeover {
             })
         .onFailure(
             e -> {
-              // Also past newer views: what is no longer ours is passed over when it is restored.
+              // Retry even after newer views. The restore skips slots that this node no longer
+              // owns.
               LOG.warn(
-                  "takeover epoch={} waits for the store: {}", gain.view().epoch(), e.toString());
+                  "takeover epoch={} is waiting for the store: {}", gain.view().epoch(), e.toString());
               later.run(RETRY_MILLIS, () -> load(gain));
             });
   }
 
-  // Of two nodes that die at once one may be held dead first. The other one then inherits slots for
-  // a moment, and nobody claims the clients whose connections ended in them before it is gone too.
+  // When two nodes die together, one may be declared dead first. The other briefly inherits its
+  // slots but never claims the disconnected clients in them.
   private static Set<String> endedHomes(List<ClientRecord> records, Gain gain) {
     Set<String> living = names(gain.view());
     Set<String> ended = new HashSet<>(gain.homes());
     if (gain.previous() == null) {
-      // After a restart of all, homes that are not in the view yet may still come.
+      // After a cluster restart, nodes missing from the view may still join.
       return ended;
     }
     for (ClientRecord record : records) {
@@ -277,7 +285,7 @@ final class Takeover {
     if (record.spec().transport() == Transport.UDP) {
       return gain.slots().get(slot) && slotOwners.isMine(slot);
     }
-    // Who is over will not come back to its home by itself.
+    // DEAD and LEFT clients will not reconnect on their own.
     boolean ended =
         homes.contains(record.home())
             || (isOver(record) && !names(gain.view()).contains(record.home()));
@@ -301,11 +309,11 @@ final class Takeover {
     } else if (record.spec().transport() == Transport.UDP) {
       countEarlyBeat(shard, record.spec(), nowNanos);
     }
-    // A connection's record keeps naming the dead node for now: its client may have connected
-    // elsewhere this very moment, and a copy read before must not claim it back.
+    // A connected client's record keeps naming the dead node for now. The client may just have
+    // reconnected elsewhere, and a stale copy must not overwrite that.
   }
 
-  // It came some time ago, so it says that the client lives but not when the next one is due.
+  // A buffered beat shows that the client is alive, but not when the next beat is due.
   private static void countEarlyBeat(ClientShard shard, ClientSpec spec, long nowNanos) {
     int heard = shard.earlyBeats().take(spec.session());
     int next = Slots.sessionAfter(spec.session());
@@ -326,9 +334,8 @@ final class Takeover {
     }
   }
 
-  // The client of a lost connection usually connects elsewhere within a second, and its record then
-  // names another home: whoever
-  // took it over from an earlier copy lets go.
+  // A disconnected client usually reconnects elsewhere within a second, and its record then names
+  // the new home. Release such clients if they were loaded from an older record.
   private void releaseMoved(List<ClientRecord> restored, Set<String> homes) {
     List<String> ids = new ArrayList<>();
     BitSet slots = new BitSet(Slots.COUNT);
@@ -354,7 +361,7 @@ final class Takeover {
                 clients.ofId(id).offer((shard, now) -> settle(shard, id, home, homes, now));
               }
             })
-        .onFailure(e -> LOG.debug("moved clients show later, before their next verdict", e));
+        .onFailure(e -> LOG.debug("cannot check for moved clients; will check before their next verdict", e));
   }
 
   private void settle(
@@ -365,7 +372,7 @@ final class Takeover {
     }
     boolean untold = shard.shard().verdict(row) == Verdict.UNKNOWN;
     if (home == null) {
-      // It said goodbye or was found dead where it lived since. If that was here, it stays listed.
+      // The client has since become LEFT or DEAD. If that happened here, it stays listed.
       if (untold) {
         shard.shard().drop(row);
       }

@@ -29,10 +29,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Publishes the verdicts of this node's shards, if this node may still speak for the client: a
- * datagram's client only while its slot is owned here, a named connection's client only while no
- * other node says that it has the connection. Otherwise this node forgets the client. Runs on the
- * shards' threads.
+ * Publishes a shard's verdict if this node is still responsible for the client, and drops the client otherwise. For a datagram client, this node must own the slot. For a named, connected client, no other node may hold a connection. Runs on the shards' threads.
  */
 final class VerdictPublisher implements ClientShard.Sinks {
   private static final Future<ClientLocationReply> UNKNOWN =
@@ -44,14 +41,15 @@ final class VerdictPublisher implements ClientShard.Sinks {
   private static final long SUSPECT_NANOS_MAX = TimeUnit.SECONDS.toNanos(4);
   private static final long DEAD_NANOS_MAX = TimeUnit.SECONDS.toNanos(12);
 
-  /** Says what was decided here. */
+  /**
+   * Receives this node's verdicts.
+   */
   @FunctionalInterface
   interface VerdictListener {
     /**
-     * Takes a verdict.
-     *
-     * @param partial others may know better: the client is out of this node's sight
-     * @param handover it says only that a client that was well has another judge
+     * Handles a verdict.
+     * @param partial whether the client may be cut off from this node, so that others may know better
+     * @param handover whether the event only reports that a healthy client changed nodes
      */
     void say(VerdictEvent event, boolean partial, boolean handover);
   }
@@ -89,7 +87,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
       forget(shard, spec.id());
     } else if (open != null) {
       if (open.published() == change.to()) {
-        // The doubt is gone before it was published.
+        // The client recovered before the verdict was published.
         shard.asking().remove(change.id());
       }
     } else if (mayHaveMoved(spec, change)) {
@@ -104,8 +102,8 @@ final class VerdictPublisher implements ClientShard.Sinks {
     }
   }
 
-  // A datagram's client was taken over by its record, which says all that its next owner needs. A
-  // crowd that moves would otherwise be written twice within seconds.
+  // After a takeover, a datagram client's record already holds all that the next owner needs.
+  // Skipping the write avoids saving every moved client twice within seconds.
   private static boolean isRecorded(ClientSpec spec, VerdictChange change) {
     return spec.transport() == Transport.UDP
         && (change.to() == Verdict.UNKNOWN
@@ -114,14 +112,14 @@ final class VerdictPublisher implements ClientShard.Sinks {
                 && change.evidence() == Evidence.BEAT));
   }
 
-  // Whoever had the client may be dead, or be cut off together with it and judge it well.
+  // The previous owner may be dead, or cut off with the client and still receiving its beats.
   static boolean isGuess(ClientShard shard, int row, Verdict to) {
     return (to == Verdict.SUSPECT || to == Verdict.DEAD) && shard.shard().isOutOfSight(row);
   }
 
-  // The connection of a named client may have ended here, or be a dead one without knowing it,
-  // while the client beats at another node. A datagram's client is judged where its slot is.
-  // What is said over the client's own connection is no conclusion that others could refute.
+  // A named client may beat to another node while its connection here is closed or half-open.
+  // Datagram clients are always judged by the slot's owner. A failure reported over the client's
+  // own connection needs no check.
   private static boolean mayHaveMoved(ClientSpec spec, VerdictChange change) {
     boolean worse =
         (change.to() == Verdict.SUSPECT || change.to() == Verdict.DEAD)
@@ -133,9 +131,9 @@ final class VerdictPublisher implements ClientShard.Sinks {
     return spec.transport() == Transport.TCP && shard.connection(spec.id()) == null;
   }
 
-  // When no answer can be had the verdict goes out: judging does not depend on it. But it is given
-  // some seconds, DEAD more of them: the store and the others are out of reach too when it is this
-  // node that was cut off, and a silent node, which may have the client, is back or DEAD by then.
+  // Without a reply, the verdict is published after a few seconds; DEAD waits longer. The wait
+  // matters because this node may be the one that is cut off. It also gives a silent node, which
+  // may have the client, time to return or be declared DEAD.
   private void publishUnlessMoved(PendingVerdict doubt, ClientShard shard, long triedNanos) {
     askHome(doubt.id())
         .onSuccess(where -> shard.insist((asked, now) -> settle(asked, doubt, where, now)))
@@ -146,7 +144,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
                       if (now - doubt.sinceNanos() + FENCE_NANOS >= nanosMax(asked, doubt.id())) {
                         settle(asked, doubt, ClientLocationReply.UNKNOWN, now);
                       } else {
-                        // Some tries take their time to fail.
+                        // Subtract the time that the failed attempt took.
                         long pause = Math.max(0, FENCE_NANOS - (now - triedNanos));
                         asked.later(TimeUnit.NANOSECONDS.toMillis(pause), askAgain(doubt));
                       }
@@ -167,9 +165,9 @@ final class VerdictPublisher implements ClientShard.Sinks {
     return dead ? DEAD_NANOS_MAX : SUSPECT_NANOS_MAX;
   }
 
-  // The record names the node that last claimed the client; whether it still has the connection, it
-  // says itself, for it may have been held dead and have forgotten. A claim may also be late or
-  // lost while the store's owner of the record hangs, so the others are asked too.
+  // Ask the node named in the record, which may have been declared dead and dropped the client.
+  // Then ask all nodes, because a claim can be late or lost while the member storing the record
+  // hangs.
   private Future<ClientLocationReply> askHome(String id) {
     return store
         .readRecord(id)
@@ -181,7 +179,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
             })
         .recover(
             away ->
-                // Whoever is all alone learns nothing from that nobody contradicts.
+                // An isolated node cannot conclude anything from a lack of objections.
                 present.size() > 1 ? UNKNOWN : Future.failedFuture(away))
         .compose(where -> where.here() ? Future.succeededFuture(where) : askAll(id));
   }
@@ -217,7 +215,9 @@ final class VerdictPublisher implements ClientShard.Sinks {
         .map(ClientLocationReply::decode);
   }
 
-  /** Which nodes may have a client: all that are not gone, the silent ones too. */
+  /**
+   * Sets the nodes that may hold a client: all that are not gone, including silent ones.
+   */
   void present(Set<String> nodes) {
     present = Set.copyOf(nodes);
   }
@@ -230,11 +230,11 @@ final class VerdictPublisher implements ClientShard.Sinks {
         && doubt.equals(shard.asking().get(change.id()))
         && isWaiting(shard, row, where, nowNanos)) {
       shard.shard().onQuiet(row, -1, nowNanos + where.waitMillis() * MILLI, nowNanos);
-      // What is left to say, if anything, is that it is well.
+      // Only a recovery can be left to publish.
       shard.insist((asked, now) -> settle(asked, doubt, ClientLocationReply.UNKNOWN, now));
       return;
     }
-    // A newer doubt has a question of its own.
+    // A newer pending verdict runs its own check.
     if (!shard.asking().remove(change.id(), doubt) || row == Shard.NONE) {
       return;
     }
@@ -262,19 +262,19 @@ final class VerdictPublisher implements ClientShard.Sinks {
     save(shard, spec, nowNanos);
   }
 
-  // It lives, but the node where it went had no room for it. Not when it was heard here since.
+  // Another node asked the client to retry later, and it has not beaten here since.
   private static boolean isWaiting(
       ClientShard shard, int row, ClientLocationReply where, long nowNanos) {
     long silence = shard.shard().snapshot(row, nowNanos).silenceNanos();
     return where.waitMillis() > 0 && silence >= where.sentAwayMillis() * MILLI;
   }
 
-  // It connected here since the question was put, or has beaten: the answer is an old one.
+  // The reply is stale if the client has connected or beaten here since the request.
   private static boolean isBack(ClientShard shard, int row, String id) {
     return shard.connection(id) != null && shard.shard().verdict(row) == Verdict.ALIVE;
   }
 
-  // A record may still name a node that is gone: then whoever took the client over judges it.
+  // If the record names a node that is gone, the node that took over judges the client.
   private boolean judgesElsewhere(String home) {
     View view = slotOwners.view();
     return !home.equals(slotOwners.selfId())
@@ -283,15 +283,14 @@ final class VerdictPublisher implements ClientShard.Sinks {
   }
 
   /**
-   * Forgets a client that connected to another node, which judges it since; the last word here is a
-   * good one.
+   * Drops a client that moved to another node. Publishes ALIVE if it was UNKNOWN or SUSPECT.
    */
   void moved(ClientShard shard, String id, Verdict published, long nowNanos) {
     store.withdrawRecord(id);
     forget(shard, id);
     if (published == Verdict.UNKNOWN || published == Verdict.SUSPECT) {
-      String reason = "it connected to another node, which judges it since";
-      // That one has told the log of the registration.
+      String reason = "reconnected to another node, which now monitors it";
+      // The new home has already logged the registration.
       Evidence before = published == Verdict.UNKNOWN ? Evidence.TAKEOVER : Evidence.SILENCE;
       publish(
           new VerdictChange(

@@ -31,18 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps, in the data directory, what a restart of the whole cluster must not forget: the nodes,
- * this node's incarnation, and the records of the clients judged here, the DEAD and LEFT ones
- * included. Without a data directory it does nothing.
- *
- * <p>Whether the whole cluster was restarted is told by its era: a name that the first node puts
- * into an empty store. When it is another one than in the snapshot, the store has forgotten, and
- * this node gives it the records of its snapshot that it lacks. When it is the same, only this node
- * was away; others know better, and the clients of the snapshot are left alone. Records older than
- * {@value #AGE_DAYS_MAX} days are passed over.
- *
- * <p>The clients' file is rewritten every checkpoint period and at a graceful stop; what changed
- * since then is lost with a crash of all nodes.
+ * Saves the state that must survive a restart of the whole cluster: the known nodes, this node's incarnation and its client records, including DEAD and LEFT ones. Does nothing without a data directory. <p>The first node writes a random name, the era, into an empty store. If the era differs from the snapshot's, the whole cluster restarted and this node restores the records that the store lacks. If it matches, the other nodes have newer records and the saved clients are ignored. Records older than {@value #AGE_DAYS_MAX} days are skipped. <p>The client file is rewritten every checkpoint period and at a graceful stop. Later changes are lost if all nodes crash.
  */
 final class WarmRestart {
   private static final Logger LOG = LoggerFactory.getLogger(WarmRestart.class);
@@ -71,15 +60,16 @@ final class WarmRestart {
   private int slice;
 
   /**
-   * One pass over all clients. It is kept whole or not at all: whoever is missing in the file is
-   * forgotten by the next restart. Parts come from the threads of the shards.
+   * One pass over all clients. Only a complete pass is saved, because the next restart would lose any client missing from the file. Parts arrive from the shards' threads.
    */
   private static final class Round {
     private final List<byte[]> records = new ArrayList<>();
     private int left = SLICES;
     private @Nullable Throwable failure;
 
-    /** Takes a part; true for the last one. */
+    /**
+     * Adds a part and returns whether it was the last.
+     */
     synchronized boolean take(AsyncResult<List<byte[]>> part) {
       if (part.succeeded()) {
         records.addAll(part.result());
@@ -116,7 +106,9 @@ final class WarmRestart {
     this.failed = Counter.builder("phial.snapshots.failed").register(meters);
   }
 
-  /** Reads who there was. Fails when the directory cannot be used. */
+  /**
+   * Reads the saved nodes. Fails if the directory is unusable.
+   */
   Future<SavedNodeState> load() {
     if (!enabled) {
       return Future.succeededFuture(SavedNodeState.NONE);
@@ -135,7 +127,7 @@ final class WarmRestart {
           ? SavedNodeState.decode(nodesFile.read().entries())
           : SavedNodeState.NONE;
     } catch (IOException e) {
-      LOG.warn("snapshot of the nodes is passed over: {}", e.toString());
+      LOG.warn("ignoring the node snapshot: {}", e.toString());
       return SavedNodeState.NONE;
     }
   }
@@ -146,9 +138,8 @@ final class WarmRestart {
   }
 
   /**
-   * Gives the store what it has forgotten; call once it is joined.
-   *
-   * @return true when something was given, so that all nodes should look again
+   * Restores the records that the store has lost. Call after joining the store.
+   * @return true if records were restored, so that all nodes should reload their slots
    */
   Future<Boolean> revive() {
     if (!enabled) {
@@ -162,7 +153,7 @@ final class WarmRestart {
             })
         .otherwise(
             e -> {
-              LOG.warn("the snapshot of the clients could not be given back: {}", e.toString());
+              LOG.warn("cannot restore the client snapshot: {}", e.toString());
               return false;
             });
   }
@@ -200,7 +191,9 @@ final class WarmRestart {
     return records.stream().filter(record -> !known.contains(record.spec().id())).toList();
   }
 
-  /** In steps that the store's queue of writes can take. */
+  /**
+   * Writes in chunks to avoid overflowing the store's write queue.
+   */
   private Future<Boolean> put(List<ClientRecord> records, int from) {
     int until = Math.min(records.size(), from + CHUNK);
     store.putRecords(records.subList(from, until));
@@ -211,7 +204,9 @@ final class WarmRestart {
     return vertx.timer(CHUNK_MILLIS, TimeUnit.MILLISECONDS).compose(waited -> put(records, until));
   }
 
-  /** The others look into the store and do not see what still waits here. */
+  /**
+   * Waits for the write queue to drain, because other nodes cannot see queued records.
+   */
   private Future<Boolean> written(long waitedMillis) {
     if (store.recordsWaiting() == 0 || waitedMillis >= WRITTEN_MILLIS_MAX) {
       return Future.succeededFuture(true);
@@ -235,13 +230,15 @@ final class WarmRestart {
         }
       }
     } catch (IOException | IllegalArgumentException e) {
-      LOG.warn("snapshot of the clients is passed over: {}", e.toString());
+      LOG.warn("ignoring the client snapshot: {}", e.toString());
       return List.of();
     }
     return records;
   }
 
-  /** Begins to write; the period is that of the checkpoints. */
+  /**
+   * Starts saving once per checkpoint period.
+   */
   void start(long periodMillis) {
     if (enabled) {
       vertx.setPeriodic(Math.max(10, periodMillis / SLICES), id -> step());
@@ -297,7 +294,9 @@ final class WarmRestart {
     return records;
   }
 
-  /** Writes all of it once more, before this node forgets its clients to stop. */
+  /**
+   * Saves a final snapshot before this node drops its clients and stops.
+   */
   Future<@Nullable Void> saveAll() {
     if (!enabled) {
       return Future.succeededFuture();
@@ -325,8 +324,7 @@ final class WarmRestart {
         .onComplete(done -> writing.set(false));
   }
 
-  // Nodes that start at once may each have named the era, and of two sides that found together one
-  // has lost its own: the name that stayed counts.
+  // Read the era again. After simultaneous starts or a merge, another node's value may have won.
   private Future<String> eraNow() {
     return store
         .readMark(ERA_MARK)
@@ -341,7 +339,7 @@ final class WarmRestart {
 
   private void onFailure(Throwable cause) {
     failed.increment();
-    LOG.warn("the snapshot could not be written: {}", cause.toString());
+    LOG.warn("cannot write the snapshot: {}", cause.toString());
   }
 
   private static byte[] bytes(String text) {

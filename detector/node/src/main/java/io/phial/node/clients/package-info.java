@@ -1,3 +1,5 @@
-/** Monitors the clients that this node is responsible for, and answers questions about them. */
+/**
+ * Monitors the clients that this node is responsible for, and answers queries about them.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.node.clients;

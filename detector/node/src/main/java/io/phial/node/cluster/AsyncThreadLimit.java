@@ -6,13 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps Hazelcast from starting one new thread per asynchronous completion.
- *
- * <p>With two processors or fewer the JDK's common pool has a parallelism of 1, and Hazelcast then
- * takes a thread per completion for its default executor, also beneath completions that we send to
- * our own: 28 to 40 times slower. The launcher sets {@code
- * -Djava.util.concurrent.ForkJoinPool.common.parallelism=2}; where it is missing (an embedded node,
- * an IDE) this gives Hazelcast a pool of two through the setter that its own tests use.
+ * Keeps Hazelcast from starting a thread per asynchronous completion. <p>With two processors or fewer, the JDK's common pool has a parallelism of 1. Hazelcast's default executor then starts a thread per completion, even when we supply our own executor. That is 28 to 40 times slower. The launcher sets {@code -Djava.util.concurrent.ForkJoinPool.common.parallelism=2}. Without it (an embedded node, an IDE), this class installs a two-thread pool through the setter that Hazelcast's tests use.
  */
 final class AsyncThreadLimit {
   private static final Logger LOG = LoggerFactory.getLogger(AsyncThreadLimit.class);
@@ -34,8 +28,7 @@ final class AsyncThreadLimit {
               PARALLELISM, ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true));
     } catch (LinkageError e) {
       LOG.warn(
-          "hazelcast completions take a thread each, set"
-              + " -Djava.util.concurrent.ForkJoinPool.common.parallelism=2: {}",
+          "Hazelcast will start a thread per completion; set" + " -Djava.util.concurrent.ForkJoinPool.common.parallelism=2: {}",
           ClusterException.brief(e));
     }
   }

@@ -17,14 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this node answers and listens to. Handlers and listeners run on one context of the node's
- * own Vert.x, never on the bus's: that one may be torn down under them.
+ * This node's request handlers and topic listeners. They run on one context of the node's own Vert.x, because the bus's Vert.x can be closed at any time.
  */
 final class BusHandlers {
   private static final Logger LOG = LoggerFactory.getLogger(BusHandlers.class);
   private static final int HANDLER_SECONDS_MAX = 60;
 
-  /** Requests under way, in each direction. */
+  /**
+   * Maximum requests in flight per direction.
+   */
   static final int REQUESTS_MAX = 1_024;
 
   /** The largest body of a request, reply or publication. */
@@ -49,12 +50,16 @@ final class BusHandlers {
     listeners.computeIfAbsent(topic, t -> new CopyOnWriteArrayList<>()).add(listener);
   }
 
-  /** Runs something on the context of the handlers; dropped when the node's Vert.x is closed. */
+  /**
+   * Runs a task on the handlers' context. Drops it if the node's Vert.x is closed.
+   */
   void run(Runnable task) {
     context.runOnContext(v -> task.run());
   }
 
-  /** Answers one request; refused beyond the bound. The future completes on any thread. */
+  /**
+   * Handles a request, or rejects it if too many are in flight. Completes on any thread.
+   */
   Future<Buffer> answer(BusFrame request) {
     NodeBus.Handler handler = handlers.get(request.name());
     if (handler == null) {
@@ -64,7 +69,7 @@ final class BusHandlers {
     if (serving.incrementAndGet() > REQUESTS_MAX) {
       serving.decrementAndGet();
       return Future.failedFuture(
-          new ClusterException(Reason.REFUSED, "too many requests under way"));
+          new ClusterException(Reason.REFUSED, "too many requests in flight"));
     }
     Promise<Buffer> answer = Promise.promise();
     context.runOnContext(
@@ -85,7 +90,9 @@ final class BusHandlers {
     }
   }
 
-  /** The same body, or a failure when it is larger than the bound. */
+  /**
+   * Returns the body, or fails if it is too large.
+   */
   Future<Buffer> bounded(Buffer body) {
     if (body.length() <= BODY_BYTES_MAX) {
       return Future.succeededFuture(body);

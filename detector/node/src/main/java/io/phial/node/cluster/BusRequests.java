@@ -11,8 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests and publications of this node: to itself directly, to others over the bus of the life
- * under way. Bounded in number and size.
+ * Sends this node's requests and publications: directly to itself, and over the current session's bus to other nodes. Their number and size are bounded.
  */
 final class BusRequests {
   private final String selfId;
@@ -41,7 +40,7 @@ final class BusRequests {
     if (underWay.incrementAndGet() > BusHandlers.REQUESTS_MAX) {
       answer =
           CompletableFuture.failedFuture(
-              new ClusterException(Reason.REFUSED, what + ": too many requests under way"));
+              new ClusterException(Reason.REFUSED, what + ": too many requests in flight"));
     } else if (body.length() > BusHandlers.BODY_BYTES_MAX) {
       answer = handlers.bounded(body).toCompletionStage().toCompletableFuture();
     } else {

@@ -8,9 +8,7 @@ import io.vertx.core.buffer.Buffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Seals each frame of the event bus for one receiver or for one question, and takes each once. One
- * for all lives of the bus in this process, so that what was heard stays heard. Plain without a
- * seal. Thread-safe.
+ * Encrypts each bus frame for one receiver or one request, and rejects replays. All sessions of this process share one instance, so replay protection survives a rejoin. Without keys, frames are plain text. Thread-safe.
  */
 final class BusSeal {
   private final @Nullable ValueSeal seal;
@@ -18,9 +16,8 @@ final class BusSeal {
   private final ReplayGuard heard = new ReplayGuard();
 
   /**
-   * Creates it.
-   *
-   * @param seal of frames alone: large ones hold nobody else up
+   * Creates the bus seal.
+   * @param seal used only for frames, so that large ones do not block other users
    */
   BusSeal(@Nullable ValueSeal seal, ClusterMeters meters) {
     this.seal = seal;
@@ -31,7 +28,9 @@ final class BusSeal {
     return seal == null ? frame : Buffer.buffer(seal.seal(place, 0, frame.getBytes()));
   }
 
-  /** Opens what came for a place; null when it is none of ours or came before: it is counted. */
+  /**
+   * Decrypts a frame for a destination. Counts invalid or replayed frames and returns null.
+   */
   @Nullable Buffer open(String place, @Nullable Object frame) {
     try {
       if (!(frame instanceof Buffer bytes)) {
@@ -44,14 +43,18 @@ final class BusSeal {
     }
   }
 
-  /** The place of the answer to a sealed question: it answers no other one. */
+  /**
+   * Returns the label that binds a reply to its encrypted request.
+   */
   String answerTo(Buffer question) {
     return seal == null
         ? ""
         : "answer to " + ValueSeal.idOf(question.getBytes(0, ValueSeal.OVERHEAD_BYTES));
   }
 
-  /** An authentic frame that makes no sense. */
+  /**
+   * Counts an authentic frame that cannot be parsed.
+   */
   void malformed() {
     meters.frameDropped(Kind.MALFORMED);
   }

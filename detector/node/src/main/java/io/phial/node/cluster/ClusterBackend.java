@@ -16,18 +16,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store and the bus that the configuration asks for.
- *
+ * The configured store and bus.
  * @param store view and records
  * @param bus rare messages between nodes
- * @param keys seal what nodes tell each other, here as in gossip; null without any seal
+ * @param keys the gossip keys, which also encrypt the store and the bus; null for plain text
  */
 public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentKeyRing keys) {
   /**
-   * Creates them; opens nothing.
-   *
-   * @param incarnation this node's one in gossip, asked whenever it joins
-   * @param isKnown true for the gossip address of a node that this one has heard
+   * Creates the store and the bus without opening them.
+   * @param incarnation this node's gossip incarnation, read at each join
+   * @param isKnown tests whether this node has heard from a gossip address
    */
   public static ClusterBackend of(
       NodeConfig config,
@@ -56,7 +54,9 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
     return new ClusterBackend(hazelcast, hazelcast, keys);
   }
 
-  /** Ports of one node keep the same distance on all nodes. */
+  /**
+   * Derives a member's gossip address. The port offset is the same on all nodes.
+   */
   static Endpoint gossipOf(InetSocketAddress member, int distance) {
     int port = member.getPort() - distance;
     return new Endpoint(NetUtil.toAddressString(member.getAddress()), port);
@@ -76,7 +76,9 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
         config.clients().deadRetention());
   }
 
-  /** All nodes have their Hazelcast port at the same distance from their gossip port. */
+  /**
+   * Offset from the gossip port to the Hazelcast port; the same on all nodes.
+   */
   private static int distance(NodeConfig config) {
     return config.hazelcast().port() - config.gossip().port();
   }

@@ -1,21 +1,30 @@
 package io.phial.node.cluster;
 
 /**
- * An operation on the cluster did not succeed. Expected in operation, so it carries no stack trace;
- * its message is one short sentence without the caller's data.
+ * A failed cluster operation. Such failures are routine, so there is no stack trace. The message is one short sentence and contains no caller data.
  */
 public final class ClusterException extends RuntimeException {
   private final Reason reason;
 
-  /** Why it failed, for callers that decide by it. */
+  /**
+   * The kind of failure.
+   */
   public enum Reason {
-    /** The store is not joined now; the operation was not tried. */
+    /**
+     * This node is not connected to the store. The operation was not attempted.
+     */
     AWAY(1),
-    /** No answer within the time-out; a write may still have happened. */
+    /**
+     * The operation timed out. A write may still have happened.
+     */
     TIMEOUT(2),
-    /** The addressed node is no member, or does not serve the operation. */
+    /**
+     * The target node is not a member, or does not serve the operation.
+     */
     UNKNOWN(3),
-    /** A bound was reached: too much under way, or a body too large. */
+    /**
+     * Too many operations are in flight, or a body is too large.
+     */
     REFUSED(4),
     /** The other side, or Hazelcast, answered with an error. */
     FAILED(5);
@@ -26,7 +35,9 @@ public final class ClusterException extends RuntimeException {
       this.code = code;
     }
 
-    /** How the reason travels over the bus. */
+    /**
+     * The reason's code on the bus.
+     */
     int code() {
       return code;
     }
@@ -47,7 +58,7 @@ public final class ClusterException extends RuntimeException {
   }
 
   static ClusterException away(String what) {
-    return new ClusterException(Reason.AWAY, what + ": the cluster is away");
+    return new ClusterException(Reason.AWAY, what + ": the shared store is unavailable");
   }
 
   static ClusterException timeout(String what, long millis) {
@@ -58,12 +69,16 @@ public final class ClusterException extends RuntimeException {
     return new ClusterException(Reason.FAILED, what + ": " + brief(cause));
   }
 
-  /** Why it failed. */
+  /**
+   * Returns the kind of failure.
+   */
   public Reason reason() {
     return reason;
   }
 
-  /** One line of at most 200 characters about an error. */
+  /**
+   * Summarises an error in one line of at most 200 characters.
+   */
   static String brief(Throwable cause) {
     String message = cause.getMessage();
     String line = cause.getClass().getSimpleName() + (message == null ? "" : ": " + message);

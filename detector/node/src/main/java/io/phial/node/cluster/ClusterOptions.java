@@ -4,21 +4,17 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Settings of {@link HazelcastCluster}. Checked when built.
- *
+ * Validated settings of {@link HazelcastCluster}.
  * @param nodeId this node's id; unique in the cluster, at most one live process may use it
- * @param clusterName fences this cluster from others that reach its port; all members share it
- * @param bindAddress the one address that Hazelcast and the event bus listen on and are reached at;
- *     an address literal, never a wildcard
- * @param hazelcastPort the port of Hazelcast; fixed, never another one when it is taken
- * @param busPort the port of the event bus; 0 takes any free one, which firewalls dislike
- * @param members {@code host:port} of other members to look for; may hold this one too
- * @param operationTimeout the longest that an operation's future stays open. Longer rides out the
- *     loss of a member that owns the data (some seconds until gossip is sure); shorter fails
- *     sooner. Rule of thumb: above the time from a hang to DEAD
- * @param startTimeout the longest that {@code start} and {@code rejoin} may take
+ * @param clusterName separates this cluster from others that reach its port; the same on all members
+ * @param bindAddress the address that Hazelcast and the event bus bind and advertise; an IP literal, never a wildcard
+ * @param hazelcastPort the Hazelcast port; there is no fallback if it is in use
+ * @param busPort the event bus port; 0 picks a free port, which is hard to allow in a firewall
+ * @param members {@code host:port} of the members to contact; may include this one
+ * @param operationTimeout timeout per operation. To survive the loss of a member that owns the data, set it above the few seconds that gossip needs to declare a hung node DEAD
+ * @param startTimeout timeout for {@code start} and {@code rejoin}
  * @param eventsMax entries of the event log kept by the cluster; the same on all members
- * @param deadRetention how long the records of DEAD and LEFT clients stay; 0 for not at all
+ * @param deadRetention how long to keep the records of DEAD and LEFT clients; 0 keeps none
  */
 public record ClusterOptions(
     String nodeId,
@@ -50,7 +46,7 @@ public record ClusterOptions(
             && !bindAddress.equals("0.0.0.0")
             && !bindAddress.equals("::"),
         "bindAddress",
-        "the literal of one address",
+        "a single IP address",
         bindAddress);
     range("hazelcastPort", hazelcastPort, 1, 65535);
     range("busPort", busPort, 0, 65535);

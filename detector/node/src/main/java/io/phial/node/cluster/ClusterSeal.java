@@ -15,9 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shared values as they lie in Hazelcast: sealed under the keys of gossip, each for its map and
- * key. Without keys they are plain behind their version. A value that cannot be opened is counted,
- * and told of once. Thread-safe.
+ * Encrypts the values in Hazelcast with the gossip keys, binding each to its map and key. Without keys, a value is stored as plain text after its version. Decryption failures are counted, and the first is logged. Thread-safe.
  */
 final class ClusterSeal {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSeal.class);
@@ -35,7 +33,7 @@ final class ClusterSeal {
     this.keys = keys;
     this.values = keys == null ? null : new ValueSeal(clusterName, keys);
     this.bus = new BusSeal(keys == null ? null : new ValueSeal(clusterName, keys), meters);
-    // Stays for this process: after a change of it a node that joins afresh would be alone.
+    // Fixed for this process. If it changed, a rejoining node would not find its cluster.
     this.hazelcastName = keys == null ? clusterName : clusterName + "-" + keys.ring().clusterId();
   }
 
@@ -43,7 +41,9 @@ final class ClusterSeal {
     return bus;
   }
 
-  /** What Hazelcast calls the cluster. Holds a secret: never to be logged. */
+  /**
+   * The Hazelcast cluster name. It contains a secret, so never log it.
+   */
   String hazelcastName() {
     return hazelcastName;
   }
@@ -55,9 +55,8 @@ final class ClusterSeal {
   }
 
   /**
-   * The value of a map's entry.
-   *
-   * @throws IllegalArgumentException when it is none of ours, or of another entry
+   * Decrypts a map entry's value.
+   * @throws IllegalArgumentException if the value is not authentic or belongs to another entry
    */
   byte[] unpack(String map, String key, byte[] packed) {
     if (values == null) {
@@ -74,7 +73,9 @@ final class ClusterSeal {
     return map + "/" + key;
   }
 
-  /** The same; empty when it cannot be opened, which is counted. */
+  /**
+   * Decrypts a value. On failure, counts it and returns empty.
+   */
   Optional<byte[]> open(String map, String key, byte[] packed) {
     try {
       return Optional.of(unpack(map, key, packed));
@@ -91,15 +92,16 @@ final class ClusterSeal {
   }
 
   /**
-   * A client's record.
-   *
-   * @throws IllegalArgumentException when the bytes are not one
+   * Decrypts and decodes a client record.
+   * @throws IllegalArgumentException if the record is invalid
    */
   ClientRecord unpackRecord(String id, byte[] packed) {
     return SharedValueDecoder.decode(unpack(HazelcastSettings.CLIENTS_MAP, id, packed));
   }
 
-  /** The same; empty when it cannot be read, which is counted. */
+  /**
+   * Reads a client record. On failure, counts it and returns empty.
+   */
   Optional<ClientRecord> record(String id, byte[] packed) {
     try {
       return Optional.of(unpackRecord(id, packed));
@@ -115,10 +117,8 @@ final class ClusterSeal {
   }
 
   /**
-   * The view. One that cannot be opened (an old key went too early) is the last one read as long as
-   * their epochs are the same: so nodes that run go on, and the next view heals it.
-   *
-   * @throws ClusterException when it cannot be read and nobody knows it any more
+   * Reads the view. If decryption fails because an old key was removed too early, returns the cached view of the same epoch. Running nodes then keep working until the next view is written.
+   * @throws ClusterException if the view is unreadable and not cached
    */
   View view(byte[] packed) {
     try {
@@ -140,24 +140,29 @@ final class ClusterSeal {
     meters.recordsMalformed.increment();
     if (cause.getCause() instanceof MalformedFrameException && !warned.getAndSet(true)) {
       LOG.warn(
-          "a value that nodes share cannot be opened ({}), further ones are counted only:"
-              + " gossip.keys must be the same on all nodes",
+          "cannot decrypt a value in the shared store ({}); further failures are only" + " counted: gossip.keys must be the same on all nodes",
           cause.getMessage());
     }
   }
 
-  /** The keys while there are several, so that values must be sealed anew; null otherwise. */
+  /**
+   * Returns the key ring during a rotation (two or more keys), otherwise null.
+   */
   @Nullable KeyRing changing() {
     KeyRing ring = keys == null ? null : keys.ring();
     return ring == null || ring.ids().size() < 2 ? null : ring;
   }
 
-  /** True when a value is sealed with the first key. */
+  /**
+   * Whether a value is encrypted with the first key.
+   */
   boolean isCurrent(byte[] packed) {
     return values == null || values.isCurrent(packed);
   }
 
-  /** The same value sealed with the first key; empty when it cannot be opened. */
+  /**
+   * Re-encrypts a value with the first key. Returns empty if it cannot be decrypted.
+   */
   Optional<byte[]> renew(String map, String key, byte[] packed) {
     try {
       byte[] value = unpack(map, key, packed);

@@ -10,15 +10,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The slow, shared memory of the cluster: the view, the client records and the log of events. Never
- * asked anything on a beat's path.
- *
- * <p>Thread-safe. No method blocks its caller. Futures complete on the Vert.x context of the caller
- * where there is one, fail when the store is away, and always complete within the configured
- * operation time-out.
+ * The shared store, which holds the view, the client records and the event log. It is slow, so beats never wait for it. <p>Thread-safe and non-blocking. Futures complete within the operation timeout, on the caller's Vert.x context if there is one. They fail while the store is unavailable.
  */
 public interface ClusterStore extends SharedLog {
-  /** What {@link #viewEpoch} says when the last look had no answer, or there was none yet. */
+  /**
+   * Returned by {@link #viewEpoch} before the first probe and after a failed one.
+   */
   long EPOCH_UNKNOWN = -1;
 
   /** Joins the cluster; completes when the store can be used. */
@@ -28,32 +25,28 @@ public interface ClusterStore extends SharedLog {
   Future<Optional<View>> readView();
 
   /**
-   * The epoch of the stored view as of the last look at it, less than two seconds ago while the
-   * store answers; 0 when there was no view, or {@link #EPOCH_UNKNOWN}. Costs nothing to ask.
+   * Returns the cached epoch of the stored view, 0 if there is no view, or {@link #EPOCH_UNKNOWN}. The value is less than two seconds old while the store responds.
    */
   long viewEpoch();
 
   /**
-   * Writes {@code next} if the stored epoch is still {@code expectedEpoch} (0 when there is no view
-   * yet).
-   *
-   * @return true when written, false when somebody else was first
+   * Writes {@code next} if the stored epoch is still {@code expectedEpoch} (0 when there is no view yet).
+   * @return true if written, false if another node wrote first
    */
   Future<Boolean> writeView(long expectedEpoch, View next);
 
-  /** Calls back, as a hint only, when the view may have changed. Any thread; must not block. */
+  /**
+   * Adds a callback for possible view changes. It runs on any thread and must not block.
+   */
   void onViewHint(Runnable hint);
 
   /**
-   * Queues records to be written in batches. Bounded: beyond the bound the oldest queued record of
-   * another id is dropped and counted.
+   * Queues records to be written in batches. A full queue drops and counts its oldest record.
    */
   void putRecords(Collection<ClientRecord> records);
 
   /**
-   * Queues records of clients that are DEAD or LEFT, for whoever takes their slots over: they stay
-   * for the configured retention, as far as there is room. A store that no other node shares
-   * removes them.
+   * Queues the records of DEAD or LEFT clients for the next owner of their slots. They are kept for the configured retention, subject to a quota. A single-node store removes them instead.
    */
   void retireRecords(Collection<ClientRecord> records);
 
@@ -61,43 +54,47 @@ public interface ClusterStore extends SharedLog {
   void removeRecords(Collection<String> ids);
 
   /**
-   * Takes back what is queued about a client and not written yet: another node has a newer record.
+   * Cancels a client's queued change, because another node has a newer record.
    */
   void withdrawRecord(String id);
 
-  /** How many queued changes of records other nodes may not see yet. */
+  /**
+   * Returns the number of queued record changes, which other nodes may not see yet.
+   */
   int recordsWaiting();
 
   /** One client's record. */
   Future<Optional<ClientRecord>> readRecord(String id);
 
   /**
-   * All records whose slot is in the set, and those of clients with a connection to one of the
-   * given nodes. A datagram's client is where its slot is, whatever its record says.
+   * Reads all records in the given slots, plus those of clients connected to the given nodes. Datagram clients match by slot only, regardless of the home in their record.
    */
   Future<List<ClientRecord>> readRecords(BitSet slots, Collection<String> homes);
 
   /**
-   * The gossip verdict leads: this node is gone, do not wait for it. If it was started again, it
-   * may have joined the store before gossip heard of it, and stays there.
-   *
-   * @param incarnation the last one of the life that is over
+   * Evicts a node that gossip declared dead. If the node has already restarted and joined the store again, the new member stays.
+   * @param incarnation the last incarnation of the dead node
    */
   void memberDead(String nodeId, long incarnation);
 
   /**
-   * Leaves and joins afresh after this node itself was declared dead. Queued records are dropped
-   * and counted: others have taken the clients over since; put again what is judged here.
+   * Leaves and rejoins after this node was declared dead. Queued records are dropped and counted, because other nodes took the clients over. Callers must write the records of their current clients again.
    */
   Future<Void> rejoin();
 
-  /** Leaves for good. */
+  /**
+   * Leaves the cluster permanently.
+   */
   Future<Void> stop();
 
-  /** How many nodes share the store as far as it knows, this one included; 0 while it is away. */
+  /**
+   * Returns the number of store members, including this node; 0 while unavailable.
+   */
   int members();
 
-  /** The ids of the nodes that share the store, this one included; empty while it is away. */
+  /**
+   * Returns the ids of the store members, including this node; empty while unavailable.
+   */
   default Set<String> memberIds() {
     return Set.of();
   }

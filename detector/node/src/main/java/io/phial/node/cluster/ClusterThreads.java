@@ -11,17 +11,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The cluster edge's own few threads, so that Hazelcast's completions never run on a default
- * executor and nothing that may block shares a thread with anything that must not. Idle threads
- * end.
- *
- * @param worker short tasks: completions, encoding; refuses when a crowd asks too much
- * @param records writes client records, one batch at a time; apart, so that no crowd can stop it
- * @param scan passes over the records; may block while a member hangs, so few and refused beyond
- * @param log reads of the event log, one at a time; may block as well
- * @param renewal seals values anew while keys change; takes its time
- * @param life opening and closing, in order; may block for the start time-out
- * @param control evictions; apart from the rest because they are what unblocks the rest
+ * The threads of the store and the bus. They keep Hazelcast's completions off default executors and separate blocking from non-blocking work. Idle threads exit.
+ * @param worker short tasks such as completions and encoding; rejects tasks under overload
+ * @param records writes client records one batch at a time; separate so that overload cannot stop it
+ * @param scan record scans; tightly bounded, because they block while a member hangs
+ * @param log event log reads, one at a time; may block
+ * @param renewal slow re-encryption during key rotation
+ * @param life opens and closes sessions in order; may block for the start timeout
+ * @param control evictions; separate because they unblock the other threads
  * @param timer retries and probes
  */
 record ClusterThreads(
@@ -49,7 +46,9 @@ record ClusterThreads(
         timer);
   }
 
-  /** A pool whose threads end when idle and which refuses beyond its queue. */
+  /**
+   * Creates a pool with a bounded queue whose threads exit when idle.
+   */
   static ExecutorService pool(String name, int threads, int queueMax) {
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(

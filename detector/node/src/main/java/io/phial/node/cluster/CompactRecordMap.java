@@ -8,16 +8,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as bytes by the id of their client, in little more memory than the bytes: one array for
- * each with the id in front, in hash tables with linear probing. A table holds the clients of one
- * slot, so that none is large and growth never takes long. Not thread-safe.
+ * A compact map from client id to encoded record. Each entry is one array, prefixed by the id, in a hash table with linear probing. One table per slot keeps resizing fast. Not thread-safe.
  */
 final class CompactRecordMap {
 
   private static final byte[][] NONE = new byte[1][];
   private static final int ENTRIES_MIN = 4;
 
-  // Nobody can choose ids that collide.
+  // A random hash key prevents deliberate collisions.
   private final long k0 = ThreadLocalRandom.current().nextLong();
   private final long k1 = ThreadLocalRandom.current().nextLong();
   private final byte[][][] tables;
@@ -51,7 +49,9 @@ final class CompactRecordMap {
     return (int) SipHash.hash(k0, k1, data, from, length) & table.length - 1;
   }
 
-  /** Where an id is, or else the free place where it would be; a table is never full. */
+  /**
+   * Returns the index of an id, or the free index to insert it at. A table is never full.
+   */
   private int find(byte[][] table, byte[] id) {
     int i = home(table, id, 0, id.length);
     while (table[i] != null && !isOf(table[i], id)) {
@@ -74,7 +74,9 @@ final class CompactRecordMap {
     return entry == null ? null : record(entry);
   }
 
-  /** Puts a record in place of the last one of this id. */
+  /**
+   * Adds or replaces a record.
+   */
   void put(int slot, String id, byte[] record) {
     byte[] name = bytes(id);
     byte[] entry = new byte[1 + name.length + record.length];
@@ -114,7 +116,9 @@ final class CompactRecordMap {
     }
   }
 
-  /** Closes the gap, so that no search ends there too early. */
+  /**
+   * Removes an entry and closes the gap, so that probing does not stop early.
+   */
   private void removeAt(int slot, int at) {
     byte[][] table = tables[slot];
     int mask = table.length - 1;
@@ -133,7 +137,9 @@ final class CompactRecordMap {
     }
   }
 
-  /** Removes one record, of another slot each time as far as there are any. */
+  /**
+   * Removes one record, cycling through the slots.
+   */
   void removeAny() {
     for (int tried = 0; tried < tables.length; tried++) {
       cursor = (cursor + 1) % tables.length;
@@ -146,7 +152,9 @@ final class CompactRecordMap {
     }
   }
 
-  /** Visits all records of a slot; none may be put or removed meanwhile. */
+  /**
+   * Visits all records of a slot. The map must not change during the visit.
+   */
   void forEach(int slot, Consumer<byte[]> visitor) {
     for (byte[] entry : tables[slot]) {
       if (entry != null) {

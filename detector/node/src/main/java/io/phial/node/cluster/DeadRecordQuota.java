@@ -4,9 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import java.time.Duration;
 
 /**
- * How many records of clients that are over one node may leave in the store: so many in each
- * retention, so never more than twice as many at a time. What finds no room is counted.
- * Thread-safe.
+ * Limits how many DEAD and LEFT records one node stores per retention period. At most twice that number exist at any time. Records over the quota are counted. Thread-safe.
  */
 final class DeadRecordQuota {
   private final int max;
@@ -21,7 +19,9 @@ final class DeadRecordQuota {
     this.leftOut = meters.recordsLeftOut;
   }
 
-  /** True when one more may stay. */
+  /**
+   * Reserves quota for one record and returns whether it succeeded.
+   */
   synchronized boolean take(long nowNanos) {
     if (taken == 0 || nowNanos - sinceNanos >= retentionNanos) {
       sinceNanos = nowNanos;

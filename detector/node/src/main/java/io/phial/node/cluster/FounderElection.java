@@ -14,21 +14,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who founds the cluster when several members start at the same time. Each that finds nobody would
- * found one of its own, and Hazelcast merges them only many seconds later. So members take turns:
- * as soon as any other one listens it is joined; else the first in the order of the settings, and
- * among the addresses of one name the lowest, founds at once, and each later one waits one {@link
- * #TURN} longer. A name behind which there is nobody else yet is asked again for one turn: the
- * others may just not be published yet. Who listens but is not known by gossip is waited for, and
- * not joined: it may be set up wrongly, or this node. Blocks; one use by one thread.
+ * Decides which member founds the cluster when several start together. Otherwise each would found its own, and Hazelcast takes many seconds to merge them. <p>A member joins as soon as a peer listens. Failing that, the first configured member founds the cluster immediately, and each later one waits one {@link #TURN} longer. Addresses of one DNS name rank in ascending order. A name that resolves to no other member is retried for one turn, since DNS may lag. A listener that gossip does not know is awaited but not joined: it may be misconfigured, or be this node. <p>Blocking, single-use and not thread-safe.
  */
 final class FounderElection {
   /**
-   * Longer than members that start together differ in starting; shorter starts a lone one sooner.
+   * Must exceed the spread of simultaneous starts. A shorter turn starts a lone member sooner.
    */
   static final Duration TURN = Duration.ofSeconds(4);
 
-  /** How long a member that listens may take to be heard by gossip. */
+  /**
+   * How long to wait for gossip to discover a listening member.
+   */
   static final Duration UNKNOWN_MAX = Duration.ofSeconds(10);
 
   private static final int TURNS_MAX = 3;
@@ -74,7 +70,9 @@ final class FounderElection {
     }
   }
 
-  /** How many turns this member waits: 0 founds at once. */
+  /**
+   * Returns how many turns this member waits; 0 to found the cluster immediately.
+   */
   private int turn(List<InetSocketAddress> members) {
     int before = 0;
     for (InetSocketAddress member : members) {
@@ -92,7 +90,7 @@ final class FounderElection {
       return member.getPort() == options.hazelcastPort()
           && member.getAddress().equals(InetAddress.getByName(options.bindAddress()));
     } catch (UnknownHostException e) {
-      return false; // a literal: it never is
+      return false; // cannot happen for an IP literal
     }
   }
 

@@ -13,11 +13,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** From Hazelcast's completions to futures that end in time and on the caller's context. */
+/**
+ * Adapts Hazelcast's stages to futures that time out and complete on the caller's context.
+ */
 final class FutureAdapters {
   private FutureAdapters() {}
 
-  /** A future of our own that ends with the stage, or by the time-out; the stage is left alone. */
+  /**
+   * Returns a future that completes with the stage or times out. The stage is not modified.
+   */
   static <T> CompletableFuture<T> within(
       String what, Duration timeout, CompletionStage<T> stage, Executor executor) {
     CompletableFuture<T> own = new CompletableFuture<>();
@@ -30,7 +34,7 @@ final class FutureAdapters {
           try {
             executor.execute(end);
           } catch (RejectedExecutionException full) {
-            // A good answer must not turn into a time-out because many come at once.
+            // Complete inline, so that a burst of replies does not cause timeouts.
             end.run();
           }
         });
@@ -38,7 +42,9 @@ final class FutureAdapters {
         .exceptionallyCompose(e -> CompletableFuture.failedFuture(explain(what, timeout, e)));
   }
 
-  /** The future as the caller takes it; call on the caller's thread. */
+  /**
+   * Returns a future that completes on the caller's context. Call on the caller's thread.
+   */
   static <T> Future<T> toCaller(CompletableFuture<T> source) {
     Context caller = Vertx.currentContext();
     Promise<T> promise = Promise.promise();
@@ -58,7 +64,9 @@ final class FutureAdapters {
     return promise.future();
   }
 
-  /** A failure as callers see it. */
+  /**
+   * Converts a failure to a {@link ClusterException}.
+   */
   static ClusterException explain(String what, Duration timeout, Throwable failure) {
     Throwable cause = unwrap(failure);
     if (cause instanceof ClusterException known) {

@@ -18,15 +18,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clustered event bus of one life: exactly two registrations per node, its own address and the
- * common one of all topics, because every lost member makes every survivor go through all of them.
+ * The clustered event bus of one session. Each node registers only two addresses: its own and one for all topics. When a member is lost, every survivor has to scan all registrations.
  */
 final class HazelcastBus {
   private static final String TOPICS = "phial.topics";
   private static final String NODE = "phial.node.";
   private static final String FROM = "from";
 
-  /** The first byte of an answer; of a refusal it is the code of its reason. */
+  /**
+   * First byte of a successful reply. A rejection starts with its reason code instead.
+   */
   private static final byte ANSWERED = 0;
 
   private final String selfId;
@@ -56,8 +57,7 @@ final class HazelcastBus {
   }
 
   /**
-   * The address of one life of a node. Not of the node: registrations of its former lives may
-   * linger, and requests would go to them in turn.
+   * Returns the address of a node's session. With one address per node, stale registrations of earlier sessions would get a share of the requests.
    */
   private static String address(String nodeId, String life) {
     return NODE + nodeId + "." + life;
@@ -75,7 +75,9 @@ final class HazelcastBus {
     return Future.all(own.completion(), common.completion()).mapEmpty();
   }
 
-  /** Asks another node. The result completes on any thread. */
+  /**
+   * Sends a request to another node. The result completes on any thread.
+   */
   CompletableFuture<Buffer> request(String nodeId, String life, Buffer frame, Duration timeout) {
     CompletableFuture<Buffer> answer = new CompletableFuture<>();
     DeliveryOptions delivery = new DeliveryOptions().setSendTimeout(timeout.toMillis());
@@ -93,11 +95,13 @@ final class HazelcastBus {
     return answer;
   }
 
-  /** What the other side answered; null when that could not be opened. */
+  /**
+   * Completes a request with its reply, which is null if decryption failed.
+   */
   private static void take(@Nullable Buffer reply, CompletableFuture<Buffer> answer) {
     if (reply == null || reply.length() == 0) {
       answer.completeExceptionally(
-          new ClusterException(Reason.FAILED, "the answer was none of this cluster's"));
+          new ClusterException(Reason.FAILED, "the reply is not from this cluster"));
       return;
     }
     int code = reply.getByte(0);
@@ -119,7 +123,9 @@ final class HazelcastBus {
         : ClusterException.failed("request to " + nodeId, failure);
   }
 
-  /** Tells the other nodes; dropped and counted when too many are still being written. */
+  /**
+   * Publishes a frame to the other nodes. Drops and counts it if too many are in flight.
+   */
   void publish(Buffer frame) {
     MessageProducer<Buffer> producer = topics;
     if (producer == null || publishing.get() >= BusHandlers.REQUESTS_MAX) {
@@ -145,7 +151,9 @@ final class HazelcastBus {
         written);
   }
 
-  /** Not answered unless it is authentic: nobody else learns that somebody is here. */
+  /**
+   * Replies only to authentic requests, so that outsiders cannot detect this node.
+   */
   private void onRequest(Message<Object> message) {
     BusFrame frame = open(ownAddress, message);
     if (frame != null && message.body() instanceof Buffer question) {
@@ -167,7 +175,9 @@ final class HazelcastBus {
     }
   }
 
-  /** A refusal is sealed as an answer is. */
+  /**
+   * Encrypts and sends a reply or a rejection.
+   */
   private void reply(Message<Object> message, String place, Buffer answer) {
     onLoop(() -> message.reply(seal.seal(place, answer)), new CompletableFuture<>());
   }
@@ -180,7 +190,7 @@ final class HazelcastBus {
 
   private void onPublication(Message<Object> message) {
     if (selfId.equals(message.headers().get(FROM))) {
-      return; // it was handed over when it was published
+      return; // already delivered locally when it was published
     }
     BusFrame frame = open(TOPICS, message);
     if (frame != null) {

@@ -32,17 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster's memory and bus in Hazelcast. Owns its own clustered Vert.x beside the node's, so
- * that it can leave and rejoin without the node's sockets noticing.
- *
- * <p>Hazelcast follows: {@link #memberDead} drops a member at gossip's word, and a node that was
- * itself declared dead must {@link #rejoin}, because a Hazelcast member that wakes from a pause
- * otherwise evicts its healthy peers. If Hazelcast ends by itself, this rejoins by itself.
- *
- * <p>Bounds: record changes that wait, one batch under way, two scans with 16 waiting, bus requests
- * under way in each direction, the size of a body, and a time-out on every operation. What is over
- * a bound fails at once as {@link Reason#REFUSED}, or is dropped and counted where there is no
- * future.
+ * The shared store and the bus, on Hazelcast. Runs a separate clustered Vert.x, so that it can leave and rejoin without affecting the node's sockets. <p>Gossip decides membership: {@link #memberDead} evicts a member. A node that was declared dead must {@link #rejoin}, or its Hazelcast member would evict healthy peers after a pause. If Hazelcast shuts down unexpectedly, this class rejoins automatically. <p>Queued record changes, batches (one in flight), scans (two running, 16 queued), bus requests and body sizes are bounded, and every operation has a timeout. Excess work fails immediately with {@link Reason#REFUSED}, or is dropped and counted if it has no future.
  */
 public final class HazelcastCluster implements ClusterStore, NodeBus {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastCluster.class);
@@ -58,7 +48,9 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     NEW,
     STARTING,
     JOINED,
-    /** Between two lives; everything fails fast. */
+    /**
+     * Between two sessions. All operations fail fast.
+     */
     AWAY,
     STOPPED
   }
@@ -87,14 +79,12 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   private @Nullable CompletableFuture<Void> rejoining;
 
   /**
-   * Creates it; {@link #start} joins.
-   *
+   * Creates the store. Call {@link #start} to join.
    * @param options checked settings
-   * @param incarnation this node's one in gossip when it joins; any thread
-   * @param isPeer true for the Hazelcast address of a node that gossip knows: others are not
-   *     joined, whatever listens there; any thread
+   * @param incarnation this node's gossip incarnation, read at each join on any thread
+   * @param isPeer tests on any thread whether gossip knows the node at a Hazelcast address; other addresses are never joined
    * @param vertx the node's own Vert.x; handlers, listeners and hints run on a context of it
-   * @param keys seal what leaves this process, and hold the cluster's id; null for plain text
+   * @param keys the encryption keys and the cluster id; null for plain text
    * @param registry where the {@code phial_cluster_} meters go
    */
   public HazelcastCluster(
@@ -140,7 +130,9 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     return FutureAdapters.toCaller(inLife("start", options.startTimeout(), this::open));
   }
 
-  /** Runs a step in the order of the lives; the future ends with it or by the time-out. */
+  /**
+   * Queues a step on the lifecycle thread. The future completes with it or times out.
+   */
   private CompletableFuture<Void> inLife(String what, Duration timeout, Runnable step) {
     try {
       return FutureAdapters.within(
@@ -150,7 +142,9 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     }
   }
 
-  /** On the life thread. */
+  /**
+   * Runs on the lifecycle thread.
+   */
   private void open() {
     long begun = System.nanoTime();
     new FounderElection(options, isPeer, () -> state == State.STOPPED).await();
@@ -326,7 +320,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     try {
       executor.execute(task);
     } catch (RejectedExecutionException e) {
-      LOG.debug("a task came after the stop, or beyond the bound of its queue");
+      LOG.debug("task rejected: the store has stopped or its queue is full");
     }
   }
 
@@ -352,7 +346,9 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     return rejoining;
   }
 
-  /** On the life thread. Tries again later when it fails: a node must not stay away for good. */
+  /**
+   * Runs on the lifecycle thread. Schedules a retry on failure.
+   */
   private void reopen(@Nullable HazelcastSession old) {
     if (old != null) {
       old.abandon();
@@ -362,7 +358,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     } catch (RuntimeException e) {
       if (state == State.AWAY) {
         LOG.warn(
-            "cluster rejoin failed node={}, again in {} s: {}",
+            "cluster rejoin failed node={}, retrying in {} s: {}",
             options.nodeId(),
             REOPEN_SECONDS,
             ClusterException.brief(e));
@@ -380,7 +376,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
             try {
               reopen(null);
             } catch (RuntimeException e) {
-              LOG.debug("the next try is scheduled", e);
+              LOG.debug("rejoin failed; a retry is scheduled", e);
             }
           }
         });
@@ -412,7 +408,9 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     return FutureAdapters.toCaller(stopped.whenComplete((none, failure) -> threads.shutdown()));
   }
 
-  /** On the life thread. */
+  /**
+   * Runs on the lifecycle thread.
+   */
   private void close() {
     HazelcastSession last = link;
     if (last == null) {
@@ -424,13 +422,17 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     LOG.info("cluster left node={} unwritten={}", options.nodeId(), queue.size());
   }
 
-  /** True while joined, not merging, and something was answered within the last 3 s. */
+  /**
+   * True if joined, not merging, and an operation succeeded within the last 3 s.
+   */
   @Override
   public boolean isUsable() {
     return joined() != null && operations.silenceNanos() < USABLE_SILENCE_NANOS;
   }
 
-  /** The life under way, or null while there is none that runs. */
+  /**
+   * Returns the running session, or null.
+   */
   private @Nullable HazelcastSession joined() {
     HazelcastSession joined = link;
     return state == State.JOINED && joined != null && joined.isRunning() ? joined : null;
@@ -451,13 +453,17 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     return requests.request(nodeId, operation, body, timeout);
   }
 
-  /** Tells this node always; the others only while joined. Bodies over the bound are dropped. */
+  /**
+   * Delivers locally, and to other nodes while joined. Drops oversized bodies.
+   */
   @Override
   public void publish(String topic, Buffer body) {
     requests.publish(topic, body);
   }
 
-  /** The instance of the life under way, for the tests of this package. */
+  /**
+   * Returns the current session's instance, for tests.
+   */
   @Nullable HazelcastInstance hazelcast() {
     HazelcastSession joined = link;
     return joined == null ? null : joined.hazelcast();

@@ -11,9 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of every operation to Hazelcast: it fails at once while there is no life under way, never
- * runs on the caller's thread, ends by the operation time-out, is counted, and answers on the
- * caller's context. Thread-safe.
+ * Runs Hazelcast operations off the caller's thread, with a timeout and metrics. Results arrive on the caller's context. Operations fail immediately without a session. Thread-safe.
  */
 final class HazelcastInvoker {
   private final ClusterOptions options;
@@ -33,12 +31,16 @@ final class HazelcastInvoker {
     this.joined = joined;
   }
 
-  /** Since anything was answered, or a life began. */
+  /**
+   * Time since the last reply or the start of the session.
+   */
   long silenceNanos() {
     return System.nanoTime() - answeredNanos;
   }
 
-  /** A life began. */
+  /**
+   * Records a reply or the start of a session.
+   */
   void answered() {
     answeredNanos = System.nanoTime();
   }
@@ -59,7 +61,7 @@ final class HazelcastInvoker {
     if (life == null) {
       return Future.failedFuture(ClusterException.away(what));
     }
-    // The call itself serialises and may wait for Hazelcast's locks: never on the caller's thread.
+    // The call serialises data and may wait for Hazelcast's locks, so keep it off this thread.
     CompletionStage<R> stage;
     try {
       stage =
@@ -68,7 +70,7 @@ final class HazelcastInvoker {
     } catch (RejectedExecutionException e) {
       stage =
           CompletableFuture.failedFuture(
-              new ClusterException(Reason.REFUSED, what + ": too many operations wait"));
+              new ClusterException(Reason.REFUSED, what + ": too many operations queued"));
     }
     CompletableFuture<T> ended =
         FutureAdapters.within(what, options.operationTimeout(), stage, worker)

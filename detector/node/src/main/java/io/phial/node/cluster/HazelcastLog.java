@@ -14,8 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The log and its marks within one life of Hazelcast: a ring buffer with two backups, which
- * overwrites its oldest entries.
+ * The event log and its marks for one Hazelcast session. The log is a ring buffer with two backups that overwrites its oldest entries.
  */
 final class HazelcastLog {
   private final Ringbuffer<byte[]> ring;
@@ -38,15 +37,17 @@ final class HazelcastLog {
     return marks;
   }
 
-  /** True when this member keeps the log's first copy. Never blocks. */
+  /**
+   * Whether this member holds the log's primary copy. Never blocks.
+   */
   boolean isKeptHere() {
     Member owner = partitions.getPartition(ring.getName()).getOwner();
     return owner != null && owner.localMember();
   }
 
   CompletionStage<Long> append(List<byte[]> entries) {
-    // A stage of its own: composed with another future as it is, Hazelcast's future hands out the
-    // packet of a remote answer instead of the answer.
+    // The extra stage is needed: when composed directly, Hazelcast's future yields the raw packet
+    // of a remote reply instead of its value.
     List<byte[]> packed =
         entries.stream()
             .map(entry -> seal.pack(HazelcastSettings.EVENTS_RING, "", 0, entry))
@@ -55,8 +56,7 @@ final class HazelcastLog {
   }
 
   /**
-   * Reads without waiting for more entries. Blocks for Hazelcast's answers, so it runs on a thread
-   * of its own. (A read with a minimum of none would do, but leaves out a single last entry.)
+   * Reads the available entries. Blocks on Hazelcast, so it runs on a dedicated thread. A read with a minimum count of 0 would be simpler, but misses a single last entry.
    */
   CompletionStage<LogPage> read(long from, int max) {
     long head = ring.headSequence();
@@ -65,7 +65,7 @@ final class HazelcastLog {
     if (first >= end) {
       return CompletableFuture.completedFuture(new LogPage(end, List.of(), head, end));
     }
-    // An answer has 8 bytes for each entry asked for, whether or not there is one.
+    // A reply takes 8 bytes per requested entry, even for entries that do not exist.
     int count = (int) Math.min(max, end - first);
     return ring.readManyAsync(first, 1, count, null)
         .thenApply(read -> page(read, first, head, end));
@@ -73,11 +73,11 @@ final class HazelcastLog {
 
   private LogPage page(ReadResultSet<byte[]> read, long first, long head, long end) {
     List<byte[]> entries = new ArrayList<>(read.size());
-    // One that cannot be opened keeps its place, as an entry that no reader understands.
+    // An entry that cannot be decrypted becomes an empty one, which preserves positions.
     read.forEach(
         packed ->
             entries.add(seal.open(HazelcastSettings.EVENTS_RING, "", packed).orElse(new byte[0])));
-    // The oldest may have been overwritten since the first question.
+    // The oldest entries may have been overwritten since the head was read.
     long begun = read.size() > 0 ? read.getSequence(0) : first;
     return new LogPage(
         begun, entries, begun > first ? begun : head, Math.max(end, begun + read.size()));

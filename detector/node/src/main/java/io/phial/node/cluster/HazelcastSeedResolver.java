@@ -17,10 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where members may be: every address behind each configured name, looked up anew each time that
- * Hazelcast joins or looks for a cluster to merge with. (Its own list of members takes one address
- * a name, which behind the name of all nodes may well be the asking node's.) Threads may share it;
- * it blocks as long as a look-up takes.
+ * Resolves the configured names to all their addresses whenever Hazelcast joins or looks for a cluster to merge with. Hazelcast's own member list uses one address per name, which may be this node's. Thread-safe; blocks on DNS.
  */
 final class HazelcastSeedResolver implements DiscoveryService {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastSeedResolver.class);
@@ -29,17 +26,18 @@ final class HazelcastSeedResolver implements DiscoveryService {
   private final Predicate<InetSocketAddress> isPeer;
 
   /**
-   * Describes where to look.
-   *
+   * Creates the resolver.
    * @param members {@code host:port} each
-   * @param isPeer Hazelcast is told of no other address
+   * @param isPeer selects the addresses that Hazelcast may use
    */
   HazelcastSeedResolver(List<String> members, Predicate<InetSocketAddress> isPeer) {
     this.members = List.copyOf(members);
     this.isPeer = isPeer;
   }
 
-  /** All addresses, each once: in the order of the settings, those of one name in their own. */
+  /**
+   * Returns the distinct addresses in configuration order, sorted within each name.
+   */
   List<InetSocketAddress> addresses() {
     List<InetSocketAddress> found = new ArrayList<>();
     for (String member : members) {
@@ -51,13 +49,15 @@ final class HazelcastSeedResolver implements DiscoveryService {
             .filter(address -> !found.contains(address))
             .forEach(found::add);
       } catch (UnknownHostException e) {
-        LOG.debug("nobody is called {} yet", member);
+        LOG.debug("{} does not resolve yet", member);
       }
     }
     return found;
   }
 
-  /** True when a member is given by a name, behind which others may come and go. */
+  /**
+   * Whether any member is a DNS name, whose addresses may change.
+   */
   boolean holdsNames() {
     return members.stream().map(HazelcastSeedResolver::host).anyMatch(host -> !isLiteral(host));
   }

@@ -25,8 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One life in the cluster: a Hazelcast instance and the clustered Vert.x around it, from join to
- * leave. A node that rejoins gets a new one. Opening and closing block and run on the life thread.
+ * A Hazelcast instance and its clustered Vert.x, from join to leave. A node that rejoins gets a new session. Opening and closing block and run on the lifecycle thread.
  */
 final class HazelcastSession {
 
@@ -58,9 +57,8 @@ final class HazelcastSession {
   }
 
   /**
-   * Joins the cluster, or founds it when no member answers. Closes what it opened when it fails.
-   *
-   * @param onLost told when Hazelcast ends by itself; any thread
+   * Joins the cluster, or founds it if no member responds. Cleans up on failure.
+   * @param onLost called on any thread if Hazelcast shuts down unexpectedly
    */
   static HazelcastSession open(
       Config config,
@@ -92,8 +90,7 @@ final class HazelcastSession {
 
   /**
    * Starts the event bus.
-   *
-   * @throws ClusterException when it does not succeed in time; the link is then closed
+   * @throws ClusterException on failure or timeout; the session is then closed
    */
   void openBus(ClusterOptions options, BusSeal seal, BusHandlers handlers, ClusterMeters meters) {
     long seconds = options.startTimeout().toSeconds();
@@ -172,12 +169,16 @@ final class HazelcastSession {
     return bus;
   }
 
-  /** True unless Hazelcast is ending or in the middle of a merge. Never blocks. */
+  /**
+   * True unless Hazelcast is shutting down or merging. Never blocks.
+   */
   boolean isRunning() {
     return !closing && !merging && hazelcast.getLifecycleService().isRunning();
   }
 
-  /** Which life of a node is a member now, the newest if two are; null if none. Never blocks. */
+  /**
+   * Returns the id of a node's newest session, or null if it is not a member. Never blocks.
+   */
   @Nullable String lifeOf(String nodeId) {
     String life = null;
     for (Member member : hazelcast.getCluster().getMembers()) {
@@ -189,8 +190,7 @@ final class HazelcastSession {
   }
 
   /**
-   * True when the cluster knows this node's consumer. Blocks. Counts, because Hazelcast looks for a
-   * key in every partition when it is asked whether there is one.
+   * Whether the cluster knows this node's consumer. Blocks. Uses a count, because Hazelcast's existence check searches every partition.
    */
   boolean isRegistered() {
     HazelcastBus open = bus;
@@ -198,7 +198,9 @@ final class HazelcastSession {
         || hazelcast.getMultiMap(HazelcastSettings.SUBSCRIPTIONS).valueCount(open.ownAddress()) > 0;
   }
 
-  /** The ids of the nodes behind the members. Never blocks. */
+  /**
+   * Returns the members' node ids. Never blocks.
+   */
   Set<String> memberIds() {
     Set<String> ids = new HashSet<>();
     for (Member member : hazelcast.getCluster().getMembers()) {
@@ -211,7 +213,9 @@ final class HazelcastSession {
     return hazelcast.getCluster().getMembers().size();
   }
 
-  /** Leaves in order: consumers first, then partitions move away. Bounded; ends hard if need be. */
+  /**
+   * Leaves gracefully: closes consumers, then migrates partitions. Terminates on timeout.
+   */
   void leave() {
     closing = true;
     closeVertx();
@@ -219,13 +223,12 @@ final class HazelcastSession {
       bounded("terminate", () -> hazelcast.getLifecycleService().terminate());
     }
     membership.shutdownNow();
-    // What waits there fails by itself now; dropped, its pass would wait for ever.
+    // Let queued parts run and fail. If they were discarded, their scan would wait forever.
     scanParts.shutdown();
   }
 
   /**
-   * Ends without a word to the others. Hazelcast goes first: whatever waits in the cluster manager,
-   * which can otherwise hang in close for ever, then fails at once.
+   * Terminates without notifying other members. Hazelcast stops first so that pending calls in the cluster manager fail; otherwise closing it can hang forever.
    */
   void abandon() {
     closing = true;
@@ -243,7 +246,9 @@ final class HazelcastSession {
     }
   }
 
-  /** Runs a step on its own thread, which is left behind when it does not return in time. */
+  /**
+   * Runs a step on its own thread and abandons the thread on timeout.
+   */
   private static boolean bounded(String step, Runnable task) {
     FutureTask<Void> done = new FutureTask<>(task, null);
     Thread thread = new Thread(done, "phial-cluster-" + step);
@@ -253,7 +258,7 @@ final class HazelcastSession {
       done.get(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
       return true;
     } catch (ExecutionException | TimeoutException e) {
-      LOG.warn("cluster step={} did not end well: {}", step, ClusterException.brief(e));
+      LOG.warn("cluster step={} failed: {}", step, ClusterException.brief(e));
       return false;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

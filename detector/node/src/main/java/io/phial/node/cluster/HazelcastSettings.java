@@ -16,13 +16,7 @@ import com.hazelcast.map.listener.MapListener;
 import java.util.UUID;
 
 /**
- * Our own Hazelcast configuration, made anew for every start.
- *
- * <p>Three ideas: (1) <b>fenced</b>: one address, one port, only the members' protocol (so
- * Hazelcast clients, REST and memcache find no endpoint), no multicast, no phone-home, no Java
- * deserialisation beyond what Hazelcast's own error answers need; (2) <b>it follows</b>: gossip
- * tells it who is gone, its own detector is a slow second line; (3) <b>small</b>: few threads,
- * bounded event queue.
+ * Builds a new Hazelcast configuration for each start. <p>Exposure is minimal: one address, one port and only the member protocol (no Hazelcast clients, REST or memcache). Multicast and phone-home are off, and Java deserialisation is limited to Hazelcast's error replies. Gossip detects failures; Hazelcast's own detector is a slow fallback. Threads are few and the event queue is bounded.
  */
 final class HazelcastSettings {
   static final String VIEW_MAP = "phial.view";
@@ -32,16 +26,24 @@ final class HazelcastSettings {
   static final String MARKS_MAP = "phial.marks";
   static final String NODE_ATTRIBUTE = "phial.node";
 
-  /** The node's incarnation in gossip when it joined: tells its lives apart. */
+  /**
+   * The node's gossip incarnation when it joined. Distinguishes its restarts.
+   */
   static final String INCARNATION_ATTRIBUTE = "phial.incarnation";
 
-  /** What vertx-hazelcast identifies its nodes by; new in every life. */
+  /**
+   * The node id used by vertx-hazelcast; unique per session.
+   */
   static final String LIFE_ATTRIBUTE = "__vertx.nodeId";
 
-  /** Where vertx-hazelcast keeps who listens to which address. */
+  /**
+   * The map in which vertx-hazelcast stores subscriptions.
+   */
   static final String SUBSCRIPTIONS = "__vertx.subs";
 
-  /** Copies besides the owner's: two nodes may die at once without loss. */
+  /**
+   * With two backups, two nodes can die together without data loss.
+   */
   private static final int BACKUPS = 2;
 
   private static final int REPLICATION_MILLIS = 3_600_000;
@@ -56,8 +58,8 @@ final class HazelcastSettings {
       HazelcastSeedResolver names) {
     Config config = new Config();
     String life = UUID.randomUUID().toString();
-    // Without a name of its own the instance, and so each of its threads, is called like the
-    // cluster, whose name holds a secret.
+    // By default the instance and its threads are named after the cluster, whose name contains a
+    // secret.
     config.setClusterName(seal.hazelcastName()).setInstanceName(options.nodeId() + "-" + life);
     config
         .getMemberAttributeConfig()
@@ -71,7 +73,7 @@ final class HazelcastSettings {
     properties(config, options);
     config.getMetricsConfig().setEnabled(false);
     config.getJetConfig().setEnabled(false);
-    // Nothing of that kind is used; it would look for changes every second.
+    // CRDTs are unused. By default Hazelcast would check them every second.
     config.getCRDTReplicationConfig().setReplicationPeriodMillis(REPLICATION_MILLIS);
     return config;
   }
@@ -97,8 +99,7 @@ final class HazelcastSettings {
   private static void serialization(Config config, ClusterSeal seal) {
     JavaSerializationFilterConfig filter = new JavaSerializationFilterConfig();
     filter.setDefaultsDisabled(true);
-    // Hazelcast answers a failed operation with its exception, Java-serialised: these are the
-    // classes that such an answer is made of.
+    // Hazelcast reports a failed operation as a Java-serialised exception made of these classes.
     filter
         .getWhitelist()
         .addPrefixes(
@@ -130,8 +131,7 @@ final class HazelcastSettings {
   }
 
   /**
-   * After a split the larger side's ring stays as it is; the nodes of the other side append their
-   * own events again.
+   * After a partition, the larger side's ring survives. Nodes on the other side append their events again.
    */
   private static void events(Config config, ClusterOptions options) {
     config.addRingBufferConfig(
@@ -184,9 +184,9 @@ final class HazelcastSettings {
     // How long a write waits for a backup that hangs; it then counts as done.
     set(config, "hazelcast.operation.backup.timeout.millis", 1_000);
     set(config, "hazelcast.invocation.retry.pause.millis", 100);
-    // Each of the 271 partitions asks its backups whether they lack a write: most of what an idle
-    // node sent, when that was every 5 s. Backups are copied at once when a member comes or goes,
-    // and a gap is seen with the next write; this finds out that the last write is missing.
+    // At this interval, each of the 271 partitions checks its backups for missing writes. At 5 s,
+    // that was most of an idle node's traffic. The check only matters for a lost last write: the
+    // next write reveals a gap, and membership changes copy backups immediately.
     set(config, "hazelcast.partition.backup.sync.interval", 3_600);
   }
 

@@ -6,9 +6,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The log of a lone node: the same ring and marks in memory. Guarded by its owner's lock. */
+/**
+ * The in-memory event log and marks of a single node. Guarded by its owner's lock.
+ */
 final class InMemoryLog {
-  /** Marks are few and named by the program; more than this is a mistake. */
+  /**
+   * The node uses few marks, so exceeding this limit indicates a bug.
+   */
   private static final int MARKS_MAX = 1_024;
 
   private final byte[][] ring;

@@ -3,15 +3,16 @@ package io.phial.node.cluster;
 import java.util.List;
 
 /**
- * Some entries of the log, in order.
- *
+ * Consecutive entries of the log.
  * @param first position of the first entry here; where the page would begin when it is empty
- * @param entries what was read; nobody writes to the arrays
+ * @param entries the entries; do not modify the arrays
  * @param head position of the oldest entry held
  * @param end position that the next appended entry will have
  */
 public record LogPage(long first, List<byte[]> entries, long head, long end) {
-  /** Where to read on. */
+  /**
+   * Returns the position of the next read.
+   */
   public long next() {
     return first + entries.size();
   }

@@ -10,24 +10,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Seals the log of events anew after a change of keys. Its entries cannot be replaced, so the whole
- * log is appended once more, in its order, until nothing is left of what was there: readers know a
- * second copy by its judge, life and number. One under way for each life and ring of keys, on the
- * member that keeps the log. Blocks; one thread.
+ * Re-encrypts the event log after a key change. Entries cannot be replaced, so the whole log is appended again in order until the old entries are overwritten. Readers detect duplicates by their origin. There is one instance per session and key ring, active on the member that owns the log. Blocking and not thread-safe.
  */
 /*
- * It begins when for some seconds nobody has appended under another key: until then some node has
- * not changed yet, and it would have to be done again. Free places are filled with copies of the
- * first entry before the rest follows, because what is left of the old entries would come first for
- * a node that starts later. It appends exactly as many entries as the log can hold, so an idle
- * reader is not overrun. It goes in steps with pauses, so that busy readers keep up.
+ * Re-encryption starts once no node has used another key for a few seconds; otherwise it would have
+ * to be repeated. Free space is first filled with copies of the first entry, or a node that starts
+ * later would read leftover old entries first. Exactly one ring's capacity is appended, so an idle
+ * reader is not overrun. Pauses between steps let busy readers keep up.
  */
 final class LogResealer {
   private static final Logger LOG = LoggerFactory.getLogger(LogResealer.class);
   private static final int QUIET_PASSES = 5;
   private static final int PAUSE_MILLIS = 100;
 
-  /** Nodes read 300 ms after a new event: in that time a fifth of the log is overwritten. */
+  /**
+   * Nodes read 300 ms after a new event. At most a fifth of the log is overwritten by then.
+   */
   private static final int STEPS_MIN = 16;
 
   private final HazelcastLog log;
@@ -45,7 +43,9 @@ final class LogResealer {
     this.step = (int) Math.max(1, Math.min(SharedLog.PAGE_MAX, log.ring().capacity() / STEPS_MIN));
   }
 
-  /** Looks at what came since the last pass, and does what is due; true when nothing is. */
+  /**
+   * Checks new entries and re-encrypts the log when due. Returns true if no work remains.
+   */
   boolean pass() {
     if (!log.isKeptHere()) {
       return true;
@@ -75,14 +75,14 @@ final class LogResealer {
     long head = ring.headSequence();
     long end = ring.tailSequence() + 1;
     if (head == end) {
-      return; // it began anew
+      return; // the log was reset
     }
-    // All is read first: events that nodes append meanwhile overwrite the oldest entries.
+    // Read everything first, because concurrent appends overwrite the oldest entries.
     List<byte[]> held = new ArrayList<>();
     for (long at = head; at < end; ) {
       LogPage page = await(log.read(at, (int) Math.min(step, end - at)));
       if (page.entries().isEmpty()) {
-        return; // it began anew
+        return; // the log was reset
       }
       held.addAll(page.entries());
       at = page.next();
@@ -94,7 +94,7 @@ final class LogResealer {
       append(held.subList(from, Math.min(held.size(), from + step)));
     }
     looked = end;
-    LOG.info("the log of events is sealed with the first key entries={}", end - head);
+    LOG.info("re-encrypted the event log with the first key entries={}", end - head);
   }
 
   private void append(List<byte[]> entries) {
@@ -103,7 +103,7 @@ final class LogResealer {
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw ClusterException.away("renew the log");
+      throw ClusterException.away("re-encrypt the log");
     }
   }
 

@@ -10,16 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells Hazelcast that a member is gone although its connections are open.
- *
- * <p>Uses Hazelcast's internals, because no public call does this: {@code suspectMember} makes the
- * master remove the member at once and everyone else note it, and when the master itself is the one
- * that hangs, the oldest member that suspects all before it claims mastership. So every survivor
- * has to call this. If the internals change, one warning is logged and Hazelcast follows by its own
- * heartbeat instead, up to 30 s later.
+ * Evicts a dead member from Hazelcast even if its connections are still open. <p>No public API does this, so the class calls the internal {@code suspectMember}. The master then removes the member immediately, and the others mark it as suspect. If the master itself hangs, the oldest member that suspects all older ones takes over. Every survivor must therefore make the call. If the internals change, one warning is logged and Hazelcast's own heartbeat detects the failure up to 30 s later.
  */
 final class MemberEviction {
-  /** The internal call, a parameter so that its absence can be tested. */
+  /**
+   * The internal call. Injectable so that tests can simulate its absence.
+   */
   @FunctionalInterface
   interface Suspicion {
     void suspect(HazelcastInstance hazelcast, Member member, String reason);
@@ -27,7 +23,9 @@ final class MemberEviction {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberEviction.class);
 
-  /** After an eviction: a copy under way to the lost member fails some time later. */
+  /**
+   * Delays after an eviction. A migration to the lost member takes some time to fail.
+   */
   private static final long[] PAUSE_ENDS_MILLIS = {100, 300, 600, 1_000, 2_000};
 
   private final Suspicion suspicion;
@@ -42,10 +40,8 @@ final class MemberEviction {
   }
 
   /**
-   * Drops every other member that carries this node id and joined in a life of it that is over; may
-   * block for Hazelcast's cluster lock.
-   *
-   * @param last the last incarnation of that life
+   * Evicts the remote members with this node id that joined with an incarnation up to {@code last}. May block on Hazelcast's cluster lock.
+   * @param last the last incarnation of the dead node
    * @return how many were suspected
    */
   int evict(HazelcastInstance hazelcast, String nodeId, long last) {
@@ -60,7 +56,9 @@ final class MemberEviction {
     return suspected;
   }
 
-  /** The one that it joined with; 0 for a node of an earlier version, which does not say. */
+  /**
+   * Returns a member's incarnation at its join; 0 for older versions, which do not report it.
+   */
   private static long incarnationOf(Member member) {
     String told = member.getAttribute(HazelcastSettings.INCARNATION_ATTRIBUTE);
     return told == null ? 0 : Long.parseLong(told);
@@ -68,12 +66,12 @@ final class MemberEviction {
 
   private int suspect(HazelcastInstance hazelcast, Member member, String nodeId) {
     try {
-      suspicion.suspect(hazelcast, member, "node " + nodeId + " is dead by gossip");
+      suspicion.suspect(hazelcast, member, "node " + nodeId + " was declared dead by gossip");
       return 1;
     } catch (LinkageError | RuntimeException e) {
       if (warned.compareAndSet(false, true)) {
         LOG.warn(
-            "hazelcast cannot be told that a member is dead and follows by its own heartbeat: {}",
+            "cannot evict a dead member; Hazelcast will detect it with its own heartbeat: {}",
             ClusterException.brief(e));
       }
       return 0;
@@ -81,11 +79,8 @@ final class MemberEviction {
   }
 
   /**
-   * Ends the pauses of three seconds that Hazelcast makes after a copy of data has failed, as it
-   * does when a member dies that was still given some. Until then nobody could read what the dead
-   * member had.
-   *
-   * @param later runs a task that may block, after so many milliseconds
+   * Ends the three-second pauses that Hazelcast takes after a failed migration, such as one to a dead member. During a pause, that member's data is unreadable.
+   * @param later schedules a blocking task with a delay in milliseconds
    */
   void endPauses(HazelcastInstance hazelcast, ObjLongConsumer<Runnable> later) {
     for (long millis : PAUSE_ENDS_MILLIS) {
@@ -98,7 +93,7 @@ final class MemberEviction {
     try {
       ((HazelcastInstanceProxy) hazelcast).getOriginal().node.partitionService.resumeMigration();
     } catch (LinkageError | RuntimeException e) {
-      LOG.debug("hazelcast ends its pause by itself", e);
+      LOG.debug("cannot resume migrations; Hazelcast will resume them after its pause", e);
     }
   }
 

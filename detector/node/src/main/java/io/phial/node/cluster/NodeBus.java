@@ -6,24 +6,31 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Rare messages between nodes, over the clustered event bus. Never per beat. Thread-safe; nothing
- * blocks.
+ * Carries infrequent messages between nodes over the clustered event bus. Never use it per beat. Thread-safe and non-blocking.
  */
 public interface NodeBus {
   /** Answers a request from a node. */
   @FunctionalInterface
   interface Handler {
-    /** Answers; a failed future is told to the asker as its message. */
+    /**
+     * Returns the reply. If the future fails, the requester gets the failure's message.
+     */
     Future<Buffer> handle(Buffer request);
   }
 
-  /** Registers the answer to an operation of this node; call before the store starts. */
+  /**
+   * Registers the handler of an operation. Call before the store starts.
+   */
   void serve(String operation, Handler handler);
 
-  /** Asks a node; fails after the time-out or when the node is not known. */
+  /**
+   * Sends a request to a node. Fails on timeout or if the node is unknown.
+   */
   Future<Buffer> request(String nodeId, String operation, Buffer body, Duration timeout);
 
-  /** Tells all nodes, this one included; may be lost. */
+  /**
+   * Publishes to all nodes, including this one. Delivery is not guaranteed.
+   */
   void publish(String topic, Buffer body);
 
   /** Listens to a topic; call before the store starts. */

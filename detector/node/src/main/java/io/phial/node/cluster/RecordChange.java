@@ -4,10 +4,9 @@ import io.phial.core.registry.ClientRecord;
 import java.util.Optional;
 
 /**
- * What is to happen to the stored record of a client.
- *
+ * A pending change to a client's stored record.
  * @param record the new record; empty when it is to be removed
- * @param isRetired it stays for the retention only
+ * @param isRetired whether the record expires after the retention period
  */
 record RecordChange(Optional<ClientRecord> record, boolean isRetired) {
   static final RecordChange REMOVE = new RecordChange(Optional.empty(), false);

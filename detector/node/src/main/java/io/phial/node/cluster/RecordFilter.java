@@ -13,8 +13,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Picks the records of some slots or homes where they are kept, so that only those cross the
- * network. Records that cannot be read are picked: the asker looks again, and counts them.
+ * Filters records by slot or home on the member that stores them, so that only matches cross the network. Unreadable records match, so that the requester can check and count them.
  */
 final class RecordFilter implements Predicate<String, byte[]>, SerializableFactory.Identified {
   private final transient ClusterSeal seal;

@@ -6,11 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of client records that wait to be written: per id only the latest. Bounded: beyond {@code
- * capacity} ids the oldest waiting one is dropped. Thread-safe; every call holds one short lock.
- *
- * <p>The batch handed out last counts as pending until {@link #done} or {@link #giveBack}, so that
- * readers on this node see what was written here.
+ * Queues the latest unwritten change per client id. Above {@code capacity} ids, the oldest change is dropped. Thread-safe; each call holds a lock briefly. <p>The batch in flight stays pending until {@link #done} or {@link #giveBack}, so this node reads its own writes.
  */
 final class RecordQueue {
   private final int capacity;
@@ -32,7 +28,9 @@ final class RecordQueue {
     return dropped;
   }
 
-  /** Takes the oldest changes; empty when nothing waits or a batch is already under way. */
+  /**
+   * Takes the oldest changes. Returns none while another batch is in flight.
+   */
   synchronized Map<String, RecordChange> take(int max) {
     if (!underWay.isEmpty() || waiting.isEmpty()) {
       return Map.of();
@@ -48,16 +46,16 @@ final class RecordQueue {
     return batch;
   }
 
-  /** The batch under way is written. */
+  /**
+   * Marks the batch in flight as written.
+   */
   synchronized void done() {
     underWay = Map.of();
   }
 
   /**
-   * The batch under way was not written: its changes wait again unless a newer one of the same id
-   * does.
-   *
-   * @return how many found no room and were dropped
+   * Requeues the failed batch, except for ids that have a newer change.
+   * @return the number of changes dropped because the queue was full
    */
   synchronized int giveBack() {
     int dropped = 0;
@@ -75,17 +73,21 @@ final class RecordQueue {
     return dropped;
   }
 
-  /** Forgets the change of an id that waits; one under way is not tried again if it fails. */
+  /**
+   * Cancels an id's queued change. A change in flight will not be retried.
+   */
   synchronized void forget(String id) {
     waiting.remove(id);
     if (underWay.containsKey(id)) {
-      // The writer reads the batch itself.
+      // Copy the batch, because the writer is reading it.
       underWay = new LinkedHashMap<>(underWay);
       underWay.remove(id);
     }
   }
 
-  /** Forgets everything; returns how many changes that were. */
+  /**
+   * Discards all changes and returns their number.
+   */
   synchronized int clear() {
     int size = size();
     waiting.clear();
@@ -99,14 +101,18 @@ final class RecordQueue {
     return change != null ? change : underWay.get(id);
   }
 
-  /** All pending changes, a copy. */
+  /**
+   * Returns a copy of all pending changes.
+   */
   synchronized Map<String, RecordChange> pending() {
     Map<String, RecordChange> all = new HashMap<>(underWay);
     all.putAll(waiting);
     return all;
   }
 
-  /** Changes that are not known to be written. */
+  /**
+   * Number of changes queued or in flight.
+   */
   synchronized int size() {
     return waiting.size() + underWay.size();
   }

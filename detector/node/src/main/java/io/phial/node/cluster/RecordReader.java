@@ -13,8 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Runs scans off the loops and lays this node's own unwritten changes over what they found. At most
- * two run and 16 wait; more are refused.
+ * Runs scans off the event loops and applies this node's unwritten changes to the result. Two scans can run and 16 can wait; more are rejected.
  */
 final class RecordReader {
   private final RecordQueue queue;
@@ -30,7 +29,9 @@ final class RecordReader {
     this.executor = threads.scan();
   }
 
-  /** Starts a pass; completes on a scan thread, or by the operation time-out. */
+  /**
+   * Starts a scan. Completes on a scan thread or times out.
+   */
   CompletionStage<List<ClientRecord>> read(RecordScan scan, RecordFilter filter) {
     CompletableFuture<List<ClientRecord>> result =
         new CompletableFuture<List<ClientRecord>>()
@@ -40,14 +41,13 @@ final class RecordReader {
       var unused = result.completeAsync(meters.recordScan.wrap(pass), executor);
     } catch (RejectedExecutionException e) {
       result.completeExceptionally(
-          new ClusterException(Reason.REFUSED, "read records: too many scans wait"));
+          new ClusterException(Reason.REFUSED, "read records: too many scans queued"));
     }
     return result;
   }
 
   /**
-   * What is unwritten is taken before and after the pass: a change that was written in between may
-   * have come too late for its partition.
+   * Applies the changes pending both before and after the scan, because the scan may miss a change written in between.
    */
   private List<ClientRecord> pass(
       RecordScan scan, RecordFilter filter, CompletableFuture<?> result) {

@@ -16,13 +16,12 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 
 /**
- * One pass over the client records, in parts side by side, filtered where they are kept. After the
- * loss of a member each part waits some hundred milliseconds for partitions that find a new owner:
- * one after the other that came to seconds. Blocks: runs on the scan threads only. Memory: the
- * records that match, and their bytes.
+ * Scans the client records in parallel parts, filtering on the members that store them. After a member is lost, each part waits a few hundred milliseconds for new partition owners; a sequential scan took seconds. Blocks, so it runs only on the scan threads. Holds the matching records and their bytes in memory.
  */
 final class RecordScan {
-  /** Queries of one pass; each takes an even share of the partitions (usually 271). */
+  /**
+   * Queries per scan. Each covers an equal share of the partitions (usually 271).
+   */
   static final int PARTS = 9;
 
   private final IMap<String, byte[]> clients;
@@ -44,8 +43,7 @@ final class RecordScan {
 
   /**
    * The matching records by id.
-   *
-   * @param abandoned asked before each part begins: nobody may wait for the pass any more
+   * @param abandoned checked before each part; true if the result is no longer needed
    */
   Map<String, ClientRecord> run(RecordFilter filter, BooleanSupplier abandoned) {
     List<String> keys = partitionKeys();
@@ -76,7 +74,9 @@ final class RecordScan {
     return found;
   }
 
-  /** A key of each partition, found by trying; the partitions of a cluster never change. */
+  /**
+   * Finds one key per partition by trial. A cluster's partitions never change.
+   */
   private synchronized List<String> partitionKeys() {
     if (partitionKeys.isEmpty()) {
       int count = partitions.getPartitions().size();

@@ -18,9 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes queued record changes, one batch at a time: while a batch is under way the next one
- * gathers, so load makes batches larger instead of more, and changes of one id never overtake each
- * other. A failed batch waits again and is retried with a growing pause.
+ * Writes queued record changes one batch at a time. Load therefore makes batches larger rather than more frequent, and changes to one id stay in order. A failed batch is retried with exponential backoff.
  */
 final class RecordWriter {
   private static final Logger LOG = LoggerFactory.getLogger(RecordWriter.class);
@@ -28,7 +26,9 @@ final class RecordWriter {
   private static final long PAUSE_MILLIS_MAX = 4_000;
   private static final int BATCH_MAX = 512;
 
-  /** A batch that Hazelcast never answers is given up after this many operation time-outs. */
+  /**
+   * An unanswered batch fails after this many operation timeouts.
+   */
   private static final int HUNG_TIMEOUTS = 4;
 
   private final RecordQueue queue;
@@ -57,7 +57,9 @@ final class RecordWriter {
     this.timer = threads.timer();
   }
 
-  /** Starts a batch unless one is under way, nothing waits or the store is away. */
+  /**
+   * Starts a batch unless one is in flight, the queue is empty or the store is unavailable.
+   */
   void kick() {
     if (clients.get() != null && queue.size() > 0 && busy.compareAndSet(false, true)) {
       worker.execute(this::write);
@@ -65,7 +67,7 @@ final class RecordWriter {
   }
 
   /**
-   * Writes what waits, for a limited time and while it makes sense. Blocks: the life thread only.
+   * Drains the queue within a time limit, while the condition holds. Blocks the lifecycle thread.
    */
   void flush(long millisMax, BooleanSupplier sensible) {
     long begun = System.nanoTime();
@@ -140,7 +142,7 @@ final class RecordWriter {
       queue.done();
       meters.recordsWritten.increment(count);
       if (pauseMillis > 0) {
-        LOG.info("client records are written again, {} wait", queue.size());
+        LOG.info("writing client records again, {} queued", queue.size());
       }
       pauseMillis = 0;
       busy.set(false);
@@ -151,7 +153,7 @@ final class RecordWriter {
     meters.recordsDropped.increment(queue.giveBack());
     if (pauseMillis == 0) {
       LOG.warn(
-          "client records cannot be written, {} wait: {}",
+          "cannot write client records, {} queued: {}",
           queue.size(),
           ClusterException.brief(failure));
     }

@@ -9,8 +9,7 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * Puts the same value in another seal where it is kept, on backups too: unless it was written since
- * it was read, and without keeping it for longer than it had left.
+ * Replaces a value and its backups with a re-encrypted copy, unless the value changed since it was read. Preserves the expiry time.
  */
 final class ResealEntryProcessor
     implements EntryProcessor<String, byte[], Boolean>, SerializableFactory.Identified {

@@ -4,9 +4,7 @@ import com.hazelcast.nio.serialization.DataSerializableFactory;
 import com.hazelcast.nio.serialization.IdentifiedDataSerializable;
 
 /**
- * Creates the few objects of ours that travel between Hazelcast members, by number, so that no
- * class name and no Java serialisation is involved. Numbers are for ever; a new one needs all
- * members to know it before it is sent.
+ * Creates the Phial objects that Hazelcast members exchange. Type ids avoid class names and Java serialisation. Never change an id, and send a new one only once all members know it.
  */
 final class SerializableFactory implements DataSerializableFactory {
   static final int FACTORY = 0x50484941;
@@ -31,7 +29,7 @@ final class SerializableFactory implements DataSerializableFactory {
   }
 
   @Override
-  @SuppressWarnings("NullAway") // Hazelcast takes null for "not mine"
+  @SuppressWarnings("NullAway") // Hazelcast treats null as an unknown type
   public IdentifiedDataSerializable create(int typeId) {
     return switch (typeId) {
       case VIEW_SWAP -> new ViewCompareAndSet();

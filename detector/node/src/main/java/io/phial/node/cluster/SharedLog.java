@@ -5,55 +5,46 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The cluster's log of events: a ring of fixed size that all nodes append to and read, and small
- * named marks beside it, which say how far somebody has come in it.
- *
- * <p>A position is the number of an entry since the log began. A log can begin anew (all nodes were
- * gone, or a split healed and the larger side's log stayed): a reader notices that the entry before
- * its position is another one than it read.
- *
- * <p>Thread-safe. No method blocks; futures behave as those of {@link ClusterStore}.
+ * The cluster's event log: a fixed-size ring that all nodes append to and read. Small named marks store the progress of readers. <p>Positions count entries from the start of the log. The log is reset when all nodes stop, or when a partition heals and the larger side's log wins. A reader detects a reset because the entry before its position has changed. <p>Thread-safe and non-blocking. Futures behave like those of {@link ClusterStore}.
  */
 public interface SharedLog {
   /** The longest entry in bytes. */
   int ENTRY_BYTES_MAX = 16 << 10;
 
-  /** Most entries in one append or page. */
+  /**
+   * Maximum entries per append or page.
+   */
   int PAGE_MAX = 512;
 
   /** The longest mark in bytes. */
   int MARK_BYTES_MAX = 1 << 10;
 
   /**
-   * Appends entries in order, all or none; beyond the size of the ring the oldest ones go.
-   *
-   * <p>After a failure by time-out the entries may still be appended, now or later: entries must
-   * carry a key by which a reader knows a second copy.
+   * Appends entries atomically and in order. A full ring overwrites its oldest entries. <p>An append that timed out may still succeed, so entries need a key by which readers detect duplicates.
    */
   Future<Void> appendEvents(List<byte[]> entries);
 
   /**
-   * True when the log lasts for as long as this node: it never begins anew, so that nobody has to
-   * keep what is appended for another time.
+   * Whether the log is never reset while this node runs, so that entries need not be kept for resending.
    */
   default boolean isLasting() {
     return false;
   }
 
   /**
-   * Reads on, without waiting for more.
-   *
-   * @param from the first position wanted; a lower one than the oldest held begins there
+   * Reads the available entries without waiting for new ones.
+   * @param from the first position; if it was overwritten, reading starts at the oldest entry
    * @param max 1 to {@value #PAGE_MAX}
    */
   Future<LogPage> readEvents(long from, int max);
 
-  /** The mark of this name. */
+  /**
+   * Reads a mark.
+   */
   Future<Optional<byte[]>> readMark(String name);
 
   /**
-   * Sets a mark. When a split heals the one with the higher version stays.
-   *
+   * Writes a mark. When a partition heals, the higher version wins.
    * @param name 1 to 128 characters
    * @param version grows with every write
    * @param mark at most {@value #MARK_BYTES_MAX} bytes
@@ -61,8 +52,7 @@ public interface SharedLog {
   Future<Void> writeMark(String name, long version, byte[] mark);
 
   /**
-   * Checks what is to be appended.
-   *
+   * Validates entries before an append.
    * @throws IllegalArgumentException when there are too many entries or one is too long
    */
   static void checkEntries(List<byte[]> entries) {

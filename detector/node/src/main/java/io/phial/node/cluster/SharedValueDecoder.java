@@ -7,7 +7,9 @@ import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.registry.MalformedRecordException;
 import io.phial.core.wire.MalformedFrameException;
 
-/** Shared values as bytes from other nodes; malformed ones are told as illegal arguments. */
+/**
+ * Decodes values from other nodes. Malformed input throws {@link IllegalArgumentException}.
+ */
 public final class SharedValueDecoder {
   private SharedValueDecoder() {}
 

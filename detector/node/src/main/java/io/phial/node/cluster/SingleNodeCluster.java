@@ -22,11 +22,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of one: the same contract in this process's memory, with no Hazelcast, no thread and no
- * port. What a lone node uses.
- *
- * <p>Bounded: beyond {@code recordsMax} records any other is dropped and counted. Scans hold the
- * lock for their pass and run where the caller is; at 100,000 records that is some 10 ms.
+ * The in-memory store and bus of a single node. Uses no Hazelcast, threads or ports. <p>Above {@code recordsMax} records, an arbitrary one is dropped and counted. Scans hold the lock and run on the caller's thread; 100,000 records take about 10 ms.
  */
 public final class SingleNodeCluster implements ClusterStore, NodeBus {
   private final String nodeId;
@@ -40,8 +36,7 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
   private volatile boolean running;
 
   /**
-   * Creates it.
-   *
+   * Creates the store.
    * @param nodeId this node's id
    * @param vertx the node's Vert.x; handlers, listeners and hints run on a context of it
    * @param recordsMax records kept
@@ -140,7 +135,9 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
     meters.recordsWritten.increment(ids.size());
   }
 
-  /** Nothing waits here, and there is no other node. */
+  /**
+   * Does nothing, because writes are never queued.
+   */
   @Override
   public void withdrawRecord(String id) {}
 
@@ -237,7 +234,9 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
   @Override
   public void memberDead(String deadId, long incarnation) {}
 
-  /** A lone node has nobody to rejoin; what it knows stays. */
+  /**
+   * Keeps all state, because there is no cluster to rejoin.
+   */
   @Override
   public Future<Void> rejoin() {
     return running ? done(null) : Future.failedFuture(ClusterException.away("rejoin"));

@@ -8,11 +8,7 @@ import io.vertx.spi.cluster.hazelcast.HazelcastClusterManager;
 import java.util.concurrent.Executor;
 
 /**
- * vertx-hazelcast's cluster manager with its event handling moved off Hazelcast's threads.
- *
- * <p>As it comes, it scans and rewrites shared maps inside Hazelcast's own membership and merge
- * events, where a partition that is just moving can never answer: a merge then hangs for ever
- * (vertx-hazelcast issue 215). Here every event is handled in order on one thread of ours.
+ * The vertx-hazelcast cluster manager, with event handling moved off Hazelcast's threads. <p>The original scans and rewrites shared maps inside Hazelcast's membership and merge callbacks. A migrating partition cannot respond there, so a merge hangs forever (vertx-hazelcast issue 215). This class handles the events in order on a dedicated thread.
  */
 final class SingleThreadClusterManager extends HazelcastClusterManager {
   private final Executor serial;
@@ -23,7 +19,9 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
     this.serial = serial;
   }
 
-  /** From now on leaving is a formality: Hazelcast is gone and every call to it would fail. */
+  /**
+   * Turns leaving into a no-op, because Hazelcast has stopped and every call would fail.
+   */
   void abandon() {
     abandoned = true;
   }
@@ -37,8 +35,8 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
     }
   }
 
-  // Not synchronized like the overridden methods: taking the monitor here would wait for a handler
-  // that is under way on the serial thread.
+  // Unlike the overridden methods, these are not synchronized. They would block on a handler
+  // running on the serial thread.
   @Override
   @SuppressWarnings("UnsynchronizedOverridesSynchronized")
   public void memberAdded(MembershipEvent event) {

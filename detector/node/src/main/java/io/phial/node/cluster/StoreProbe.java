@@ -10,10 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks for the epoch of the view at every turn, which tells whether the store answers and whether
- * the view has to be read, for a few bytes. Now and then it asks whether the others can still find
- * this node on the bus: vertx-hazelcast loses registrations at times (its issue 196) and then
- * nothing ever restores them. One probe at a time; turns come from one thread.
+ * Polls the view's epoch, a cheap way to learn whether the store responds and the view changed. It also periodically checks this node's bus registration, which vertx-hazelcast can lose and never restores (its issue 196). One probe runs at a time. Call from one thread.
  */
 final class StoreProbe {
   private static final Logger LOG = LoggerFactory.getLogger(StoreProbe.class);
@@ -30,10 +27,9 @@ final class StoreProbe {
   private int probes;
 
   /**
-   * Creates it.
-   *
-   * @param scan may block
-   * @param lost the registration is gone for good
+   * Creates the probe.
+   * @param scan executor for blocking checks
+   * @param lost called when the registration is permanently lost
    */
   StoreProbe(
       HazelcastInvoker operations,
@@ -61,7 +57,7 @@ final class StoreProbe {
             answer -> answer)
         .onComplete(
             done -> {
-              // Members of earlier builds do not know the question: then the view itself is read.
+              // Older members do not support this query. The caller then reads the whole view.
               epoch = done.succeeded() ? done.result() : ClusterStore.EPOCH_UNKNOWN;
               probing.set(false);
             });
@@ -76,7 +72,7 @@ final class StoreProbe {
     try {
       scan.execute(() -> checkNow(life));
     } catch (RejectedExecutionException e) {
-      LOG.debug("the registration is checked later", e);
+      LOG.debug("postponed the bus registration check", e);
     }
   }
 
@@ -85,7 +81,7 @@ final class StoreProbe {
     try {
       registered = life != joined.get() || life.isRegistered();
     } catch (RuntimeException e) {
-      LOG.debug("the registration could not be checked", e);
+      LOG.debug("cannot check the bus registration", e);
       return;
     }
     if (registered) {

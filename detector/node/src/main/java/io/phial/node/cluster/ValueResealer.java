@@ -15,19 +15,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Seals the values that this member keeps with the first key, while there are several keys: so the
- * others can go without loss. One pass a second, in batches, and fewer when nothing was left to do
- * for some passes, which a gauge tells.
+ * Re-encrypts this member's values with the first key during a rotation, so that the other keys can be removed safely. Runs one batched pass per second, and slows down after several clean passes. A gauge shows the remaining values.
  */
 final class ValueResealer {
   private static final Logger LOG = LoggerFactory.getLogger(ValueResealer.class);
   private static final int PASS_MILLIS = 1_000;
   private static final int BATCH_MAX = 512;
 
-  /** What was sealed before a change may still be on its way here. */
+  /**
+   * Values encrypted before the key change may still be in flight.
+   */
   private static final int CLEAN_PASSES = 5;
 
-  /** Keys may stay two for good: then one turn in this many looks whether all is still well. */
+  /**
+   * A second key may stay indefinitely. Once all is clean, check only every this many turns.
+   */
   private static final int TURNS_PER_PASS_MAX = 10;
 
   private final ClusterSeal seal;
@@ -65,7 +67,9 @@ final class ValueResealer {
             .scheduleWithFixedDelay(this::turn, PASS_MILLIS, PASS_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Not 0 before it is sure. */
+  /**
+   * Returns the number of values left. Reports 0 only after enough clean passes.
+   */
   private int left() {
     KeyRing now = seal.changing();
     return now == null || isClean(now) ? 0 : Math.max(1, found);
@@ -107,13 +111,15 @@ final class ValueResealer {
       clean = found == 0 ? clean + 1 : 0;
     } catch (RuntimeException e) {
       clean = 0;
-      LOG.debug("values are sealed anew with the next pass", e);
+      LOG.debug("re-encryption failed; retrying in the next pass", e);
     } finally {
       busy.set(false);
     }
   }
 
-  /** Returns how many there were. */
+  /**
+   * Re-encrypts a map's local values that use another key, and returns their number.
+   */
   private int renew(IMap<String, byte[]> map) {
     List<String> keys = List.copyOf(map.localKeySet(entry -> !seal.isCurrent(entry.getValue())));
     int renewed = 0;

@@ -4,9 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The form of every value in the shared maps: a version in 8 bytes, big-endian, then the value's
- * own bytes. The version decides swaps and merges without knowing the value: the epoch of a view,
- * the time a client was last seen of a record.
+ * The format of values in the shared maps: an 8-byte big-endian version, then the value. Swaps and merges compare only the version. It is the epoch for a view, and the last-seen time for a client record.
  */
 final class VersionedBytes {
   private VersionedBytes() {}
@@ -15,7 +13,9 @@ final class VersionedBytes {
     return ByteBuffer.allocate(Long.BYTES + value.length).putLong(version).put(value).array();
   }
 
-  /** The version; {@link Long#MIN_VALUE} of bytes that are too short to hold one. */
+  /**
+   * Returns the version, or {@link Long#MIN_VALUE} if the input is too short.
+   */
   static long version(byte[] packed) {
     return packed.length < Long.BYTES ? Long.MIN_VALUE : ByteBuffer.wrap(packed).getLong();
   }

@@ -9,9 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Tells listeners that the view may have changed; hints that come close together are one. Part of
- * Hazelcast's configuration, because a listener added after the start can miss events. Does no work
- * on Hazelcast's threads.
+ * Notifies listeners that the view may have changed, coalescing bursts. It is registered in Hazelcast's configuration, because a listener added after the start can miss events. Does no work on Hazelcast's threads.
  */
 final class ViewChangeNotifier
     implements EntryAddedListener<String, byte[]>,
@@ -29,7 +27,9 @@ final class ViewChangeNotifier
     hints.add(hint);
   }
 
-  /** Calls all soon, on the node's context. Any thread. */
+  /**
+   * Schedules all listeners on the node's context. Thread-safe.
+   */
   void hint() {
     if (underWay.compareAndSet(false, true)) {
       handlers.run(

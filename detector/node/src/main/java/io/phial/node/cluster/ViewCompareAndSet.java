@@ -8,8 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compare-and-set of the view on its epoch, run where the view is kept. On backups it only moves
- * the epoch forward, so a backup that lags catches up instead of refusing.
+ * Compares the epoch and sets the view on the member that stores it. Backups accept any higher epoch, so a lagging backup catches up.
  */
 final class ViewCompareAndSet
     implements EntryProcessor<String, byte[], Boolean>, SerializableFactory.Identified {

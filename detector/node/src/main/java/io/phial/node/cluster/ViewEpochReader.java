@@ -7,7 +7,9 @@ import com.hazelcast.nio.ObjectDataOutput;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The epoch of the stored view, 0 without one, read where the view is kept: 8 bytes travel. */
+/**
+ * Reads the view's epoch (0 if none) on the member that stores it, transferring only 8 bytes.
+ */
 final class ViewEpochReader
     implements EntryProcessor<String, byte[], Long>, ReadOnly, SerializableFactory.Identified {
   @Override

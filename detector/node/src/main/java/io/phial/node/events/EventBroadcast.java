@@ -11,16 +11,16 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.function.BiConsumer;
 
 /**
- * Tells the other nodes at once what this one decides, in batches, and hears what they decide.
- * Bounded: when the bus is slower than the verdicts, the newest are dropped and counted; the others
- * then read them in the log. Thread-safe.
+ * Broadcasts this node's verdicts in batches and receives those of other nodes. If the bus falls behind, the newest events are dropped and counted, and other nodes read them from the log. Thread-safe.
  */
 final class EventBroadcast {
   private static final String TOPIC = "verdicts";
   private static final int WAITING_MAX = 16_384;
   private static final int BATCH_MAX = 256;
 
-  /** The rest waits for the next turn: others need the loop too. */
+  /**
+   * Limits each turn, because the event loop is shared.
+   */
   private static final int BATCHES_PER_TURN = 8;
 
   private final String selfId;
@@ -36,19 +36,25 @@ final class EventBroadcast {
     this.malformed = Counter.builder("phial.events.malformed").register(meters);
   }
 
-  /** Takes an event for the next batch. */
+  /**
+   * Queues an event for the next batch.
+   */
   void offer(VerdictEvent event) {
     if (!waiting.offer(event)) {
       dropped.increment();
     }
   }
 
-  /** What has gathered is not for this node to say any more. */
+  /**
+   * Discards queued events that this node is no longer responsible for.
+   */
   void clear() {
     waiting.clear();
   }
 
-  /** Tells the others what has gathered; true when some is left for another turn. */
+  /**
+   * Sends queued events and returns whether any remain.
+   */
   boolean flush() {
     for (int i = 0; i < BATCHES_PER_TURN && !waiting.isEmpty(); i++) {
       StringBuilder batch = new StringBuilder(selfId);
@@ -65,9 +71,8 @@ final class EventBroadcast {
   }
 
   /**
-   * Begins to listen; call before the store starts.
-   *
-   * @param listener takes what another node decided, with its name
+   * Starts listening. Call before the store starts.
+   * @param listener receives another node's id and its events
    */
   void listen(BiConsumer<String, List<VerdictEvent>> listener) {
     bus.listen(

@@ -17,26 +17,20 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's copy of the newest part of the cluster's event log, each event once. What the log
- * held at the node's start comes first, in the log's order; from then on events stand in the order
- * in which this node heard of them, mostly before the log has them. Any number of readers read it
- * at their own pace.
- *
- * <p>Bounded by its capacity; a reader further behind is told how many events it missed. What the
- * log itself lost stands as a gap among the events. Thread-safe; nothing blocks for longer than it
- * takes to copy a page. Before the log was read once there is nothing to read.
+ * This node's deduplicated copy of the newest part of the event log. Events logged before the node started come first, in log order. Later events follow in arrival order, usually before they reach the log. Any number of readers can read at their own pace. <p>A reader that falls behind by more than the capacity learns how many events it missed. Events that the log lost appear as gaps. The journal is empty until the log has been read once. Thread-safe; no call blocks for longer than it takes to copy a page.
  */
 /*
- * Ids. {@code 17-5d0c81f2-3k9x2a7b-1z141z9} says: whoever saw this event has seen all entries of
- * the log up to place 17 (from 1), whose key has this check, and read it in the journal 3k9x2a7b at
- * that position. This journal goes on exactly there. Any other one finds entry 17 and begins with
- * the first event that stands beyond it, or that the log does not have yet: so a reader that changes
- * nodes misses nothing and may get some events twice. The check tells whether it is still the same
- * log, for one can begin anew. The place is that of the last reading but one: all nodes have read so
- * far by now.
+ * The id 17-5d0c81f2-3k9x2a7b-1z141z9 holds a log place (from 1), the checksum of that entry's key,
+ * a journal id and a position in that journal. Its reader has seen the log up to entry 17. The same
+ * journal resumes at the exact position. Another journal resumes at the first event that follows
+ * entry 17 or is not logged yet, so a reader that switches nodes may get duplicates but misses
+ * nothing. The checksum detects a log reset. The place comes from the second-to-last read, which
+ * all nodes have reached by now.
  */
 public final class EventJournal {
-  /** The position of the first event that was told after the log had been read. */
+  /**
+   * The position of the first event after the initial read of the log.
+   */
   public static final long FIRST = 1L << 32;
 
   private static final Pattern ID =
@@ -47,20 +41,26 @@ public final class EventJournal {
   /** The place of an event that the log does not have yet. */
   private static final long AWAITED = Long.MAX_VALUE;
 
-  /** An event that the log does not have after so long will never be there. */
+  /**
+   * An event that has not reached the log after this long is considered lost.
+   */
   private static final long AWAITED_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
   private final @Nullable Kept[] ring;
   private final String life = Long.toString(ThreadLocalRandom.current().nextLong() >>> 16, RADIX);
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-  /** Told before the log was read; they follow what it holds. */
+  /**
+   * Events received before the initial read of the log. They follow its entries.
+   */
   private final ArrayDeque<VerdictEvent> early = new ArrayDeque<>();
 
   /** Events that the log does not have yet, the oldest first. */
   private final Map<EventOrigin, Kept> awaited = new LinkedHashMap<>();
 
-  /** The last word about each node. */
+  /**
+   * The latest verdict about each node.
+   */
   private final Map<String, String> nodes =
       new LinkedHashMap<>(16, 0.75f, true) {
         @Override
@@ -72,10 +72,14 @@ public final class EventJournal {
   /** When the newest event in the ring was decided, for each client. */
   private final Map<String, Long> newestEpochMillis = new HashMap<>();
 
-  /** Items ever kept; the newest one is at this minus 1. */
+  /**
+   * Total items added. The newest has this index minus 1.
+   */
   private long count;
 
-  /** Events ever told, those in gaps included. */
+  /**
+   * Total events added, including those in gaps.
+   */
   private long position;
 
   private volatile boolean loaded;
@@ -86,7 +90,9 @@ public final class EventJournal {
   private long awaitedSinceNanos;
   private long awaitedBelow;
 
-  /** An entry of the log: its place, from 1, and a check over its key. */
+  /**
+   * A log entry's place, from 1, and the checksum of its key.
+   */
   private record Mark(long place, int check) {
     static final Mark NONE = new Mark(0, 0);
 
@@ -97,7 +103,9 @@ public final class EventJournal {
   }
 
   private static final class Kept {
-    /** Up to where a reader of this item has the log. */
+    /**
+     * A reader of this item has seen the log up to this entry.
+     */
     final Mark seen;
 
     final long missed;
@@ -115,7 +123,9 @@ public final class EventJournal {
     }
   }
 
-  /** A listener that can be taken away. */
+  /**
+   * A handle that removes its listener when closed.
+   */
   @FunctionalInterface
   public interface Subscription extends AutoCloseable {
     @Override
@@ -123,32 +133,31 @@ public final class EventJournal {
   }
 
   /**
-   * Where to begin.
-   *
+   * Where a reader resumes.
    * @param position the first position to read
-   * @param missed events between what was seen and there; {@link #UNKNOWN} when nobody can tell
+   * @param missed events lost before that position, or {@link #UNKNOWN}
    */
   public record Start(long position, long missed) {
-    /** The id is not known any more, or not from here. */
+    /**
+     * The id has expired or belongs to another log.
+     */
     public static final long UNKNOWN = -1;
   }
 
   /**
-   * One thing to tell.
-   *
+   * An event or a gap.
    * @param id the reader may resume after it; empty for a gap
    * @param event null for a gap
    * @param missed events lost in a gap; 0 for an event
-   * @param late true when newer events of its judge or about its client were told before
+   * @param late true if a newer event from the same node or about the same client came first
    */
   public record Item(String id, @Nullable VerdictEvent event, long missed, boolean late) {}
 
   /**
-   * What was read.
-   *
-   * @param missed events that were gone before they could be read
+   * The result of a read.
+   * @param missed events overwritten before they were read
    * @param items empty when there is nothing new
-   * @param next where to read on
+   * @param next the position of the next read
    */
   public record Page(long missed, List<Item> items, long next) {}
 
@@ -164,7 +173,9 @@ public final class EventJournal {
     this.ring = new Kept[capacity];
   }
 
-  /** Takes an event that was decided just now and will be in the log, if all goes well. */
+  /**
+   * Adds a new event that has not reached the log yet.
+   */
   public void tell(VerdictEvent event) {
     synchronized (this) {
       if (loaded) {
@@ -194,7 +205,9 @@ public final class EventJournal {
     }
   }
 
-  /** Every node sees for itself what happens to the others, and one of them writes it down. */
+  /**
+   * Detects duplicate node verdicts: every node observes a change, and one also logs it.
+   */
   private boolean repeats(VerdictEvent event) {
     return event.kind() == VerdictEvent.Kind.NODE
         && event.to().equals(nodes.put(event.id(), event.to()));
@@ -205,11 +218,10 @@ public final class EventJournal {
   }
 
   /**
-   * Takes an entry of the log that was not told yet.
-   *
+   * Adds a log entry that the journal does not have yet.
    * @param logPosition its position in the log, from 0
-   * @param late true when newer ones of its judge were told
-   * @return false when it says of a node what was said last, or what may be outdated here
+   * @param late true if newer events from the same node came first
+   * @return false for a node verdict that is a duplicate or may be stale
    */
   public boolean append(long logPosition, VerdictEvent event, boolean late) {
     synchronized (this) {
@@ -223,7 +235,9 @@ public final class EventJournal {
     return true;
   }
 
-  /** True when this node has told a change of the same node that the log has not reached yet. */
+  /**
+   * Whether the journal has a change of the same node that the log does not have yet.
+   */
   private boolean isBehindSight(VerdictEvent event) {
     return event.kind() == VerdictEvent.Kind.NODE
         && awaited.values().stream()
@@ -232,16 +246,17 @@ public final class EventJournal {
                 told -> told != null && originOf(told).isSight() && told.id().equals(event.id()));
   }
 
-  /** The client may have moved to another judge, whose numbers say nothing about this event. */
+  /**
+   * Compares times, because the client may have moved to a node with other sequence numbers.
+   */
   private boolean isOvertaken(VerdictEvent event) {
     return event.kind() == VerdictEvent.Kind.CLIENT
         && event.atEpochMillis() < newestEpochMillis.getOrDefault(event.id(), Long.MIN_VALUE);
   }
 
   /**
-   * Takes an entry of the log that may have been told already.
-   *
-   * @return false when it was not, or was found in the log before
+   * Records the log position of an event that is already in the journal.
+   * @return false if the event is not here or already has a position
    */
   public synchronized boolean place(long logPosition, VerdictEvent event) {
     Kept told = awaited.remove(originOf(event));
@@ -257,7 +272,9 @@ public final class EventJournal {
     return true;
   }
 
-  /** The same change of a node as this one saw it; from now on it has the key of the log. */
+  /**
+   * Finds this node's own observation of the same change, which then adopts the log's key.
+   */
   private @Nullable Kept sightOf(VerdictEvent event) {
     for (Map.Entry<EventOrigin, Kept> entry : awaited.entrySet()) {
       VerdictEvent told = entry.getValue().event;
@@ -284,12 +301,16 @@ public final class EventJournal {
     listeners.forEach(Runnable::run);
   }
 
-  /** Events that were told and not yet found in the log. */
+  /**
+   * Returns the number of journal events not yet found in the log.
+   */
   public synchronized int awaited() {
     return awaited.size();
   }
 
-  /** The log was read to its end. After the first time there is something to read here. */
+  /**
+   * Records that the log was read to its end. The first call makes the journal readable.
+   */
   public void caughtUp(long nowNanos) {
     boolean begins = !loaded;
     synchronized (this) {
@@ -315,8 +336,8 @@ public final class EventJournal {
     early.clear();
   }
 
-  // Its judge may have died first, or was held dead. Else a reader that changes nodes would get all
-  // that was told since once more. While the log is away nobody is given up.
+  // An event never reaches the log if its node died or was declared dead. Stop waiting for it,
+  // except in a log outage, or readers that switch nodes would get all later events again.
   private void giveUpAwaited(long nowNanos) {
     boolean wasAway = nowNanos - readNanos > AWAITED_NANOS_MAX;
     readNanos = nowNanos;
@@ -336,7 +357,9 @@ public final class EventJournal {
     awaitedBelow = position;
   }
 
-  /** The log began anew: no event has its place any more. */
+  /**
+   * Handles a reset of the log, which invalidates all log positions.
+   */
   public synchronized void logBeganAnew() {
     awaited.clear();
     for (long at = oldest(); at < count; at++) {
@@ -352,8 +375,7 @@ public final class EventJournal {
   }
 
   /**
-   * False while the log is still being read for the first time: nobody can tell yet what is new,
-   * nor find an id. Subscribers are called back when that ends.
+   * Whether the initial read of the log has finished. Until then, ids cannot be resolved and new events cannot be told from old ones. Subscribers are notified when it finishes.
    */
   public boolean isLoaded() {
     return loaded;
@@ -373,19 +395,22 @@ public final class EventJournal {
     position += weight;
   }
 
-  /** Where a reader begins that wants only what is new. */
+  /**
+   * Returns the start position for a reader that wants only new events.
+   */
   public synchronized long end() {
     return loaded ? position : FIRST;
   }
 
-  /** True when a text has the form of an id, or is "0" for all that is held. */
+  /**
+   * Whether the text is a well-formed id, or "0" for all retained events.
+   */
   public boolean isId(String text) {
     return text.equals("0") || ID.matcher(text).matches();
   }
 
   /**
-   * Where a reader goes on that has seen this id.
-   *
+   * Returns where a reader resumes after this id.
    * @param lastId what the reader saw last, here or at another node
    */
   public Start after(String lastId) {
@@ -396,14 +421,16 @@ public final class EventJournal {
     if (life.equals(id.group(3))) {
       long told = Long.parseLong(id.group(4), RADIX);
       if (told < end()) {
-        // Reading tells how much of it is gone.
+        // The read reports any missed events.
         return new Start(told + 1, 0);
       }
     }
     return beyond(new Mark(Long.parseLong(id.group(1)), HexFormat.fromHexDigits(id.group(2))));
   }
 
-  /** The first item that a reader may not have seen who has seen the log up to this entry. */
+  /**
+   * Finds the first item that may be new to a reader that has seen the log up to this entry.
+   */
   private synchronized Start beyond(Mark seen) {
     long start = position;
     long lowest = AWAITED;
@@ -428,10 +455,9 @@ public final class EventJournal {
   }
 
   /**
-   * Some items in order.
-   *
+   * Reads items in order.
    * @param from a position
-   * @param max items at most
+   * @param max the maximum number of items
    */
   public synchronized Page read(long from, int max) {
     if (!loaded) {

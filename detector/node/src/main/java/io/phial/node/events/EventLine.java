@@ -7,16 +7,16 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.util.Locale;
 
 /**
- * The JSON line of an event, the same in {@code --print-events} and in the event stream: the keys
- * at, kind, id, from, to, reason, phi in this order, phi rounded to three decimals; then
- * incarnation, judge, life, number, epoch and partial.
+ * The JSON line format of {@code --print-events} and the event stream. The keys are, in order: at, kind, id, from, to, reason, phi (three decimals), incarnation, judge, life, number, epoch and partial.
  */
 public final class EventLine {
   private static final JsonMapper MAPPER = new JsonMapper();
 
   private EventLine() {}
 
-  /** One line without its line end; everything that could break a line is escaped. */
+  /**
+   * Encodes an event as one line without a terminator. Line breaks are escaped.
+   */
   public static String encode(VerdictEvent event) {
     StringBuilder line = new StringBuilder(160 + event.reason().length());
     line.append("{\"at\":").append(event.atEpochMillis());
@@ -39,9 +39,8 @@ public final class EventLine {
   }
 
   /**
-   * Reads a line back; an incarnation that the line does not hold is 0.
-   *
-   * @throws IllegalArgumentException when the text is no event line
+   * Decodes a line. A missing incarnation defaults to 0.
+   * @throws IllegalArgumentException if the line is malformed
    */
   public static VerdictEvent decode(String line) {
     try {
@@ -73,7 +72,7 @@ public final class EventLine {
   private static String text(JsonNode node, String key) {
     JsonNode value = node.required(key);
     if (!value.isTextual()) {
-      throw new IllegalArgumentException(key + " must be a text, was " + value);
+      throw new IllegalArgumentException(key + " must be a string, was " + value);
     }
     return value.textValue();
   }

@@ -26,14 +26,7 @@ import java.util.random.RandomGenerator;
 import java.util.zip.CRC32;
 
 /**
- * The cluster's log of events at this node: what is decided here goes into the journal, to the
- * other nodes and into the log; what they decide comes into the journal; and the receivers of
- * webhooks are told while it is this node's turn. All of it on one loop of its own, so that a slow
- * log or receiver holds up nobody.
- *
- * <p>The first event after a quiet time leaves at once, those that follow within {@value
- * #GATHER_MILLIS} ms leave together. The log is read soon after there was something new, and now
- * and then in case that a message got lost.
+ * Runs the event log on this node. Local verdicts go to the journal, the other nodes and the shared log. Remote verdicts go to the journal. The coordinator also delivers webhooks. All of this runs on a dedicated event loop, so a slow log or receiver delays nothing else. <p>The first event after a quiet period is sent immediately, and those within the next {@value #GATHER_MILLIS} ms are batched. The log is read shortly after new events, and periodically in case a message was lost.
  */
 public final class EventLogService {
   private static final long GATHER_MILLIS = 20;
@@ -60,7 +53,9 @@ public final class EventLogService {
   private boolean isReadDue;
   private int storeMembers;
 
-  /** Creates it; starts nothing. */
+  /**
+   * Creates the service without starting it.
+   */
   public EventLogService(
       Vertx vertx,
       NodeConfig config,
@@ -91,8 +86,7 @@ public final class EventLogService {
 
   /**
    * Starts to read and write the log and to call webhooks.
-   *
-   * @param status asked about verdicts that a partition may have left behind
+   * @param status used to check verdicts that may be stale after a partition
    */
   public void start(StatusFeed status) {
     int clientsMax = config.clients().max();
@@ -110,8 +104,7 @@ public final class EventLogService {
 
   /**
    * Listens to the verdicts of other nodes. Call it before the store starts.
-   *
-   * @param listener takes the id of the judge and its verdict about a client
+   * @param listener receives the deciding node's id and its verdict about a client
    */
   public void listen(BiConsumer<String, VerdictEvent> listener) {
     broadcast.listen(
@@ -153,9 +146,8 @@ public final class EventLogService {
   }
 
   /**
-   * A verdict was decided here. Any thread.
-   *
-   * @param partial others may know better, whoever is in reach
+   * Publishes a local verdict. Thread-safe.
+   * @param partial whether other nodes may know better, regardless of which are reachable
    */
   public void offer(VerdictEvent event, boolean partial) {
     outbox.offer(event, slotOwners.epoch(), isPartial(partial));
@@ -184,7 +176,9 @@ public final class EventLogService {
     }
   }
 
-  /** A verdict about a node changed as this node sees it. Any thread. */
+  /**
+   * Handles a locally observed change of a node's verdict. Thread-safe.
+   */
   public void onNodeVerdict(VerdictEvent event) {
     if (nodes.isMine(event.id(), gossip.sharing().members())) {
       offer(event, false);
@@ -201,13 +195,17 @@ public final class EventLogService {
             new EventOrigin(slotOwners.selfId(), outbox.life(), number, epoch, isPartial(false))));
   }
 
-  /** This node was held dead. */
+  /**
+   * Discards pending events, because this node was declared dead.
+   */
   public void onOwnDeath() {
     outbox.fence();
     broadcast.clear();
   }
 
-  /** The log has something new, or may have. */
+  /**
+   * Schedules a read, because the log may have new entries.
+   */
   private void readSoon() {
     if (!isReadDue) {
       isReadDue = true;
@@ -228,7 +226,7 @@ public final class EventLogService {
     boolean isUsable = store.isUsable();
     int members = isUsable ? store.members() : 0;
     if (members != storeMembers) {
-      // It may be another log by now.
+      // The membership change may have reset the log.
       readSoon();
     }
     storeMembers = members;
@@ -247,9 +245,7 @@ public final class EventLogService {
   }
 
   /**
-   * True for the one node that tells the receivers: the lowest id alive in the majority. A side
-   * without one that goes on alone has such a node too, for the other side may be dead; what it
-   * tells is partial.
+   * Whether this node delivers webhooks. That is the live node with the lowest id in the majority. A minority that runs on its own also has one, because the other side may be dead. Its events are partial.
    */
   static boolean speaks(SlotOwners slotOwners, GossipLoop.Snapshot now) {
     return (now.majority() || slotOwners.isOwnSide())
@@ -289,7 +285,9 @@ public final class EventLogService {
     }
   }
 
-  /** How far a receiver was told, in the shared store. */
+  /**
+   * Keeps a webhook's delivery position in the shared store.
+   */
   private record StoreMarks(ClusterStore store, String url) implements Webhook.Marks {
     private String name() {
       CRC32 check = new CRC32();

@@ -15,20 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Numbers this node's events, tells them to its own readers and the other nodes, and brings them
- * into the cluster's log: in order, each once for the reader, however long the store is away.
- * Thread-safe; {@link #flush} is called once a second at least, from one loop.
- *
- * <p>One batch is under way at a time, and one that failed is sent again as it was before any
- * other: so a reader knows a second copy by its number. Bounded: beyond the bound the oldest
- * waiting event is dropped and counted, and readers that did not hear of it are told of a gap.
+ * Numbers this node's events, passes them to local readers and other nodes, and appends them to the shared log in order. Retries for as long as the store is unavailable. Thread-safe; one loop must call {@link #flush} at least once a second. <p>One batch is in flight at a time, and failed events are resent first with the same numbers, so readers can detect duplicates. A full queue drops and counts its oldest event. Readers that also missed the broadcast see a gap.
  */
 /*
- * Fencing. A node that was stopped for a while may hold events that others have overtaken. After a
- * late flush nothing leaves for two seconds, and not before this node is fit to judge: by then it
- * has heard whether it was held dead, and what waits is dropped. So is what was under way: whether
- * it was written is not known. The numbers begin anew, for readers would take the dropped ones for a
- * gap. What others were held for in between, the log is told when it is compared with gossip.
+ * Fencing: a node that was paused may hold stale events. After a late flush, nothing is sent for
+ * two seconds and until the node may judge again. By then it knows whether it was declared dead. If
+ * so, it drops the queue and the batch in flight, whose outcome is unknown. Numbering restarts so
+ * that readers see no gap. NodeVerdictReconciler later corrects the log's node verdicts.
  */
 final class EventOutbox {
   private static final Logger LOG = LoggerFactory.getLogger(EventOutbox.class);
@@ -61,15 +54,23 @@ final class EventOutbox {
   private boolean stalled;
   private @Nullable Set<Long> held;
 
-  /** The node around the outbox. No method may block. */
+  /**
+   * Callbacks to the node. No method may block.
+   */
   interface Host {
-    /** Takes each event as it is decided, in order. */
+    /**
+     * Receives each event as it is decided, in order.
+     */
     void onDecided(VerdictEvent event);
 
-    /** Some events have reached the log. */
+    /**
+     * Called when events have reached the log.
+     */
     void onAppended();
 
-    /** Whether it makes sense to append now. */
+    /**
+     * Whether the log is ready for appends.
+     */
     boolean isLogUsable();
 
     /** Whether this node may judge others now. */
@@ -90,12 +91,16 @@ final class EventOutbox {
     Gauge.builder("phial.events.waiting", this, EventOutbox::size).register(meters);
   }
 
-  /** Events not known to be in the log. */
+  /**
+   * Number of events queued or in flight.
+   */
   synchronized int size() {
     return waiting.size() + underWay.size();
   }
 
-  /** Which life of this node its events are numbered under: a start, or a return from the dead. */
+  /**
+   * Identifies this node's run. Changes at a start and after the node was declared dead.
+   */
   synchronized long life() {
     return life;
   }
@@ -105,7 +110,9 @@ final class EventOutbox {
     return origin.judge().equals(selfId) && origin.life() >= firstLife;
   }
 
-  /** Takes an event, decided now under this epoch. */
+  /**
+   * Numbers and queues an event decided under this epoch.
+   */
   synchronized void offer(VerdictEvent event, long epoch, boolean partial) {
     number++;
     VerdictEvent numbered = event.withOrigin(new EventOrigin(selfId, life, number, epoch, partial));
@@ -117,22 +124,21 @@ final class EventOutbox {
     host.onDecided(numbered);
   }
 
-  /** This node was held dead: what it meant to say is for others to say. */
+  /**
+   * Discards pending events. This node was declared dead, and others now report on its clients.
+   */
   synchronized void fence() {
     fenced.increment(waiting.size());
     waiting.clear();
     underWayFenced = !underWay.isEmpty();
-    // What a smaller side of a split wrote into its own log is overtaken too.
+    // Events logged on the smaller side of a partition are stale too.
     sent.clear();
     life++;
     number = 0;
   }
 
   /**
-   * The log began anew (all its copies were lost, or a split healed) and holds only these numbers
-   * of this node's: the others are appended again, as far as they are still known here; readers
-   * that have them pass over the copies. Only events about clients: what nodes were held for in
-   * between helps nobody.
+   * Resends events after a log reset (all copies were lost, or a partition healed). The log holds only the given numbers, so the other retained events are appended again. Readers skip duplicates. Only client events are resent, because past node verdicts are of no use.
    */
   synchronized void resend(Set<Long> numbers) {
     held = numbers;
@@ -160,10 +166,8 @@ final class EventOutbox {
   }
 
   /**
-   * Appends the next batch if it is time.
-   *
-   * @return false for a while after this node stood still: others must not hear either what it
-   *     decided meanwhile
+   * Appends the next batch if it is due.
+   * @return false for a while after this node stalled; its events must not be broadcast either
    */
   boolean flush(long nowNanos) {
     if (isHeldBack(nowNanos)) {
@@ -223,14 +227,14 @@ final class EventOutbox {
     }
     if (failure == null) {
       if (pauseNanos > 0) {
-        LOG.info("events are appended again, {} wait", waiting.size());
+        LOG.info("appending events again, {} queued", waiting.size());
       }
       appended.increment(batch.size());
       keep(batch);
       pauseNanos = 0;
     } else {
       if (pauseNanos == 0) {
-        LOG.warn("events cannot be appended, {} wait: {}", size(), failure.toString());
+        LOG.warn("cannot append events, {} queued: {}", size(), failure.toString());
       }
       for (int i = batch.size() - 1; i >= 0; i--) {
         waiting.addFirst(batch.get(i));
@@ -241,7 +245,9 @@ final class EventOutbox {
     requeueLost();
   }
 
-  /** In case that the log begins anew. */
+  /**
+   * Retains sent events in case the log is reset.
+   */
   private void keep(List<VerdictEvent> batch) {
     if (log.isLasting()) {
       return;

@@ -18,23 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the events of the cluster into this node's journal, each once: those of other nodes as
- * they are heard, what was not heard from the log, and what neither has as a gap. On one loop.
- *
- * <p>Every read begins at the last entry read, to see that it is still the same. If it is not, the
- * log began anew (all its copies were lost, or a split healed): it is read from its oldest entry,
- * what was read before is passed over by its key, and this node's own lost events are appended
- * again.
+ * Adds each cluster event to this node's journal once. Events come from broadcasts or, failing that, from the log. Events missing from both become a gap. Runs on one event loop. <p>Each read starts at the last entry read. If that entry changed, the log was reset (all copies were lost, or a partition healed). The follower then reads from the oldest entry, skips duplicates by key and has this node's lost events appended again.
  */
 final class LogFollower {
   private static final Logger LOG = LoggerFactory.getLogger(LogFollower.class);
   private static final int LIVES_MAX = 4_096;
   private static final int GAPS_MAX = 1_024;
 
-  /** Time for a judge to notice that the log lost some of its events, and to append them again. */
+  /**
+   * Time for a node to notice that the log lost some of its events, and to resend them.
+   */
   static final int GAP_PATIENCE_TICKS = 15;
 
-  /** Numbers that a judge skipped in the log; {@code size} shrinks when they turn up. */
+  /**
+   * A node's sequence numbers missing from the log. {@code size} shrinks as they arrive.
+   */
   private record Gap(long dueTick, long position, LongSupplier size) {}
 
   private final SharedLog log;
@@ -62,10 +60,14 @@ final class LogFollower {
   private boolean restarted;
   private final Set<Long> ownHeld = new HashSet<>();
 
-  /** Entries that were lost unheard and are not yet found missing in any judge's numbers. */
+  /**
+   * Entries overwritten unread and not yet matched to a gap in a node's sequence numbers.
+   */
   private long overrun;
 
-  /** Lives not heard of since then. */
+  /**
+   * Node runs with no log entry since the last overrun.
+   */
   private final Set<String> behind = new HashSet<>();
 
   LogFollower(
@@ -83,14 +85,15 @@ final class LogFollower {
     this.restarts = Counter.builder("phial.events.log.restarts").register(meters);
   }
 
-  /** What the log says last about a node; null when it says nothing. */
+  /**
+   * Returns the log's latest verdict about a node, or null.
+   */
   @Nullable VerdictEvent nodeVerdict(String id) {
     return nodes.get(id);
   }
 
   /**
-   * Takes what another node has just decided. What happens to nodes this one sees for itself;
-   * before the log was read, all that is heard will be there.
+   * Handles a broadcast event. Ignores node verdicts, which this node observes itself. Also ignores events before the initial read, because the log will supply them.
    */
   void hear(VerdictEvent event) {
     EventOrigin origin = event.origin();
@@ -110,7 +113,9 @@ final class LogFollower {
     return origin.judge() + "/" + origin.life();
   }
 
-  /** Reads on if there is something new; only on its loop. */
+  /**
+   * Reads new entries. Call only on the follower's event loop.
+   */
   void poll() {
     if (!usable.getAsBoolean()) {
       return;
@@ -135,7 +140,9 @@ final class LogFollower {
             });
   }
 
-  /** Takes a page; true when there is more to read at once. */
+  /**
+   * Processes a page and returns whether more entries are available.
+   */
   private boolean take(LogPage page) {
     int begin = 0;
     if (last != null) {
@@ -164,12 +171,12 @@ final class LogFollower {
     return true;
   }
 
-  // Told here and at once: a judge that has died says nothing more whose number would show it. Most
-  // of them were heard, and are awaited in the log.
+  // Report the gap now, because a dead node sends no later number that would reveal it. Subtract
+  // the events already received by broadcast, which are usually the majority.
   private void overrun(long position, long entries) {
     long missed = entries - journal.awaited();
     if (missed > 0) {
-      LOG.warn("the log of events ran ahead of this node by {} entries", entries);
+      LOG.warn("the event log overwrote {} entries before this node read them", entries);
       journal.appendGap(position, missed);
       overrun += missed;
       behind.clear();
@@ -177,7 +184,9 @@ final class LogFollower {
     }
   }
 
-  /** How many events a judge skipped, less those that were told as overrun. */
+  /**
+   * Returns a node's missing events, minus those already reported as an overrun.
+   */
   private long gap(String life, long missed) {
     long gap = missed;
     if (behind.remove(life) && gap > 0) {
@@ -201,7 +210,7 @@ final class LogFollower {
   }
 
   private void restart() {
-    LOG.warn("the log of events began anew, reading it from its oldest entry");
+    LOG.warn("the event log was reset; reading from its oldest entry");
     restarts.increment();
     next = 0;
     last = null;

@@ -12,12 +12,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees to it that the log says of each node what gossip says, once. Every node hears every verdict
- * about a node; the one to write it down is the lowest id that is ALIVE or SUSPECT, the subject
- * itself left out (it hears least of what is said about it). On one loop.
- *
- * <p>What got lost while that duty moved from one node to another is found by comparing: when the
- * log says something else than gossip for {@value #PATIENCE_NANOS} ns, it is put right.
+ * Ensures that each gossip verdict about a node is logged once. All nodes see the verdict, and the ALIVE or SUSPECT node with the lowest id logs it. The subject is excluded, because it knows least about its own verdict. Runs on one event loop. <p>Verdicts can be lost when that role moves. If the log disagrees with gossip for {@value #PATIENCE_NANOS} ns, this class appends a correction.
  */
 final class NodeVerdictReconciler {
   private static final long PATIENCE_NANOS = 3_000_000_000L;
@@ -30,9 +25,8 @@ final class NodeVerdictReconciler {
   private record Difference(MemberState state, long sinceNanos) {}
 
   /**
-   * Creates it.
-   *
-   * @param logged what the log says last of a node
+   * Creates the reconciler.
+   * @param logged returns the log's latest verdict about a node
    * @param append queues an event for the log
    */
   NodeVerdictReconciler(
@@ -44,7 +38,9 @@ final class NodeVerdictReconciler {
     this.append = append;
   }
 
-  /** True when it is on this node to write down what happens to the subject. */
+  /**
+   * Whether this node is responsible for logging verdicts about the subject.
+   */
   boolean isMine(String subject, List<Member> members) {
     for (Member member : members) {
       boolean up = member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT;
@@ -55,7 +51,9 @@ final class NodeVerdictReconciler {
     return true;
   }
 
-  /** Compares the log with gossip; call about once a second, when nothing waits to be appended. */
+  /**
+   * Compares the log with gossip. Call about once a second, when the outbox is empty.
+   */
   void reconcile(List<Member> members, long nowNanos, long nowEpochMillis) {
     Set<String> present = new HashSet<>();
     for (Member member : members) {

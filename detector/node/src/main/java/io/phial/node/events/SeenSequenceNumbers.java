@@ -4,9 +4,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Which numbers of one judge's life were heard or read, so that a second copy of an event is known
- * and a loss is noticed. Bounded: of the gaps only the newest are remembered; numbers in older ones
- * count as read if they ever come.
+ * Tracks the sequence numbers seen from one run of a node, to detect duplicates and losses. Only the newest gaps are kept; numbers in older gaps count as seen.
  */
 final class SeenSequenceNumbers {
   private static final int GAPS_MAX = 4_096;
@@ -19,7 +17,9 @@ final class SeenSequenceNumbers {
   /** The highest number found in the log. */
   private long logged;
 
-  /** What a number means. */
+  /**
+   * How a number relates to those seen before.
+   */
   enum Sight {
     NEW,
     /** New, but higher ones came before. */
@@ -27,7 +27,9 @@ final class SeenSequenceNumbers {
     AGAIN
   }
 
-  /** Takes a number. */
+  /**
+   * Records and classifies a number.
+   */
   Sight see(long number) {
     if (number <= highest) {
       return fill(number);
@@ -62,8 +64,7 @@ final class SeenSequenceNumbers {
   }
 
   /**
-   * The log has come to a number that was seen: how many between it and the one before in the log
-   * were never heard of. What came before the first one found there is nobody's loss.
+   * Records that the log reached an already seen number. Returns how many numbers since the previous logged one were never seen. Numbers before the first logged one do not count as lost.
    */
   long missedBefore(long number) {
     if (number <= logged) {
@@ -79,7 +80,9 @@ final class SeenSequenceNumbers {
     return logged;
   }
 
-  /** How many numbers between two that were seen have not been seen. */
+  /**
+   * Counts the unseen numbers between two seen ones.
+   */
   long unseenBetween(long low, long high) {
     long unseen = 0;
     for (Map.Entry<Long, Long> gap : gaps.subMap(low, high).entrySet()) {

@@ -42,11 +42,10 @@ final class StaleVerdictRepair {
   private Future<Void> round = Future.succeededFuture();
 
   /**
-   * Creates it.
-   *
+   * Creates the repair task.
    * @param clientsMax how many clients may wait to be looked up
    * @param lookup the present verdict of a client; completes on this class's event loop
-   * @param readers takes the corrections
+   * @param readers receives the corrections
    */
   StaleVerdictRepair(
       EventJournal journal,
@@ -78,7 +77,7 @@ final class StaleVerdictRepair {
             .takeWhile(next -> next.dueTick() <= ticks)
             .limit(LOOKUPS_PER_TICK)
             .toList();
-    // One after the other, so that the API's questions still find room on the bus.
+    // Look clients up sequentially to leave bus capacity for API queries.
     for (Lookup next : due) {
       round = round.transform(before -> check(next));
     }
@@ -107,7 +106,7 @@ final class StaleVerdictRepair {
               last.id(),
               last.to(),
               ALIVE,
-              "its beats arrive; the last verdict came from a node that did not get them",
+              "beats are arriving; the previous verdict came from a node that missed them",
               answer.statuses().get(0).phi(),
               last.incarnation()));
       return;

@@ -4,23 +4,20 @@ import io.vertx.core.Future;
 import java.util.List;
 
 /**
- * What the whole cluster says about clients, for protocols that tell it onwards. Thread-safe;
- * nothing blocks.
+ * Cluster-wide client status for protocols that republish it. Thread-safe and non-blocking.
  */
 public interface StatusFeed {
   /**
-   * The word about a client.
-   *
+   * A client's status.
    * @param id the client
    * @param verdict UNKNOWN, ALIVE, SUSPECT, DEAD or LEFT
-   * @param atEpochMillis when it was given; 0 when not known any more
+   * @param atEpochMillis time of the verdict; 0 if unknown
    * @param phi suspicion
    * @param reason one sentence
    */
   record Status(String id, String verdict, long atEpochMillis, double phi, String reason) {
     /**
-     * For whoever hears only of changes from now on: a client that was taken over and not heard
-     * since is as well as it was, for no change tells of its next beat.
+     * Maps UNKNOWN to ALIVE for subscribers that will only see changes. A client is UNKNOWN after a takeover, and its next beat produces no event.
      */
     public Status lasting() {
       return verdict.equals("UNKNOWN") ? new Status(id, "ALIVE", atEpochMillis, phi, reason) : this;
@@ -28,52 +25,62 @@ public interface StatusFeed {
   }
 
   /**
-   * Some changes in order.
-   *
-   * @param missed changes that were gone before they could be read
+   * Changes in order.
+   * @param missed changes overwritten before they were read
    * @param changes what was read; may be empty though there is more to read
-   * @param next where to read on; the same as before when there is nothing new
+   * @param next the position of the next read; unchanged if there is nothing new
    */
   record Changes(long missed, List<Status> changes, long next) {}
 
   /**
-   * What is true now, as far as the nodes answered.
-   *
+   * Current statuses from the nodes that responded.
    * @param statuses in the order of their ids
-   * @param isWhole false when a node that may know more did not answer, or this one has only just
-   *     started: worth to be asked again
+   * @param isWhole false if a node that may know more did not respond, or this node has just started; the caller should retry
    */
   record Present(List<Status> statuses, boolean isWhole) {}
 
-  /** A reader that can be taken away. */
+  /**
+   * A handle that removes its listener when closed.
+   */
   @FunctionalInterface
   interface Subscription extends AutoCloseable {
     @Override
     void close();
   }
 
-  /** Where the changes to come begin. */
+  /**
+   * Returns the position of the next change.
+   */
   long position();
 
-  /** Reads on from a position, at most so many. */
+  /**
+   * Reads up to {@code max} changes from a position.
+   */
   Changes read(long from, int max);
 
-  /** Calls back after every change, on any thread; the call must return at once. */
+  /**
+   * Adds a callback for every change. It runs on any thread and must not block.
+   */
   Subscription subscribe(Runnable wake);
 
   /**
-   * Clients of all nodes whose ids follow this one; fewer than the limit at the end.
-   *
-   * @param limit 0 only to learn whether the answer would be whole, which costs next to nothing
+   * Lists the cluster's clients with ids after the given one. A short page marks the end.
+   * @param limit page size; 0 cheaply checks whether the answer would be complete
    */
   Future<Present> page(String after, int limit);
 
-  /** The first client whose id begins so and that is ALIVE, or else UNKNOWN; or nothing. */
+  /**
+   * Finds the first ALIVE client with this id prefix, or else the first UNKNOWN one, if any.
+   */
   Future<Present> alive(String prefix);
 
-  /** One client; nothing when nobody who answered knows it. */
+  /**
+   * Looks up one client. The result is empty if no responding node knows it.
+   */
   Future<Present> one(String id);
 
-  /** May clients be sent to this node? */
+  /**
+   * Whether this node is ready for clients.
+   */
   Future<Boolean> ready();
 }

@@ -6,17 +6,16 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of what this node says about a node or a client. Immutable.
- *
+ * A verdict change for a node or a client. Immutable.
  * @param atEpochMillis wall clock
  * @param kind what the subject is
  * @param id the subject
- * @param from the word before; {@value #UNKNOWN} for one newly seen
- * @param to the word now
- * @param reason one sentence for people
+ * @param from the previous verdict; {@value #UNKNOWN} for a new subject
+ * @param to the new verdict
+ * @param reason one human-readable sentence
  * @param phi suspicion, finite, 0 or more
  * @param incarnation the subject's; 0 when it has none
- * @param origin who decided it; null until it is numbered
+ * @param origin where the event was decided; null until it is numbered
  */
 public record VerdictEvent(
     long atEpochMillis,
@@ -28,26 +27,38 @@ public record VerdictEvent(
     double phi,
     long incarnation,
     @Nullable EventOrigin origin) {
-  /** The word for what was not seen before. */
+  /**
+   * The previous verdict of a new subject.
+   */
   public static final String UNKNOWN = "UNKNOWN";
 
-  /** Beyond any threshold, and still exact to three decimals. */
+  /**
+   * Upper limit of phi: above any threshold, yet exact to three decimals.
+   */
   public static final double PHI_MAX = 1e9;
 
-  /** What a subject is. */
+  /**
+   * The kind of subject.
+   */
   public enum Kind {
     /** A member of the cluster. */
     NODE,
-    /** Something that beats. */
+    /**
+     * A monitored client.
+     */
     CLIENT;
 
-    /** As it is written in an event line. */
+    /**
+     * Returns the name used in event lines.
+     */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** Keeps phi a number that JSON can hold. */
+  /**
+   * Clamps phi to a finite number for JSON.
+   */
   public VerdictEvent {
     phi = phi >= 0 ? Math.min(phi, PHI_MAX) : 0;
   }
@@ -70,12 +81,16 @@ public record VerdictEvent(
     return Math.rint(phi * 1000) / 1000;
   }
 
-  /** The same with its origin. */
+  /**
+   * Returns a copy with the given origin.
+   */
   public VerdictEvent withOrigin(EventOrigin decided) {
     return new VerdictEvent(atEpochMillis, kind, id, from, to, reason, phi, incarnation, decided);
   }
 
-  /** The event of a client's change. */
+  /**
+   * Creates the event for a client's verdict change.
+   */
   public static VerdictEvent of(VerdictChange change, long atEpochMillis, long incarnation) {
     return new VerdictEvent(
         atEpochMillis,
@@ -88,7 +103,9 @@ public record VerdictEvent(
         incarnation);
   }
 
-  /** The event of a node's change. */
+  /**
+   * Creates the event for a node's verdict change.
+   */
   public static VerdictEvent of(MemberEvent event, long atEpochMillis) {
     return new VerdictEvent(
         atEpochMillis,

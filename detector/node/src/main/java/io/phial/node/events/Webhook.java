@@ -19,14 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells one receiver every event of the journal, in order and at least once, while it is this
- * node's turn. How far it came is kept in the shared store after each delivery, so whoever takes
- * the duty over goes on there; what was delivered just before may then be delivered again.
- *
- * <p>A request that fails (anything but a 2xx answer in time) is sent again after a pause that
- * doubles and is drawn evenly from zero up to that ("full jitter"). Nothing is queued here: events
- * wait in the journal, and what the journal had to forget meanwhile is counted and told to the
- * receiver as {@code missed}. All methods run on one context.
+ * Delivers every journal event to one receiver, in order and at least once, while this node is the sender. The position is saved in the shared store after each delivery. The next sender resumes there and may repeat the latest events. <p>A request without a timely 2xx response is retried with exponential backoff and full jitter. Events wait in the journal. Those that it overwrites are counted and reported to the receiver as {@code missed}. All methods run on one context.
  */
 public final class Webhook {
   private static final Logger LOG = LoggerFactory.getLogger(Webhook.class);
@@ -46,19 +39,27 @@ public final class Webhook {
   private final Counter missed;
 
   private enum Stage {
-    /** Another node's turn. */
+    /**
+     * Another node is the sender.
+     */
     RESTING,
-    /** Finding out how far it came. */
+    /**
+     * Reading the saved position.
+     */
     LOOKING,
     /** Ready for the next request. */
     READY,
-    /** A request is under way. */
+    /**
+     * A request is in flight.
+     */
     SENDING
   }
 
   private Stage stage = Stage.RESTING;
 
-  /** Grows with every turn; answers to an earlier turn's questions are ignored. */
+  /**
+   * Increases whenever the sender role changes, so that stale responses are ignored.
+   */
   private int turn;
 
   private long position;
@@ -66,7 +67,9 @@ public final class Webhook {
   private int failures;
   private long notBeforeNanos;
 
-  /** Where the place of the last delivery is kept. */
+  /**
+   * Stores the position of the last delivery.
+   */
   public interface Marks {
     /** The mark; empty when there is none. */
     Future<Optional<byte[]>> read();
@@ -76,8 +79,7 @@ public final class Webhook {
   }
 
   /**
-   * Creates one receiver's sender; it starts with its first turn.
-   *
+   * Creates the webhook for one receiver. It is idle until this node becomes the sender.
    * @param url where to send
    * @param client shared by all receivers; must not follow redirects
    */
@@ -102,9 +104,8 @@ public final class Webhook {
   }
 
   /**
-   * Does what is due; call a few times a second.
-   *
-   * @param mine whether it is this node's turn
+   * Advances delivery. Call a few times a second.
+   * @param mine whether this node is the sender
    */
   public void step(boolean mine, long nowNanos) {
     if (!mine) {
@@ -216,7 +217,7 @@ public final class Webhook {
 
   private static Future<Void> check(HttpClientResponse response) {
     int status = response.statusCode();
-    // The answer's body is nobody's business; it is read over and forgotten.
+    // Discard the response body.
     response.handler(ignored -> {});
     return response
         .end()
@@ -224,12 +225,12 @@ public final class Webhook {
             ended ->
                 status / 100 == 2
                     ? Future.succeededFuture()
-                    : Future.failedFuture("the answer was " + status));
+                    : Future.failedFuture("HTTP status " + status));
   }
 
   private void onDelivered(EventJournal.Page page, long lost) {
     if (failures > 0) {
-      LOG.info("webhook answers again url={} failures={}", url, failures);
+      LOG.info("webhook recovered url={} failures={}", url, failures);
     }
     failures = 0;
     position = page.next();
@@ -252,7 +253,7 @@ public final class Webhook {
   private void mark(String id) {
     marks
         .write(id.getBytes(StandardCharsets.US_ASCII))
-        .onFailure(cause -> LOG.debug("the mark is written with the next delivery", cause));
+        .onFailure(cause -> LOG.debug("cannot save the webhook position; retrying after the next delivery", cause));
   }
 
   private void onFailure(@Nullable Throwable cause) {
@@ -262,7 +263,7 @@ public final class Webhook {
     long pauseMillis = random.nextLong(Math.min(settings.pauseMax().toMillis(), doubled) + 1);
     notBeforeNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
     if (failures == 1) {
-      LOG.warn("webhook failed url={}, it is tried again: {}", url, String.valueOf(cause));
+      LOG.warn("webhook failed url={}, retrying: {}", url, String.valueOf(cause));
     } else {
       LOG.debug("webhook failed url={} failures={}", url, failures);
     }

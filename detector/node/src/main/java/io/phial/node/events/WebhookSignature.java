@@ -8,12 +8,12 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * How a receiver knows that a request comes from this cluster and is fresh: {@code v1=} and, in
- * hexadecimal, HMAC-SHA256 (RFC 2104) under the shared secret over the timestamp header's text, a
- * full stop, and the body as it was sent. Stateless and thread-safe.
+ * Signs webhook requests so that receivers can verify their origin and age. The signature is {@code v1=} plus the hexadecimal HMAC-SHA256 (RFC 2104) of the timestamp header, a full stop and the raw body, keyed with the shared secret. Stateless and thread-safe.
  */
 public final class WebhookSignature {
-  /** Header of the time of sending, in seconds since 1970. */
+  /**
+   * Header with the send time in Unix seconds.
+   */
   public static final String TIMESTAMP_HEADER = "phial-timestamp";
 
   /** Header of the signature. */
@@ -37,7 +37,7 @@ public final class WebhookSignature {
       mac.update((byte) '.');
       return "v1=" + HexFormat.of().formatHex(mac.doFinal(body));
     } catch (NoSuchAlgorithmException | InvalidKeyException e) {
-      throw new IllegalStateException("every JDK has " + ALGORITHM, e);
+      throw new IllegalStateException("cannot initialise " + ALGORITHM, e);
     }
   }
 }

@@ -1,3 +1,5 @@
-/** Brings every change of a verdict to the readers and webhooks of all nodes. */
+/**
+ * Delivers verdict changes to the readers and webhooks of all nodes.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.node.events;

@@ -96,6 +96,6 @@ class RemoteRegistrationsTest {
     assertThatThrownBy(
             () -> RemoteRegistrations.answer(broken, spec -> Future.failedFuture("never")))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("must be whole");
+        .hasMessageContaining("batch is truncated");
   }
 }

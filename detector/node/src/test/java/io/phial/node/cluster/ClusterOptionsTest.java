@@ -25,7 +25,7 @@ final class ClusterOptionsTest {
         .withMessage("nodeId must be 1 to 64 characters of [A-Za-z0-9._-], was n 1");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> of("n1", "0.0.0.0", 5701, "h:1"))
-        .withMessage("bindAddress must be the literal of one address, was 0.0.0.0");
+        .withMessage("bindAddress must be a single IP address, was 0.0.0.0");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> of("n1", "127.0.0.1", 0, "h:1"))
         .withMessage("hazelcastPort must be 1 to 65535, was 0");
