@@ -28,7 +28,7 @@
       <groupId>org.openjdk.jol</groupId>
       <artifactId>jol-core</artifactId>
     </dependency>
-    <!-- The detectors that ours is measured against, and what these need. -->
+    <!-- The detectors to compare against, and their dependencies. -->
     <dependency>
       <groupId>com.hazelcast</groupId>
       <artifactId>hazelcast</artifactId>
@@ -71,7 +71,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- JMH writes its harness by an annotation processor; Error Prone stays beside it. -->
+          <!-- Adds the JMH annotation processor alongside Error Prone. -->
           <annotationProcessorPaths combine.children="append">
             <path>
               <groupId>org.openjdk.jmh</groupId>

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The plainest heart-beating program. usage: seed_client.py HOST PORT [INTERVAL_SECONDS]"""
+"""A minimal TCP heartbeat client. Usage: seed_client.py HOST PORT [INTERVAL_SECONDS]"""
 import socket
 import sys
 import time

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Beats over UDP. usage: udp_client.py ID HOST:PORT[,HOST:PORT...] [INTERVAL_SECONDS]"""
+"""A UDP heartbeat client. Usage: udp_client.py ID HOST:PORT[,HOST:PORT...] [INTERVAL_SECONDS]"""
 import os, socket, struct, sys, time
 
 ident = sys.argv[1].encode()
@@ -35,14 +35,14 @@ def siphash(key, data):  # SipHash-2-4
 
 
 def ask(node, datagram, seconds, is_answer):
-    """Sends once; the first datagram within the time that is an answer, or None."""
+    """Sends once and returns the first matching reply, or None on timeout."""
     end = time.monotonic() + seconds
     sock.sendto(datagram, nodes[node])
     while time.monotonic() < end:
         sock.settimeout(max(0.001, end - time.monotonic()))
         try:
             data = sock.recvfrom(2048)[0]
-        except OSError:  # silence, or the port of a dead node
+        except OSError:  # timeout, or the port is closed
             continue
         if is_answer(data):
             return data
@@ -50,7 +50,7 @@ def ask(node, datagram, seconds, is_answer):
 
 
 def register(node, cookie=bytes(8)):
-    """Hello, challenge, hello with the cookie, welcome; goes around the nodes until it works."""
+    """Tries the handshake (hello, challenge, hello with cookie, welcome) on each node in turn."""
     while True:
         nonce = os.urandom(8)
         for _ in range(2):
@@ -78,11 +78,11 @@ while True:
         return len(data) == 10 and data[:4] == session and data[6:] == mac
 
     ack = ask(node, beat, interval / 2, is_ack)
-    if ack is None:  # the next node may answer; all forward to the one that judges
+    if ack is None:  # retry on the next node; any node forwards beats to the owner
         node = (node + 1) % len(nodes)
         ack = ask(node, beat, interval / 2, is_ack)
     silent = 0 if ack else silent + 1
-    if silent == 10 or (ack and ack[4] >> 2 & 1):  # forgotten: a new session
+    if silent == 10 or (ack and ack[4] >> 2 & 1):  # session lost: register again
         old, silent = session, 0
         node, session, key = register(node)
         counter = counter if session == old else 0

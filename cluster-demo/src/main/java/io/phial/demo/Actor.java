@@ -1,8 +1,8 @@
 package io.phial.demo;
 
-/** One client of the tour that suffers something, or must not. Faults return their moment. */
+/** A client with a role in the tour. Fault methods return the time of the fault. */
 interface Actor {
-  /** What is done to whom. */
+  /** The kind of client and the fault it receives. */
   enum Role {
     /** A UDP client that is killed. */
     UDP_KILLED,
@@ -10,7 +10,7 @@ interface Actor {
     SEED_KILLED,
     /** A plain TCP client that is stopped for good: its connection stays open. */
     SEED_HUNG,
-    /** A UDP client that is stopped and comes back within its grace. */
+    /** A UDP client that is paused and resumes within its grace period. */
     UDP_PAUSED,
     /** A plain TCP client to which nothing happens. */
     SEED_SPARED
@@ -22,10 +22,10 @@ interface Actor {
   /** SIGKILL. */
   long kill() throws InterruptedException;
 
-  /** SIGSTOP for good. */
+  /** Sends SIGSTOP to a client that will not resume. */
   long hang() throws InterruptedException;
 
-  /** SIGSTOP for a moment. */
+  /** Sends SIGSTOP to a client that will resume. */
   long pause();
 
   /** SIGCONT. */

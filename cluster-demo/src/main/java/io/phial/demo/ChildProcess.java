@@ -14,9 +14,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process that the demo started: its pid, its lines, and the faults it may suffer. Every fault
- * returns the moment right before the signal was sent, so that a measured time never flatters.
- * Thread-safe.
+ * A process started by the demo. Fault methods return the time just before the signal, so measured delays are never too short. Thread-safe.
  */
 public final class ChildProcess {
   private static final Duration KILL_LIMIT = Duration.ofSeconds(10);
@@ -54,7 +52,7 @@ public final class ChildProcess {
     File log = stderr.toFile();
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.appendTo(log));
-    // The user's own settings of Phial are for the user's own nodes.
+    // The user's own Phial settings must not affect the demo.
     builder.environment().keySet().removeIf(variable -> variable.startsWith("PHIAL_"));
     builder.environment().putAll(environment);
     ChildProcess child = new ChildProcess(name, builder.start(), warden);
@@ -67,7 +65,7 @@ public final class ChildProcess {
     try {
       warden.add(pid);
     } catch (UncheckedIOException e) {
-      // The demo is being closed: a child that nobody would end must not live.
+      // The demo is closing, so kill the child rather than orphan it.
       process.destroyForcibly();
       throw e;
     }
@@ -82,12 +80,12 @@ public final class ChildProcess {
         lines.accept(line);
       }
     } catch (IOException e) {
-      // The pipe of a killed process may break in the middle of a line: it has nothing more to say.
+      // Expected when the process is killed in the middle of a line.
     }
     forget();
   }
 
-  /** Its pid may soon be somebody else's, which the warden must not end. */
+  /** Unregisters the pid after exit, so the warden cannot kill a process that reuses it. */
   private void forget() {
     try {
       process.waitFor();
@@ -95,16 +93,16 @@ public final class ChildProcess {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (UncheckedIOException e) {
-      // The helper shell has gone first; there is nobody left to tell.
+      // The helper shell has already exited.
     }
   }
 
-  /** What it was started as. */
+  /** Returns the name given at start. */
   public String name() {
     return name;
   }
 
-  /** Its process id. */
+  /** Returns the process id. */
   public long pid() {
     return process.pid();
   }
@@ -119,7 +117,7 @@ public final class ChildProcess {
     return paused;
   }
 
-  /** Its exit code; null while it runs. */
+  /** Returns the exit code, or null while the process is running. */
   public @Nullable Integer exitCode() {
     return process.isAlive() ? null : process.exitValue();
   }
@@ -154,13 +152,13 @@ public final class ChildProcess {
     return at;
   }
 
-  /** Writes one line to its standard input; a process that is gone does not hear it. */
+  /** Writes a line to standard input. Does nothing if the process has exited. */
   public void tell(String line) {
     try {
       stdin.write(line + "\n");
       stdin.flush();
     } catch (IOException e) {
-      // It has ended in the meantime; whoever waits for its answer sees that.
+      // The process has exited. A caller waiting for a reply will notice.
     }
   }
 
@@ -169,16 +167,16 @@ public final class ChildProcess {
     try {
       stdin.close();
     } catch (IOException e) {
-      // It has ended already, which is what closing asks for.
+      // The process has already exited.
     }
   }
 
-  /** Waits for its end; false when the limit passes first. */
+  /** Waits for the process to exit. Returns false on timeout. */
   public boolean awaitExit(Duration limit) throws InterruptedException {
     return process.waitFor(limit.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Wakes it if it is paused and asks it to end; does not wait. */
+  /** Sends SIGTERM and resumes the process if it is paused. Does not wait. */
   void askToEnd() {
     if (process.isAlive()) {
       terminate();
@@ -192,11 +190,11 @@ public final class ChildProcess {
     try {
       resume();
     } catch (UncheckedIOException e) {
-      // It ended in between, or the shell did: the kill that follows needs neither.
+      // The process or the shell has exited. A later kill works either way.
     }
   }
 
-  /** Waits for its end until the limit, then kills it and waits for that. */
+  /** Waits for the process to exit, and kills it on timeout. */
   public void end(Duration graceful) throws InterruptedException {
     if (!awaitExit(graceful)) {
       kill();

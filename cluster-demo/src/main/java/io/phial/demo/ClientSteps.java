@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The steps of the tour in which the cluster starts and its clients suffer. */
+/** The tour steps that start the cluster and inject client faults. */
 final class ClientSteps {
   private static final long BEATS_MIN = 6;
 
@@ -24,7 +24,7 @@ final class ClientSteps {
     this.seedNode = seedNode;
   }
 
-  /** Every client that is meant to be ALIVE from the beginning to the end. */
+  /** Returns the clients that must survive the tour. */
   List<String> spared() throws InterruptedException {
     List<String> ids = new ArrayList<>(stage.fleet());
     ids.add(stage.actor(Actor.Role.UDP_PAUSED).id());
@@ -75,7 +75,7 @@ final class ClientSteps {
     report.put("client", id);
     long before = beats(id);
     long pausedMillis = udp.pause();
-    // The pause lasts as long as nobody makes the mistake that this step looks for.
+    // End the pause early if a node wrongly declares the client DEAD.
     stage.verdicts().await(s -> isNow(s, id, "DEAD", pausedMillis), patience.pause());
     long resumedMillis = udp.resume();
     report.put("pausedMs", resumedMillis - pausedMillis);
@@ -95,7 +95,7 @@ final class ClientSteps {
         .verdicts()
         .await(s -> isNow(s, id, "DEAD", pausedMillis), Duration.ZERO)
         .isPresent()) {
-      report.fail(id + " was declared DEAD within its grace");
+      report.fail(id + " was declared DEAD within its grace period");
     }
   }
 

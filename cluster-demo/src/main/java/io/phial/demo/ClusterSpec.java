@@ -7,18 +7,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link DemoCluster} is made of.
- *
+ * The configuration of a {@link DemoCluster}.
  * @param nodes how many node processes, {@value #NODES_MIN} to {@value #NODES_MAX}
  * @param javaHome the Java installation that runs the nodes
- * @param jvmArgs options of the nodes' JVMs, after the demo's own and so stronger
- * @param nodeArgs arguments of {@code phial node}, after the demo's own; {@code {id}} in them is
- *     each node's name
- * @param link what UDP clients' datagrams suffer
+ * @param jvmArgs JVM options for the nodes, which override the demo's own
+ * @param nodeArgs arguments of {@code phial node}, after the demo's own; {@code {id}} in them is each node's name
+ * @param link the loss and jitter for UDP clients
  * @param interval how often clients beat
- * @param python the Python 3 program; {@link #NO_PYTHON} to use the Java twins of the programs
- * @param logs where logs go and stay; null for a temporary directory that is removed
- * @param seed of everything random here: loss, delay, the ports' search
+ * @param python the Python 3 executable; {@link #NO_PYTHON} to use the Java equivalents
+ * @param logs where to keep logs; null for a temporary directory
+ * @param seed the random seed for loss and delay
  */
 public record ClusterSpec(
     int nodes,
@@ -30,13 +28,13 @@ public record ClusterSpec(
     String python,
     @Nullable Path logs,
     long seed) {
-  /** The fewest nodes. */
+  /** The minimum number of nodes. */
   public static final int NODES_MIN = 1;
 
-  /** The most nodes; each is a JVM on this very machine. */
+  /** The maximum number of nodes. Each is a local JVM. */
   public static final int NODES_MAX = 15;
 
-  /** Stands for: use no Python. */
+  /** The value that disables Python. */
   public static final String NO_PYTHON = "none";
 
   /** Checks the bounds. */
@@ -67,53 +65,53 @@ public record ClusterSpec(
         1);
   }
 
-  /** The same with another number of nodes. */
+  /** Returns a copy with this number of nodes. */
   public ClusterSpec withNodes(int count) {
     return new ClusterSpec(count, javaHome, jvmArgs, nodeArgs, link, interval, python, logs, seed);
   }
 
-  /** The same with another Java for the nodes. */
+  /** Returns a copy with this Java installation and these JVM options for the nodes. */
   public ClusterSpec withNodeJvm(Path home, List<String> args) {
     return new ClusterSpec(nodes, home, args, nodeArgs, link, interval, python, logs, seed);
   }
 
-  /** The same with other options of the nodes' JVMs. */
+  /** Returns a copy with these JVM options for the nodes. */
   public ClusterSpec withJvmArgs(String... args) {
     return withNodeJvm(javaHome, List.of(args));
   }
 
-  /** The same with these settings of the nodes' configuration, each {@code name=value}. */
+  /** Returns a copy with these node settings, each {@code name=value}. */
   public ClusterSpec withSettings(List<String> settings) {
     return withNodeArgs(settings.stream().flatMap(setting -> Stream.of("--set", setting)).toList());
   }
 
-  /** The same with further arguments for every node. */
+  /** Returns a copy with these extra node arguments. */
   public ClusterSpec withNodeArgs(List<String> args) {
     return new ClusterSpec(nodes, javaHome, jvmArgs, args, link, interval, python, logs, seed);
   }
 
-  /** The same behind another network. */
+  /** Returns a copy with these network conditions. */
   public ClusterSpec withLink(Link other) {
     return new ClusterSpec(nodes, javaHome, jvmArgs, nodeArgs, other, interval, python, logs, seed);
   }
 
-  /** The same with another interval of clients. */
+  /** Returns a copy with this beat interval. */
   public ClusterSpec withInterval(Duration other) {
     return new ClusterSpec(nodes, javaHome, jvmArgs, nodeArgs, link, other, python, logs, seed);
   }
 
-  /** The same with another Python. */
+  /** Returns a copy with this Python executable. */
   public ClusterSpec withPython(String program) {
     return new ClusterSpec(nodes, javaHome, jvmArgs, nodeArgs, link, interval, program, logs, seed);
   }
 
-  /** The same with logs kept in a directory; null for a temporary one. */
+  /** Returns a copy with this log directory; null selects a temporary one. */
   public ClusterSpec withLogs(@Nullable Path directory) {
     return new ClusterSpec(
         nodes, javaHome, jvmArgs, nodeArgs, link, interval, python, directory, seed);
   }
 
-  /** The same with another seed. */
+  /** Returns a copy with this seed. */
   public ClusterSpec withSeed(long other) {
     return new ClusterSpec(nodes, javaHome, jvmArgs, nodeArgs, link, interval, python, logs, other);
   }

@@ -6,13 +6,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A client that is a process of its own, so that it can be killed and stopped by itself. */
+/** A client in its own process, so it can be killed or paused individually. */
 public final class DemoClient {
-  /** Which program it runs. */
+  /** The program that the client runs. */
   public enum Program {
     /** Plain TCP: sends {@code HEARTBEAT}, expects {@code ACK}; known by its address only. */
     SEED,
-    /** Datagrams with a MAC, under a name. */
+    /** A named UDP client with authenticated beats. */
     UDP
   }
 
@@ -28,24 +28,23 @@ public final class DemoClient {
     this.id = id;
   }
 
-  /** One that tells its own name. */
+  /** Creates a client that declares its id. */
   static DemoClient named(Program program, String id) {
     return new DemoClient(program, CompletableFuture.completedFuture(id));
   }
 
-  /** One that the node will name by the address from which it connects. */
+  /** Creates a client that the node identifies by source address. */
   static DemoClient anonymous(Program program) {
     return new DemoClient(program, new CompletableFuture<>());
   }
 
-  /** Which program it runs. */
+  /** The program that the client runs. */
   public Program program() {
     return program;
   }
 
   /**
-   * The id that nodes know it by. Of an anonymous one known once it has connected: waits for that.
-   *
+   * Returns the client id. For an anonymous client, waits until it has connected.
    * @throws DemoException when it does not connect in time
    */
   public String id() throws InterruptedException {
@@ -56,7 +55,7 @@ public final class DemoClient {
     }
   }
 
-  /** Its process. */
+  /** Returns the client's process. */
   public ChildProcess process() {
     return process.join();
   }
@@ -65,10 +64,10 @@ public final class DemoClient {
     process.complete(started);
   }
 
-  /** Takes a line that the program printed. */
+  /** Handles a line of the program's output. */
   void onLine(String line) {
     if (line.startsWith(CONNECTED)) {
-      // The result says only whether it was the first such line, and a seed connects once.
+      // A plain TCP client connects only once.
       boolean first = id.complete("tcp:" + line.substring(CONNECTED.length()).strip());
       assert first || program != Program.SEED;
     }

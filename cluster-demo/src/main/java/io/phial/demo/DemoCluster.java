@@ -19,15 +19,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Phial cluster of real processes on loopback, with real clients, for demos and tests.
- *
- * <p>{@link #start()} brings up the nodes one after another; clients follow by {@link #startFleet},
- * {@link #startSeedClient} and {@link #startUdpClient}. Faults go through {@link #kill(DemoNode)}
- * and its siblings, which keep {@link #health()} in step, so that {@link #verdicts()} can be judged
- * at any moment. {@link #close()} leaves nothing behind, also when the JVM is told to end or is
- * killed.
- *
- * <p>Use it from one thread; {@code verdicts}, {@code health} and {@code close} from any.
+ * A cluster of real node and client processes on loopback, for demos and tests. <p>Call {@link #start()}, then add clients with {@link #startFleet}, {@link #startSeedClient} or {@link #startUdpClient}. Fault methods such as {@link #kill(DemoNode)} update {@link #health()}, against which {@link #verdicts()} can be checked. All processes stop on {@link #close()} or when this JVM exits or is killed. <p>Only {@code verdicts}, {@code health} and {@code close} are thread-safe.
  */
 public final class DemoCluster implements AutoCloseable {
   private static final int START_ATTEMPTS_MAX = 3;
@@ -50,7 +42,7 @@ public final class DemoCluster implements AutoCloseable {
   private int clientsStarted;
   private boolean closed;
 
-  /** Describes a cluster; {@link #start()} starts it. */
+  /** Creates the cluster without starting it. */
   public DemoCluster(ClusterSpec spec) {
     this.spec = spec;
     this.random = new SplittableRandom(spec.seed());
@@ -113,17 +105,17 @@ public final class DemoCluster implements AutoCloseable {
     return IntStream.rangeClosed(1, count).mapToObj(i -> "n" + i).toList();
   }
 
-  /** The cluster's label, as its nodes were given it. */
+  /** Returns the cluster name. */
   public String name() {
     return identity.name();
   }
 
-  /** The keys that seal what its nodes tell each other. */
+  /** Returns the keys that encrypt gossip. */
   public KeyRing gossipKeys() {
     return identity.gossipKeys();
   }
 
-  /** All nodes, also those that were killed. */
+  /** Returns all nodes, including killed ones. */
   public List<DemoNode> nodes() {
     return nodes;
   }
@@ -141,22 +133,22 @@ public final class DemoCluster implements AutoCloseable {
     return nodes.stream().filter(DemoNode::isUp).toList();
   }
 
-  /** What the nodes said. */
+  /** Returns the verdicts that the nodes reported. */
   public VerdictLog verdicts() {
     return verdicts;
   }
 
-  /** Who really was ill. */
+  /** Returns the record of injected faults. */
   public HealthBook health() {
     return health;
   }
 
-  /** Where the logs are; gone after {@link #close()} unless they are to be kept. */
+  /** Returns the log directory, which {@link #close()} deletes unless logs are kept. */
   public Path logs() {
     return started(logs).path();
   }
 
-  /** The logs stay, for somebody to find out what went wrong; empty when there are none. */
+  /** Keeps the logs for troubleshooting and returns their directory, if any. */
   public Optional<Path> keepLogs() {
     LogDir dir = logs;
     if (dir == null) {
@@ -166,17 +158,17 @@ public final class DemoCluster implements AutoCloseable {
     return Optional.of(dir.path());
   }
 
-  /** False when the Java twins stand in for the Python programs. */
+  /** False if Java equivalents replace the Python programs. */
   public boolean usesPython() {
     return started(programs).isPython();
   }
 
-  /** Changes what the datagrams of clients to one node suffer. */
+  /** Changes the loss and jitter between UDP clients and one node. */
   public void link(DemoNode node, Link link) {
     relays.get(nodes.indexOf(node)).link(link);
   }
 
-  /** What became of the clients' datagrams: relayed, lost, overflowed. */
+  /** Returns the counts of relayed, lost and overflowed client datagrams. */
   public Map<String, Long> datagrams() {
     Map<String, Long> sums = new LinkedHashMap<>();
     sums.put("relayed", relays.stream().mapToLong(LossyRelay::relayed).sum());
@@ -185,45 +177,45 @@ public final class DemoCluster implements AutoCloseable {
     return sums;
   }
 
-  /** SIGKILL. Returns the moment right before. */
+  /** Sends SIGKILL and returns the time just before the signal. */
   public long kill(DemoNode node) {
     health.ill(NODE, node.id(), System.currentTimeMillis());
     return node.process().kill();
   }
 
-  /** SIGSTOP. Returns the moment right before. */
+  /** Sends SIGSTOP and returns the time just before the signal. */
   public long pause(DemoNode node) {
     health.ill(NODE, node.id(), System.currentTimeMillis());
     return node.process().pause();
   }
 
-  /** SIGCONT; from now on it is healthy. Returns the moment right before. */
+  /** Sends SIGCONT, marks the node healthy and returns the time just before the signal. */
   public long resume(DemoNode node) {
     long at = node.process().resume();
     health.well(NODE, node.id(), at);
     return at;
   }
 
-  /** SIGTERM: it says goodbye. Returns the moment right before. */
+  /** Sends SIGTERM for a clean exit and returns the time just before the signal. */
   public long leave(DemoNode node) {
     health.ill(NODE, node.id(), System.currentTimeMillis());
     node.leaving();
     return node.process().terminate();
   }
 
-  /** Starts a node again that has ended and waits until all see it; then it is healthy. */
+  /** Restarts an exited node, waits until all nodes see it, and marks it healthy. */
   public void restart(DemoNode node) throws IOException, InterruptedException {
     restart(List.of(node));
   }
 
-  /** Starts nodes again that have ended, and waits until each sees all others. */
+  /** Restarts exited nodes and waits until all nodes see each other. */
   public void restart(List<DemoNode> ended) throws IOException, InterruptedException {
     NodeLauncher launcher =
         new NodeLauncher(spec, identity, started(logs), started(warden), verdicts, children::add);
     try {
       for (DemoNode node : ended) {
         if (node.process().isRunning()) {
-          throw new IllegalStateException("node=" + node + " still runs");
+          throw new IllegalStateException("node=" + node + " is still running");
         }
         launcher.begin(node, nodes);
       }
@@ -239,7 +231,7 @@ public final class DemoCluster implements AutoCloseable {
   /** Starts the fleet; there is one at most. */
   public Fleet startFleet(int udpClients, int tcpClients) throws IOException {
     if (fleet != null) {
-      throw new IllegalStateException("there is a fleet already");
+      throw new IllegalStateException("the fleet is already running");
     }
     List<Endpoint> tcp = nodes.stream().map(n -> n.ports().tcpEndpoint()).toList();
     List<String> command =
@@ -256,7 +248,7 @@ public final class DemoCluster implements AutoCloseable {
     return client;
   }
 
-  /** Starts a UDP program that knows every node, behind the bad network. */
+  /** Starts a UDP client that reaches every node through the lossy relays. */
   public DemoClient startUdpClient(String id, Duration interval) throws IOException {
     DemoClient client = DemoClient.named(DemoClient.Program.UDP, id);
     List<String> command = started(programs).udp(id, relayEndpoints(), interval);
@@ -264,29 +256,29 @@ public final class DemoCluster implements AutoCloseable {
     return client;
   }
 
-  /** SIGKILL for a client. Returns the moment right before. */
+  /** Sends SIGKILL and returns the time just before the signal. */
   public long kill(DemoClient client) throws InterruptedException {
     health.ill(CLIENT, client.id(), System.currentTimeMillis());
     return client.process().kill();
   }
 
-  /** SIGSTOP for a client that will not come back. Returns the moment right before. */
+  /** Sends SIGSTOP to a client that will not resume. Returns the time just before the signal. */
   public long hang(DemoClient client) throws InterruptedException {
     health.ill(CLIENT, client.id(), System.currentTimeMillis());
     return client.process().pause();
   }
 
-  /** SIGSTOP for a client that will be back in time: DEAD about it is a mistake. */
+  /** Sends SIGSTOP to a client that will resume in time, so a DEAD verdict would be false. */
   public long pause(DemoClient client) {
     return client.process().pause();
   }
 
-  /** SIGCONT for a client. Returns the moment right before. */
+  /** Sends SIGCONT and returns the time just before the signal. */
   public long resume(DemoClient client) {
     return client.process().resume();
   }
 
-  /** One client of the fleet stops without a goodbye. Returns the moment right before. */
+  /** Stops a fleet client without a goodbye. Returns the time just before the request. */
   public long abandon(String fleetClientId) {
     long at = System.currentTimeMillis();
     health.ill(CLIENT, fleetClientId, at);
@@ -298,7 +290,7 @@ public final class DemoCluster implements AutoCloseable {
     return relays.stream().map(LossyRelay::endpoint).toList();
   }
 
-  /** Starts a process that logs beside the nodes and ends with the cluster. */
+  /** Starts a process that shares the log directory and stops with the cluster. */
   public ChildProcess startChild(
       String childName, List<String> command, java.util.function.Consumer<String> lines)
       throws IOException {
@@ -356,7 +348,7 @@ public final class DemoCluster implements AutoCloseable {
     }
   }
 
-  /** Asks all, then waits for each, so that the slowest decides and not the sum. */
+  /** Signals all processes before waiting, so they shut down in parallel. */
   private static void endAll(List<ChildProcess> processes) {
     processes.forEach(ChildProcess::closeInput);
     processes.forEach(ChildProcess::askToEnd);

@@ -14,11 +14,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The demo's options; checks them and plays the tour or the show. */
+/** Validates the demo's options and runs the scripted tour or the interactive mode. */
 @Command(
     name = "phial-demo",
     description = {
-      "Starts Phial nodes and clients on this machine, and lets them suffer.",
+      "Starts Phial nodes and clients on this machine to demonstrate failure detection.",
       "Without --script it runs until Ctrl-C."
     },
     mixinStandardHelpOptions = true,
@@ -27,14 +27,14 @@ import picocli.CommandLine.Spec;
     subcommands = {FleetCommand.class, SeedCommand.class, UdpCommand.class},
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {
-      "0:everything went as it should",
+      "0:success",
       "1:something failed, or the script saw a wrong verdict",
       "2:bad usage"
     })
 final class DemoCommand implements Callable<Integer> {
   private static final int CLIENTS_MAX = 20_000;
 
-  @Option(names = "--script", description = "Play the tour of faults and end.")
+  @Option(names = "--script", description = "Run a scripted tour of faults, then exit.")
   private boolean script;
 
   @Option(names = "--json", description = "Print only JSON lines; the last is the summary.")
@@ -62,7 +62,7 @@ final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--loss",
       paramLabel = "SHARE",
-      description = "Share of UDP clients' datagrams that is lost. Default: ${DEFAULT-VALUE}.",
+      description = "Fraction of UDP client datagrams to drop. Default: ${DEFAULT-VALUE}.",
       defaultValue = "0.03")
   private double loss;
 
@@ -75,7 +75,7 @@ final class DemoCommand implements Callable<Integer> {
 
   @Option(
       names = "--seed",
-      description = "Seed of loss, delay and the choice of victims. Default: ${DEFAULT-VALUE}.",
+      description = "Random seed for loss, delay and fault targets. Default: ${DEFAULT-VALUE}.",
       defaultValue = "1")
   private long seed;
 
@@ -88,20 +88,20 @@ final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--python",
       paramLabel = "PROGRAM",
-      description = "Python 3, or none to use Java twins. Default: ${DEFAULT-VALUE}.",
+      description = "Python 3 executable, or none for Java clients. Default: ${DEFAULT-VALUE}.",
       defaultValue = "python3")
   private String python = "";
 
   @Option(
       names = "--node-java-home",
       paramLabel = "DIR",
-      description = "The Java installation for the nodes. Default: the one that runs this.")
+      description = "Java installation for the nodes. Default: the one running the demo.")
   private @Nullable Path javaHome;
 
   @Option(
       names = "--node-jvm-args",
       paramLabel = "ARGS",
-      description = "Options for the nodes' JVMs, separated by blanks.",
+      description = "Space-separated JVM options for the nodes.",
       split = " ")
   private List<String> jvmArgs = List.of();
 

@@ -1,10 +1,10 @@
 package io.phial.demo;
 
-/** The demo could not be brought into the state it needs; the message says what is missing. */
+/** Thrown when the demo cannot reach a required state. */
 public final class DemoException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** With a message for people. */
+  /** Creates an exception with a message for the user. */
   public DemoException(String message) {
     super(message);
   }

@@ -3,7 +3,7 @@ package io.phial.demo;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** One node of the cluster: its fixed ports, and the process that is it at the moment. */
+/** A demo node with fixed ports and its current process. */
 public final class DemoNode {
   private final String id;
   private final NodePorts ports;
@@ -18,22 +18,22 @@ public final class DemoNode {
     this.api = new NodeApi(ports.url());
   }
 
-  /** Its name in the cluster, from {@code n1} on. */
+  /** Returns the node id: {@code n1}, {@code n2} and so on. */
   public String id() {
     return id;
   }
 
-  /** Its ports; a restart keeps them. */
+  /** Returns the node's ports, which stay the same across restarts. */
   public NodePorts ports() {
     return ports;
   }
 
-  /** Its HTTP API. */
+  /** Returns a client for the node's HTTP API. */
   public NodeApi api() {
     return api;
   }
 
-  /** Its process, which may have ended. */
+  /** Returns the node's process, which may have exited. */
   public ChildProcess process() {
     ChildProcess now = process;
     if (now == null) {
@@ -48,7 +48,7 @@ public final class DemoNode {
     return now != null && now.isRunning() && !now.isPaused() && !leaving;
   }
 
-  /** Lines of its standard output that were no events; there should be none. */
+  /** Counts standard output lines that were not events. Should be 0. */
   public long oddLines() {
     return oddLines.get();
   }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Many clients in one process, on UDP behind the bad network and on TCP. */
+/** Many TCP and UDP clients in one process. The UDP clients use the lossy relays. */
 public final class Fleet {
   private static final int HEAP_MEGABYTES = 128;
 
@@ -31,7 +31,7 @@ public final class Fleet {
     return String.format(java.util.Locale.ROOT, "fleet-%s-%04d", transport, number);
   }
 
-  /** The command that runs it. */
+  /** Builds the command line of the fleet process. */
   static List<String> command(
       List<Endpoint> udp, List<Endpoint> tcp, int udpClients, int tcpClients, Duration interval) {
     return JavaCommand.demo(
@@ -49,7 +49,7 @@ public final class Fleet {
     return endpoints.stream().map(Endpoint::toString).collect(Collectors.joining(","));
   }
 
-  /** Its process. */
+  /** Returns the fleet's process. */
   public ChildProcess process() {
     return process;
   }

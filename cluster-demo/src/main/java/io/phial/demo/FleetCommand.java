@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
     description = "Runs many clients.",
     mixinStandardHelpOptions = true)
 final class FleetCommand implements Callable<Integer> {
-  /** Registrations are spread: a crowd that arrives at once is not what is shown here. */
+  /** Spreads out registrations, because the demo is not a load test. */
   private static final long CONNECT_GAP_MILLIS = 5;
 
   @Option(names = "--udp-nodes", split = ",", required = true)
@@ -68,7 +68,7 @@ final class FleetCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** All at once, as each waits for its answer; those that get none in time are cut short. */
+  /** Sends goodbyes in parallel, because each blocks until its ack. Gives up after a timeout. */
   private void sayGoodbye() {
     ExecutorService pool = Executors.newFixedThreadPool(GOODBYES_AT_ONCE);
     clients.values().forEach(client -> pool.execute(client::close));

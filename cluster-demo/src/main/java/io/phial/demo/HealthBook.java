@@ -7,8 +7,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Who really was ill, and when: written by whoever injects the faults, read to judge the verdicts.
- * Everyone is healthy unless written down here. Thread-safe.
+ * Records injected faults so that verdicts can be checked. A subject is healthy unless recorded here. Thread-safe.
  */
 public final class HealthBook {
   private record Subject(String kind, String id) {}
@@ -21,14 +20,14 @@ public final class HealthBook {
 
   private final Map<Subject, List<Illness>> illnesses = new HashMap<>();
 
-  /** The subject is ill from now on: call it before the fault is injected. */
+  /** Marks the subject as faulty. Call before injecting the fault. */
   public synchronized void ill(String kind, String id, long fromMillis) {
     illnesses
         .computeIfAbsent(new Subject(kind, id), s -> new ArrayList<>())
         .add(new Illness(fromMillis, Long.MAX_VALUE));
   }
 
-  /** The subject is well again: every illness of it ends, verdicts before that stay right. */
+  /** Marks the subject as healthy from this time on. */
   public synchronized void well(String kind, String id, long atMillis) {
     illnesses.computeIfPresent(
         new Subject(kind, id),
@@ -39,13 +38,13 @@ public final class HealthBook {
         });
   }
 
-  /** True when the subject was ill at that moment. */
+  /** True if the subject was faulty at that time. */
   public synchronized boolean wasIll(String kind, String id, long atMillis) {
     return illnesses.getOrDefault(new Subject(kind, id), List.of()).stream()
         .anyMatch(i -> i.covers(atMillis));
   }
 
-  /** A test for DEAD verdicts about subjects that were healthy when it was said. */
+  /** Matches DEAD verdicts about subjects that were healthy at the time. */
   public Predicate<Sighting> isFalseDead() {
     return s ->
         s.event().to().equals("DEAD")

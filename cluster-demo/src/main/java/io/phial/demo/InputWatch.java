@@ -3,11 +3,11 @@ package io.phial.demo;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Ends a child when its standard input ends: whoever started it has gone. */
+/** Stops a child process when its standard input closes, which means the parent has exited. */
 final class InputWatch {
   private InputWatch() {}
 
-  /** Starts a daemon thread that reads the input, throws it away, and ends the JVM with it. */
+  /** Starts a daemon thread that discards input and halts the JVM at end of file. */
   static void endWithInput() {
     Thread thread = new Thread(InputWatch::run, "input-watch");
     thread.setDaemon(true);

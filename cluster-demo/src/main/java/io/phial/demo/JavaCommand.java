@@ -7,9 +7,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** How to start another JVM with the very classes that run here. */
+/** Builds command lines for child JVMs with the current class path. */
 public final class JavaCommand {
-  /** Small and quick to start; messages of the JVM itself must not mix with the event lines. */
+  /** Options for a small, fast-starting JVM that keeps its own messages off standard output. */
   private static final List<String> SMALL =
       List.of(
           "-XX:+UseSerialGC",
@@ -18,7 +18,7 @@ public final class JavaCommand {
           "-Xss512k",
           "-Djava.util.concurrent.ForkJoinPool.common.parallelism=2");
 
-  /** What Hazelcast and Netty ask for; a jar's manifest grants it only with -jar. */
+  /** Module access for Hazelcast and Netty. The manifest grants it only with -jar. */
   private static final List<String> OPENS =
       List.of(
           "--add-modules=java.se",
@@ -29,7 +29,7 @@ public final class JavaCommand {
           "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED",
           "--enable-native-access=ALL-UNNAMED");
 
-  /** Whoever has such a heap works for long and hard: the optimising compiler pays. */
+  /** A heap this large implies a heavy workload, which benefits from the optimising compiler. */
   private static final int LARGE_MEGABYTES = 1_024;
 
   private static final String NODE_MAIN = "io.phial.node.cli.Main";

@@ -4,17 +4,15 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * What a datagram suffers on its way.
- *
- * @param loss share that never arrives, 0 to 1
- * @param jitter mean of the extra delay, which is exponential and cut at {@value #CUT} means; later
- *     datagrams may overtake
+ * Simulated network conditions.
+ * @param loss the fraction of datagrams dropped, 0 to 1
+ * @param jitter the mean extra delay, exponentially distributed and capped at {@value #CUT} times the mean; datagrams may be reordered
  */
 public record Link(double loss, Duration jitter) {
-  /** The longest delay in means. */
+  /** The maximum delay, as a multiple of the mean. */
   static final int CUT = 10;
 
-  /** What {@link #fateNanos} answers for a lost datagram. */
+  /** Returned by {@link #fateNanos} for a dropped datagram. */
   static final long LOST = -1;
 
   /** Nothing is lost or late. */
@@ -34,7 +32,7 @@ public record Link(double loss, Duration jitter) {
     }
   }
 
-  /** How much later a datagram arrives, or {@link #LOST}. Two draws for each, whatever the link. */
+  /** Returns a datagram's delay, or {@link #LOST}. Always draws two random numbers. */
   long fateNanos(RandomGenerator random) {
     boolean lost = random.nextDouble() < loss;
     double means = Math.min(CUT, -Math.log1p(-random.nextDouble()));

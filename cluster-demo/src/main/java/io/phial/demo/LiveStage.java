@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The tour's stage of real processes. */
+/** Runs the tour against real processes. */
 final class LiveStage implements Stage {
-  /** Of the actors, whatever the fleet keeps: the tour's pause must fit into their grace. */
+  /** Independent of the fleet's interval, so the tour's pause fits in the grace period. */
   private static final Duration UDP_INTERVAL = Duration.ofSeconds(1);
 
   private static final Duration SEED_INTERVAL = Duration.ofMillis(500);

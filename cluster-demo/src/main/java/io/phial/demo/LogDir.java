@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Where the children's logs go: a directory of the user's, or a temporary one. */
+/** The log directory for child processes, either user-supplied or temporary. */
 final class LogDir implements AutoCloseable {
   private static final int TAIL_BYTES = 4_000;
 
@@ -22,7 +22,6 @@ final class LogDir implements AutoCloseable {
     this.kept = kept;
   }
 
-  /** Creates it. */
   static LogDir open(@Nullable Path chosen) throws IOException {
     return chosen == null
         ? new LogDir(Files.createTempDirectory("phial-demo-"), false)
@@ -37,12 +36,12 @@ final class LogDir implements AutoCloseable {
     return path.resolve(name);
   }
 
-  /** It stays when this is closed. */
+  /** Keeps the directory after closing. */
   void keep() {
     kept = true;
   }
 
-  /** The end of a log, for a message about what went wrong. */
+  /** Returns the end of a log, for error messages. */
   String tail(String name) {
     try (RandomAccessFile file = new RandomAccessFile(file(name).toFile(), "r")) {
       file.seek(Math.max(0, file.length() - TAIL_BYTES));

@@ -18,13 +18,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A UDP relay on loopback that loses and delays datagrams in both directions, so that the demo's
- * clients live behind a real bad network without any privileges. As a NAT does, it gives every
- * client a port of its own towards the node and forgets it after a silence.
- *
- * <p>One thread of its own does everything; {@link #link(Link)} and the counters may be used from
- * any. Bounds: {@value #CLIENTS_MAX} clients and {@value #PARCELS_MAX} datagrams under way; what
- * exceeds them is dropped and counted as overflow.
+ * A loopback UDP relay that drops and delays datagrams in both directions, without needing privileges. Like a NAT, it maps each client to its own port and expires idle mappings. <p>The relay runs on one thread; {@link #link(Link)} and the counters are thread-safe. Beyond {@value #CLIENTS_MAX} clients or {@value #PARCELS_MAX} datagrams in flight, it drops datagrams and counts them as overflow.
  */
 public final class LossyRelay implements AutoCloseable {
   private static final int CLIENTS_MAX = 20_000;
@@ -33,7 +27,7 @@ public final class LossyRelay implements AutoCloseable {
   private static final long FORGET_NANOS = 120_000_000_000L;
   private static final long SWEEP_NANOS = 10_000_000_000L;
 
-  /** One client: where it is and the port it has towards the node. */
+  /** A client's address and its socket to the node. */
   private static final class Mapping {
     final SocketAddress client;
     final DatagramChannel towardsNode;
@@ -45,7 +39,7 @@ public final class LossyRelay implements AutoCloseable {
     }
   }
 
-  /** A datagram under way. */
+  /** A datagram in flight. */
   private record Parcel(long dueNanos, long number, ByteBuffer bytes, Mapping of, boolean up) {}
 
   private final InetSocketAddress node;
@@ -91,19 +85,18 @@ public final class LossyRelay implements AutoCloseable {
     return relay;
   }
 
-  /** Where clients send to instead of the node. */
+  /** Returns the address that clients use instead of the node's. */
   public Endpoint endpoint() {
     return new Endpoint(NodePorts.HOST, front.socket().getLocalPort());
   }
 
-  /** Changes what datagrams suffer from now on; those under way are not touched. */
+  /** Changes the network conditions. Datagrams in flight are unaffected. */
   public void link(Link now) {
     link = now;
   }
 
   /**
-   * Forgets every client's port towards the node, as a NAT box does after a restart: the next
-   * datagram comes from another one, and answers to the old one are lost.
+   * Drops all mappings, like a restarted NAT. Clients get new ports, and replies to the old ports are lost.
    */
   public void rebind() {
     rebinding = true;
@@ -115,12 +108,12 @@ public final class LossyRelay implements AutoCloseable {
     return relayed.get();
   }
 
-  /** Datagrams dropped because the link says so. */
+  /** Counts datagrams dropped by simulated loss or socket errors. */
   public long lost() {
     return lost.get();
   }
 
-  /** Datagrams dropped because of a bound of the relay itself. */
+  /** Counts datagrams dropped because the relay was full. */
   public long overflowed() {
     return overflowed.get();
   }
@@ -163,7 +156,7 @@ public final class LossyRelay implements AutoCloseable {
         readFromNode((Mapping) key.attachment());
       }
     } catch (IOException e) {
-      // A dead node's port answers with an ICMP error on its mapping: a lost datagram, no more.
+      // A dead node's port causes an ICMP error. Count it as a lost datagram.
       lost.incrementAndGet();
     }
   }
@@ -204,7 +197,7 @@ public final class LossyRelay implements AutoCloseable {
     return mapping;
   }
 
-  /** Decides the fate of what is in the buffer and empties it. */
+  /** Drops or schedules the buffered datagram, then clears the buffer. */
   private void send(Mapping mapping, boolean up) {
     long nowNanos = System.nanoTime();
     mapping.usedNanos = nowNanos;
@@ -263,7 +256,7 @@ public final class LossyRelay implements AutoCloseable {
     }
   }
 
-  /** Stops it; what is under way is lost. */
+  /** Stops the relay and drops datagrams in flight. */
   @Override
   public void close() throws IOException {
     closed = true;

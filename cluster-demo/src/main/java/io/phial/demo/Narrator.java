@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Tells what happens, to people or, one JSON object per line, to programs. */
+/** Prints progress as text or as JSON lines. */
 final class Narrator {
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -59,19 +59,19 @@ final class Narrator {
         .collect(Collectors.joining(" "));
   }
 
-  /** The last line, JSON for both kinds of readers. */
+  /** Prints the final summary, which is JSON in both modes. */
   void summary(Map<String, Object> summary) {
     out.println(toJson(summary));
   }
 
-  /** A line for people only. */
+  /** Prints a line in text mode only. */
   void say(String text) {
     if (!json) {
       out.println(text);
     }
   }
 
-  /** A line for people, an object for programs. */
+  /** Prints the text or the JSON object, depending on the mode. */
   void tell(String text, Map<String, Object> object) {
     out.println(json ? toJson(object) : text);
   }

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** One node's HTTP API. A node that does not answer in time gives an empty answer. Thread-safe. */
+/** A client for one node's HTTP API. Results are empty on timeout. Thread-safe. */
 public final class NodeApi {
   private static final HttpClient HTTP =
       HttpClient.newBuilder()
@@ -34,7 +34,7 @@ public final class NodeApi {
     this.base = base;
   }
 
-  /** True when {@code /readyz} says 200. */
+  /** True if {@code /readyz} returns 200. */
   public boolean isReady() throws InterruptedException {
     return get("/readyz").map(answer -> answer.statusCode() == 200).orElse(false);
   }
@@ -75,9 +75,7 @@ public final class NodeApi {
   }
 
   /**
-   * The clients of the whole cluster whose ids begin with a text, in their order; empty when the
-   * answer is partial.
-   *
+   * Lists the cluster's clients with this id prefix, in order. Empty if the response is partial.
    * @param max 1 to 10000; the rest is left out
    */
   public Optional<List<ClientRow>> clients(String prefix, int max) throws InterruptedException {
@@ -154,7 +152,7 @@ public final class NodeApi {
     try {
       return Optional.of(HTTP.send(request, BodyHandlers.ofString()));
     } catch (IOException e) {
-      // Refused, reset or too late: the caller asks again or gives up by its own limit.
+      // Refused, reset or timed out. The caller decides whether to retry.
       return Optional.empty();
     }
   }

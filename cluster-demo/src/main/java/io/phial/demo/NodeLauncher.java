@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Starts one node's process and waits until it and the others agree that it is there. */
+/** Starts a node process and waits until it has joined the cluster. */
 final class NodeLauncher {
   private static final Duration READY_LIMIT = Duration.ofSeconds(90);
   private static final String CLASH = "already in use";
@@ -26,14 +26,13 @@ final class NodeLauncher {
   private static final String KEYS_VARIABLE = "PHIAL_GOSSIP_KEYS";
 
   /**
-   * What tells this cluster from every other one.
-   *
+   * A cluster's unique name and secrets. Secrets go in the environment, because arguments are visible to other users.
    * @param name of the cluster
-   * @param secret of its clients' MACs, in hex; goes by the environment, as arguments are public
-   * @param gossipKeys seal what its nodes tell each other, and hold its id; go the same way
+   * @param secret the secret for client MACs, in hex
+   * @param gossipKeys the gossip encryption keys and cluster id
    */
   record Identity(String name, String secret, KeyRing gossipKeys) {
-    /** A new one. */
+    /** Generates a random identity. */
     static Identity create() {
       SecureRandom random = new SecureRandom();
       byte[] bytes = new byte[SECRET_BYTES];
@@ -49,7 +48,7 @@ final class NodeLauncher {
     }
   }
 
-  /** Somebody took a port between its reservation and its use. */
+  /** Another process took a reserved port before the node could bind it. */
   static final class PortClash extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -81,8 +80,7 @@ final class NodeLauncher {
   }
 
   /**
-   * Starts it; returns when its cluster store has joined. Until it is ready takes longer for the
-   * first node, which waits for company before it trusts to be alone.
+   * Starts a node and waits until it has joined the shared store. The first node becomes ready later, because it waits for peers before running alone.
    */
   void begin(DemoNode node, List<DemoNode> all)
       throws IOException, InterruptedException, PortClash {
@@ -100,14 +98,14 @@ final class NodeLauncher {
         ChildProcess.start(node.id(), command, environment, log, lines(node), warden);
     started.accept(process);
     node.process(process);
-    await(node, "in the store", () -> node.api().nodes().map(NodesView::usable).orElse(false));
+    await(node, "connected to the shared store", () -> node.api().nodes().map(NodesView::usable).orElse(false));
   }
 
-  /** Returns when it is ready and every node that is up sees every other ALIVE. */
+  /** Waits until the node is ready and all running nodes see each other as ALIVE. */
   void awaitReady(DemoNode node, List<DemoNode> all) throws InterruptedException, PortClash {
     await(node, "ready", node.api()::isReady);
     List<DemoNode> up = all.stream().filter(DemoNode::isUp).toList();
-    await(node, "in the view of all", () -> allSeeAll(up));
+    await(node, "visible to all nodes", () -> allSeeAll(up));
   }
 
   private void await(DemoNode node, String what, Poll.Question question)
@@ -116,7 +114,7 @@ final class NodeLauncher {
     boolean done = Poll.until(READY_LIMIT, () -> !process.isRunning() || question.ask());
     if (!process.isRunning()) {
       String tail = logs.tail(node.id() + ".log");
-      String message = node + " ended with " + process.exitCode() + " before it was " + what;
+      String message = node + " exited with " + process.exitCode() + " before it was " + what;
       if (tail.contains(CLASH)) {
         throw new PortClash(message + ": a port is taken");
       }
@@ -128,7 +126,7 @@ final class NodeLauncher {
     }
   }
 
-  /** The first line that tells of an error with the one after it, else the last line. */
+  /** Returns the first error line and the one after it, or else the last line. */
   static String reason(String log) {
     List<String> lines = log.lines().filter(line -> !line.isBlank()).toList();
     for (int i = 0; i < lines.size(); i++) {

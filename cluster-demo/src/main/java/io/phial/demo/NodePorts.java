@@ -12,13 +12,13 @@ import io.phial.core.wire.Endpoint;
  * @param http the API
  */
 public record NodePorts(int gossip, int hazelcast, int tcp, int udp, int http) {
-  /** How many ports a node needs. */
+  /** The number of ports per node. */
   static final int COUNT = 5;
 
-  /** The address everything of the demo binds to. */
+  /** The address that all demo processes bind to. */
   public static final String HOST = "127.0.0.1";
 
-  /** Nodes find each other's Hazelcast port by its distance from the gossip port. */
+  /** Assigns consecutive ports. The Hazelcast port has a fixed offset from the gossip port. */
   static NodePorts from(int first) {
     return new NodePorts(first, first + 1, first + 2, first + 3, first + 4);
   }

@@ -8,9 +8,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** The steps of the tour in which nodes suffer. */
+/** The tour steps that inject node faults. */
 final class NodeSteps {
-  /** What the shell and Java call an end by SIGTERM. */
+  /** The exit codes expected after SIGTERM. */
   private static final Set<Integer> TERMINATED = Set.of(0, 143);
 
   private final Stage stage;
@@ -86,7 +86,7 @@ final class NodeSteps {
     long at = stage.nowMillis();
     allNodesAlive(report);
     witness.allAlive(report, clients.spared(), at);
-    // What a returning node gets wrong about its old clients shows after their grace, not at once.
+    // False verdicts from a returning node appear only after its old clients' grace period.
     if (report.isOk()) {
       stage.verdicts().await(isLate(stage.nowMillis()), patience.calm());
       witness.allAlive(report, clients.spared(), at);
@@ -119,7 +119,7 @@ final class NodeSteps {
         view -> view.usable() && view.count("ALIVE") == all);
   }
 
-  /** What happened to clients since a node's fault: those it judged, and whether all came back. */
+  /** Reports how a node fault affected clients, and checks that all recovered. */
   private void clientsMeanwhile(StepReport report, List<String> homed, long position, long at)
       throws InterruptedException {
     witness.allAlive(report, clients.spared(), at);
@@ -146,7 +146,7 @@ final class NodeSteps {
     return List.of();
   }
 
-  /** The highest incarnation that anybody knows. */
+  /** Returns the highest incarnation known to any running node. */
   private long incarnation(String node) throws InterruptedException {
     long highest = 0;
     for (String observer : stage.nodesUp()) {

@@ -28,7 +28,7 @@ public record NodesView(String self, long epoch, boolean usable, List<Row> nodes
     return nodes.stream().filter(r -> r.id().equals(id)).findFirst();
   }
 
-  /** How many nodes it holds to be in this state. */
+  /** Counts the nodes in this state. */
   public long count(String state) {
     return nodes.stream().filter(r -> r.state().equals(state)).count();
   }

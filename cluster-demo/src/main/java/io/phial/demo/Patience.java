@@ -3,15 +3,13 @@ package io.phial.demo;
 import java.time.Duration;
 
 /**
- * How long the tour waits and watches.
- *
- * @param limit for every verdict and state: far beyond any promise, so that a slow machine fails no
- *     step and its measured times tell
- * @param pause of the client that comes back: within its grace, as DEAD takes four intervals
- * @param calm how long nobody may say anything wrong before the cluster counts as healed
+ * The tour's timing.
+ * @param limit the timeout for each expected verdict or state, generous enough for slow machines
+ * @param pause how long to pause the client that resumes; less than the four intervals that DEAD takes
+ * @param calm the time without false verdicts after which the cluster counts as recovered
  */
 record Patience(Duration limit, Duration pause, Duration calm) {
-  /** What the demo uses. */
+  /** The default timing. */
   static final Patience USUAL =
       new Patience(Duration.ofSeconds(60), Duration.ofSeconds(2), Duration.ofSeconds(5));
 }

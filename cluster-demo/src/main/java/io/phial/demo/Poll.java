@@ -2,20 +2,20 @@ package io.phial.demo;
 
 import java.time.Duration;
 
-/** Waiting for something that cannot call back. */
+/** Waits for a condition by polling. */
 public final class Poll {
   private static final long EVERY_MILLIS = 100;
 
-  /** A question whose asking may take a while. */
+  /** A condition whose check may block. */
   @FunctionalInterface
   public interface Question {
-    /** Asks once. */
+    /** Checks the condition once. */
     boolean ask() throws InterruptedException;
   }
 
   private Poll() {}
 
-  /** Asks until the answer is yes; false when the limit passes first. Asks at least once. */
+  /** Polls, at least once, until the condition holds. Returns false on timeout. */
   public static boolean until(Duration limit, Question question) throws InterruptedException {
     long startNanos = System.nanoTime();
     while (!question.ask()) {

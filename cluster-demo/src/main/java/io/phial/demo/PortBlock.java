@@ -14,11 +14,7 @@ import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
 /**
- * A run of neighbouring free ports, kept for as long as it is open.
- *
- * <p>Its first port is held open as a lock that other demos respect, so a node that is restarted
- * finds its ports free. The block lies below the range from which the kernel gives ports to
- * outgoing connections: otherwise any of the many connections could sit on a dead node's port.
+ * A block of consecutive free ports, reserved until closed. <p>The first port stays bound as a lock against other demos, so a restarted node finds its ports free. The block is below the ephemeral range, so outgoing connections cannot take a dead node's port.
  */
 final class PortBlock implements AutoCloseable {
   private static final int LOWEST = 20_000;
@@ -51,7 +47,7 @@ final class PortBlock implements AutoCloseable {
         lock.close();
       }
     }
-    throw new BindException("no " + count + " free neighbouring ports on loopback");
+    throw new BindException("no " + count + " consecutive free ports on loopback");
   }
 
   /** The first usable port. */
@@ -77,7 +73,7 @@ final class PortBlock implements AutoCloseable {
       throws IOException {
     ServerSocket socket = new ServerSocket();
     try {
-      // The lock must clash with another lock, and a lingering connection must not look taken.
+      // Binding must fail on another lock, but not on a connection in TIME_WAIT.
       socket.setReuseAddress(true);
       socket.bind(address(port), 1);
       return socket;
@@ -91,9 +87,9 @@ final class PortBlock implements AutoCloseable {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }
 
-  /** Where the kernel's own choice of ports begins. */
+  /** Returns the start of the kernel's ephemeral port range. */
   static int ephemeralLowest() {
-    // One read with room enough: such a file gives nothing at its second one.
+    // Read the file in one call, because a second read returns nothing.
     byte[] bytes = new byte[64];
     try (InputStream in = Files.newInputStream(EPHEMERAL_RANGE)) {
       int length = Math.max(0, in.read(bytes));

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** The client programs, in Python 3 where there is one, otherwise their twins in Java. */
+/** The client programs: Python 3 if available, otherwise their Java equivalents. */
 final class Programs {
   private static final int TWIN_HEAP_MEGABYTES = 32;
   private static final int PYTHON_CHECK_SECONDS_MAX = 20;
@@ -36,7 +36,7 @@ final class Programs {
     return new Programs(directory, python);
   }
 
-  /** False when the Java twins stand in. */
+  /** False if the Java equivalents are used. */
   boolean isPython() {
     return !python.equals(ClusterSpec.NO_PYTHON);
   }

@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** The twin of {@code seed_client.py} for machines without Python: the same bytes and lines. */
+/** The Java equivalent of {@code seed_client.py}, for machines without Python. */
 @Command(
     name = "seed",
     hidden = true,

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The demo without a script: says where to look, then how things stand, until Ctrl-C. */
+/** The interactive demo. Prints commands to try, then the cluster's status until Ctrl-C. */
 final class Show {
   private static final Duration PACE = Duration.ofSeconds(10);
   private static final int VERDICTS_SHOWN_MAX = 8;
@@ -24,7 +24,7 @@ final class Show {
     this.narrator = narrator;
   }
 
-  /** Runs until the process is told to end, or false when no node is left. */
+  /** Runs until the process is stopped. Returns false if all nodes have exited. */
   boolean run() throws IOException, InterruptedException {
     narrator.say("starting " + stage.nodeIds().size() + " nodes, one after another");
     stage.startNodes();
@@ -33,13 +33,13 @@ final class Show {
     long seen = cluster.verdicts().position();
     while (!stage.nodesUp().isEmpty()) {
       long from = seen;
-      // A node's verdict about a node is told at once, anything else waits for the next line.
+      // Print node verdicts immediately. Other events wait for the next status line.
       cluster.verdicts().await(isNews(from), PACE);
       seen = cluster.verdicts().position();
       tellVerdicts(cluster.verdicts().since(from));
       tellStanding();
     }
-    narrator.say("no node is left");
+    narrator.say("all nodes have exited");
     return false;
   }
 
@@ -69,14 +69,14 @@ final class Show {
           object);
     }
     String url = first.ports().url();
-    narrator.say("  clients' programs: " + (cluster.usesPython() ? "Python" : "Java twins"));
+    narrator.say("  client programs: " + (cluster.usesPython() ? "Python" : "Java"));
     narrator.say("  logs: " + cluster.logs());
-    narrator.say("look:  curl -s " + url + "/v1/nodes");
+    narrator.say("query: curl -s " + url + "/v1/nodes");
     narrator.say("       curl -s '" + url + "/v1/clients?limit=5'");
     narrator.say("       curl -sN " + url + "/v1/events");
-    narrator.say("hurt:  kill -9 " + first.process().pid() + "    # or -STOP, later -CONT");
+    narrator.say("crash: kill -9 " + first.process().pid() + "    # or -STOP, later -CONT");
     narrator.say("beat:  printf HEARTBEAT | nc " + NodePorts.HOST + " " + first.ports().tcp());
-    narrator.say("end:   Ctrl-C");
+    narrator.say("quit:  Ctrl-C");
   }
 
   private void tellVerdicts(List<Sighting> news) {
@@ -117,6 +117,6 @@ final class Show {
         return;
       }
     }
-    narrator.say("no node gives a whole answer");
+    narrator.say("no node returned a complete response");
   }
 }

@@ -2,18 +2,17 @@ package io.phial.demo;
 
 /**
  * A verdict change together with the node that printed it.
- *
- * @param observer the node on whose standard output it stood
- * @param event what it said
+ * @param observer the node that printed the event
+ * @param event the verdict change
  * @param readMillis when that was read, in milliseconds of the host's clock
  */
 public record Sighting(String observer, VerdictEvent event, long readMillis) {
-  /** One that is read now. */
+  /** Creates a sighting with the current time. */
   public static Sighting now(String observer, VerdictEvent event) {
     return new Sighting(observer, event, System.currentTimeMillis());
   }
 
-  /** For messages. */
+  /** Formats the sighting for messages. */
   @Override
   public String toString() {
     return observer

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What the tour plays on: real processes, or a recording in tests. Faults return their moment. */
+/** The cluster under the tour: real, or scripted in tests. Fault methods return their time. */
 interface Stage {
   /** Every node's id. */
   List<String> nodeIds();
@@ -20,22 +20,21 @@ interface Stage {
   /** Starts the fleet and the actors; the plain TCP ones connect to the given node. */
   void startClients(String seedNode) throws IOException, InterruptedException;
 
-  /** What the nodes said. */
+  /** Returns the verdicts that the nodes reported. */
   VerdictLog verdicts();
 
-  /** Who really was ill. */
+  /** Returns the record of injected faults. */
   HealthBook health();
 
   /** The ids of the fleet. */
   List<String> fleet();
 
-  /** An actor. */
   Actor actor(Actor.Role role);
 
   /** The nodes as one of them sees them; empty when it does not answer. */
   Optional<NodesView> nodes(String observer) throws InterruptedException;
 
-  /** All clients as one node lists them; empty when it gives no whole answer. */
+  /** Lists all clients as seen by one node. Empty without a complete response. */
   Optional<Map<String, ClientRow>> clients(String observer) throws InterruptedException;
 
   /** One client as one node sees it. */
@@ -53,18 +52,18 @@ interface Stage {
   /** SIGTERM for a node. */
   long leaveNode(String id);
 
-  /** Waits for the end of a node's process; its exit code, or empty when it still runs. */
+  /** Waits for a node to exit. Returns its exit code, or empty on timeout. */
   Optional<Integer> awaitExit(String id, Duration limit) throws InterruptedException;
 
-  /** Starts a node that has ended; returns when all see it. */
+  /** Restarts an exited node and waits until all nodes see it. */
   void restartNode(String id) throws IOException, InterruptedException;
 
-  /** Lines that the nodes printed among their events and that were none. */
+  /** Counts node output lines that were not events. */
   long oddLines();
 
-  /** What became of the clients' datagrams on the bad network. */
+  /** Returns the lossy relays' datagram counts. */
   Map<String, Long> datagrams();
 
-  /** Now, on the clock of the events. */
+  /** Returns the current time on the clock that events use. */
   long nowMillis();
 }

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What one step of the tour found: measured values, and what was not as it should be. */
+/** The measurements and failures of one tour step. */
 final class StepReport {
   private final String step;
   private final Map<String, Object> values = new LinkedHashMap<>();
@@ -35,8 +35,8 @@ final class StepReport {
     values.put(key, value);
   }
 
-  /** Puts a value into an object within the object of the given name. */
-  @SuppressWarnings("unchecked") // Only this method puts maps of this kind, and nobody else a map.
+  /** Stores a nested value at {@code group.member.key}. */
+  @SuppressWarnings("unchecked") // Only this method stores maps.
   void put(String group, String member, String key, Object value) {
     Map<String, Map<String, Object>> groups =
         (Map<String, Map<String, Object>>)
@@ -48,7 +48,7 @@ final class StepReport {
     failures.add(what);
   }
 
-  /** The line of JSON: the name, whether it went well, the values, what failed. */
+  /** Returns the report's fields for JSON output. */
   Map<String, Object> toMap() {
     Map<String, Object> map = new LinkedHashMap<>();
     map.put("step", step);

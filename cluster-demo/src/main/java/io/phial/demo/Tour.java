@@ -9,14 +9,13 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * The scripted tour: faults one after another, each with what every survivor said about it and how
- * long that took. It judges by what was said, never by how fast: speed is judged elsewhere.
+ * The scripted tour. Injects faults in turn and reports each survivor's verdict and detection time. It checks that verdicts are correct, not that they are fast.
  */
 final class Tour {
-  /** The fewest nodes: two survivors must agree. */
+  /** The minimum cluster size, because two survivors must agree. */
   static final int NODES_MIN = 3;
 
-  /** One step: does something and reports. */
+  /** The action of one step. */
   @FunctionalInterface
   private interface Body {
     void run(StepReport report) throws IOException, InterruptedException;
@@ -44,22 +43,22 @@ final class Tour {
     ClientSteps clients = new ClientSteps(stage, patience, spared);
     NodeSteps nodes = new NodeSteps(stage, patience, clients, killed, stopped);
     return List.of(
-        new Step("start", "nodes one by one, then all clients", clients::start),
+        new Step("start", "start the nodes, then the clients", clients::start),
         new Step("kill-client", "kill -9 a UDP client and a plain TCP client", clients::kill),
-        new Step("hang-client", "SIGSTOP a plain TCP client for good", clients::hang),
+        new Step("hang-client", "SIGSTOP a plain TCP client and leave it stopped", clients::hang),
         new Step(
             "stop-client",
-            "SIGSTOP a UDP client, SIGCONT within its grace",
+            "SIGSTOP a UDP client, SIGCONT within its grace period",
             clients::pauseAndResume),
         new Step("kill-node", "kill -9 " + killed, nodes::kill),
         new Step("restart-node", "start " + killed + " again", nodes::restart),
         new Step("stop-node", "SIGSTOP " + stopped, nodes::stop),
         new Step("resume-node", "SIGCONT " + stopped, nodes::resume),
-        new Step("heal", "everyone ALIVE everywhere, and calm", nodes::heal),
+        new Step("heal", "check that all nodes and healthy clients stay ALIVE", nodes::heal),
         new Step("leave-node", "SIGTERM " + killed, nodes::leave));
   }
 
-  /** Plays all steps; stops at the first that leaves the cluster in no state to go on from. */
+  /** Runs the steps until one fails. */
   boolean play() throws InterruptedException {
     for (Step step : steps) {
       StepReport report = run(step);
@@ -87,7 +86,7 @@ final class Tour {
     List<Sighting> wrong =
         stage.verdicts().since(position).stream().filter(stage.health().isFalseDead()).toList();
     if (!wrong.isEmpty()) {
-      report.fail(wrong.size() + " times DEAD about the healthy: " + Witness.some(wrong));
+      report.fail(wrong.size() + " false DEAD verdicts: " + Witness.some(wrong));
     }
     report.put("seconds", (stage.nowMillis() - startMillis) / 1000.0);
     return report;
@@ -112,7 +111,7 @@ final class Tour {
     return summary;
   }
 
-  /** As found when the node faults were over, otherwise as of now. */
+  /** Returns the count taken after the node faults, or else the current count. */
   private int clientsLost() throws InterruptedException {
     for (StepReport report : reports) {
       if (report.values().get("clientsLost") instanceof Integer lost) {

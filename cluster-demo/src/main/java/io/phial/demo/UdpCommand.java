@@ -10,7 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** The twin of {@code udp_client.py} for machines without Python, by the SDK. */
+/** The SDK-based equivalent of {@code udp_client.py}, for machines without Python. */
 @Command(
     name = "udp",
     hidden = true,
@@ -38,7 +38,7 @@ final class UdpCommand implements Callable<Integer> {
             .interval(Duration.ofMillis((long) (intervalSeconds * 1000)))
             .connect()) {
       System.out.println("connecting as " + id + " to " + phial.status().node());
-      // It beats on the SDK's thread until the process is killed or its input ends.
+      // The SDK sends beats until the process is killed or its input closes.
       new CountDownLatch(1).await();
     }
     return 0;

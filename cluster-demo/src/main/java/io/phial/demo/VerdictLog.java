@@ -14,10 +14,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
 /**
- * Everything the nodes of a cluster said, in the order in which it was read. Thread-safe.
- *
- * <p>Holds at most {@value #SIGHTINGS_MAX} sightings; beyond that the older half is forgotten and
- * counted, so a demo may run for weeks.
+ * The verdicts from all nodes, in the order they were read. Thread-safe. <p>At {@value #SIGHTINGS_MAX} sightings the log discards the older half, so a demo can run for weeks.
  */
 public final class VerdictLog {
   /** How many sightings are kept at most. */
@@ -29,7 +26,7 @@ public final class VerdictLog {
   private Predicate<Sighting> filter = sighting -> true;
   private long forgotten;
 
-  /** From now on only sightings that match are kept: a crowd would push out what matters. */
+  /** Filters future sightings, so a large fleet cannot evict the relevant ones. */
   public void keepOnly(Predicate<Sighting> wanted) {
     lock.lock();
     try {
@@ -39,7 +36,7 @@ public final class VerdictLog {
     }
   }
 
-  /** Adds one and wakes whoever waits. */
+  /** Adds a sighting and wakes waiting threads. */
   public void add(Sighting sighting) {
     lock.lock();
     try {
@@ -57,7 +54,7 @@ public final class VerdictLog {
     }
   }
 
-  /** How many were ever added; a position for {@link #since(long)}. */
+  /** Returns the total number added, for use with {@link #since(long)}. */
   public long position() {
     lock.lock();
     try {
@@ -67,7 +64,7 @@ public final class VerdictLog {
     }
   }
 
-  /** How many were forgotten because of the bound. */
+  /** Returns the number of sightings discarded because the log was full. */
   public long forgotten() {
     lock.lock();
     try {
@@ -77,7 +74,7 @@ public final class VerdictLog {
     }
   }
 
-  /** A copy of those added at or after the position that are still kept. */
+  /** Returns a copy of the retained sightings from this position on. */
   public List<Sighting> since(long position) {
     lock.lock();
     try {
@@ -88,12 +85,12 @@ public final class VerdictLog {
     }
   }
 
-  /** Those kept that match. */
+  /** Returns the retained sightings that match. */
   public List<Sighting> find(Predicate<Sighting> wanted) {
     return since(0).stream().filter(wanted).toList();
   }
 
-  /** Waits until one matches, those already kept included; empty when the limit passes first. */
+  /** Waits for a matching sighting, past or future. Returns empty on timeout. */
   public Optional<Sighting> await(Predicate<Sighting> wanted, Duration limit)
       throws InterruptedException {
     List<Sighting> found = new ArrayList<>();
@@ -110,9 +107,8 @@ public final class VerdictLog {
   }
 
   /**
-   * Waits until each of the observers has said something that matches.
-   *
-   * @return the first match of each observer; those that stayed silent until the limit are missing
+   * Waits until each observer has reported a matching event.
+   * @return each observer's first match, omitting observers that timed out
    */
   public Map<String, VerdictEvent> awaitOnEach(
       Collection<String> observers, Predicate<VerdictEvent> wanted, Duration limit)
@@ -135,7 +131,7 @@ public final class VerdictLog {
     return found;
   }
 
-  /** Shows each sighting, old and new, to the reader until it says stop or the limit passes. */
+  /** Tests past and future sightings until the predicate matches or the timeout expires. */
   private boolean scan(Predicate<Sighting> stop, Duration limit) throws InterruptedException {
     long leftNanos = limit.toNanos();
     long next = 0;

@@ -7,15 +7,11 @@ import java.io.Writer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A tiny shell process that knows the pids of all children. It sends the signals that Java cannot,
- * and if this process ends without a goodbye, even by kill -9, it ends the children: those stopped
- * by SIGSTOP as well, which no watchdog inside them could. Thread-safe.
+ * A helper shell that tracks child pids and sends the signals that Java cannot. If this process dies, even by kill -9, the shell kills the children. That includes those paused by SIGSTOP, which could not exit by themselves. Thread-safe.
  */
 public final class Warden implements AutoCloseable {
   /**
-   * Commands come one per line: {@code add PID}, {@code drop PID}, or a signal's name and a pid,
-   * which is answered. At the end of input whatever is left gets SIGTERM, five seconds, SIGKILL.
-   * Signals of the terminal are ignored, as Ctrl-C reaches the whole process group.
+   * Reads one command per line: {@code add PID}, {@code drop PID}, or a signal name and pid, which gets a reply. At end of input, remaining children get SIGTERM, then SIGKILL after five seconds. Ignores terminal signals, because Ctrl-C reaches the whole process group.
    */
   private static final String SCRIPT =
       """
@@ -65,12 +61,12 @@ public final class Warden implements AutoCloseable {
     return shell.pid();
   }
 
-  /** From now on the child ends when this process does. */
+  /** Registers a child to be killed when this process exits. */
   synchronized void add(long pid) {
     tell("add", pid);
   }
 
-  /** The child has ended: its pid may soon be somebody else's. */
+  /** Unregisters an exited child, whose pid may be reused. */
   synchronized void drop(long pid) {
     if (shell.isAlive()) {
       tell("drop", pid);
@@ -104,12 +100,12 @@ public final class Warden implements AutoCloseable {
     }
   }
 
-  /** Ends the shell and, after a while, whatever children are left. */
+  /** Closes the shell, which then stops any remaining children. */
   @Override
   public synchronized void close() {
     try {
       commands.close();
-      // With children left it goes on by itself; there is no need to wait for that.
+      // If children remain, the shell finishes the cleanup in the background.
       boolean ended = shell.waitFor(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
       if (ended) {
         answers.close();

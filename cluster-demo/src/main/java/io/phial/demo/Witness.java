@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Waits for what the nodes should say, measures it from the fault on, and writes it down. */
+/** Waits for expected verdicts and records the time from the fault to each. */
 final class Witness {
   private static final int NAMED_MAX = 5;
 
@@ -28,7 +28,7 @@ final class Witness {
     this.limit = limit;
   }
 
-  /** Every node that is up must say this about a node; the worst time goes in as the step's. */
+  /** Waits for all running nodes to report this node state, and records the slowest time. */
   void nodeVerdict(StepReport report, String subject, String state, long faultMillis)
       throws InterruptedException {
     List<String> observers = others(subject);
@@ -54,10 +54,7 @@ final class Witness {
         .ifPresent(worst -> report.put(key(state), worst));
   }
 
-  /**
-   * Every node that is up must say this about a client: by an event of its own or, as only its
-   * owner judges it, by its answer to a question.
-   */
+  /** Waits for all running nodes to report this client verdict, in an event or through the API. */
   void clientVerdict(StepReport report, Actor actor, String group, String verdict, long faultMillis)
       throws InterruptedException {
     String id = actor.id();
@@ -122,7 +119,7 @@ final class Witness {
     report.put(group, observer, key(state).replace("Ms", "Reason"), reason);
   }
 
-  /** Waits until every node that is up lists all of them ALIVE; the time since goes in. */
+  /** Waits until all running nodes list these clients as ALIVE, and records the elapsed time. */
   void allAlive(StepReport report, Collection<String> ids, long sinceMillis)
       throws InterruptedException {
     Roll[] last = new Roll[1];
@@ -142,9 +139,8 @@ final class Witness {
 
   /**
    * A reachability check of clients on all nodes that are up.
-   *
-   * @param missing those that some node does not list as ALIVE, with what it says
-   * @param mute the nodes that gave no whole answer
+   * @param missing clients that some node does not list as ALIVE, with their verdicts
+   * @param mute the nodes that gave no complete response
    */
   record Roll(Map<String, String> missing, List<String> mute) {
     boolean isComplete() {
@@ -153,7 +149,7 @@ final class Witness {
 
     @Override
     public String toString() {
-      String nodes = mute.isEmpty() ? "" : "no whole answer from " + mute + "; ";
+      String nodes = mute.isEmpty() ? "" : "no complete response from " + mute + "; ";
       return nodes
           + missing.size()
           + " clients not ALIVE on all nodes: "
@@ -161,7 +157,7 @@ final class Witness {
     }
   }
 
-  /** Calls the roll once. */
+  /** Checks the clients once on every running node. */
   Roll roll(Collection<String> ids) throws InterruptedException {
     Map<String, String> missing = new TreeMap<>();
     List<String> mute = new ArrayList<>();
@@ -189,7 +185,7 @@ final class Witness {
     return row == null ? "not listed" : row.verdict();
   }
 
-  /** Waits until the question has a good answer from every node that is up. */
+  /** Waits until the condition holds on every running node. */
   void everyNode(StepReport report, String what, Predicate<NodesView> question)
       throws InterruptedException {
     List<String> wrong = new ArrayList<>();
@@ -206,7 +202,7 @@ final class Witness {
               return wrong.isEmpty();
             });
     if (!all) {
-      report.fail("not " + what + " on " + wrong + within());
+      report.fail("expected " + what + " on " + wrong + within());
     }
   }
 

@@ -22,10 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 class ChildProcessTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  /** Says so when it is ready, then repeats what it is told. */
+  /** Prints "ready", then echoes its input. */
   private static final List<String> PARROT = List.of("sh", "-c", "echo ready; exec cat");
 
-  /** As the parrot, but deaf to SIGTERM and to the end of its input. */
+  /** Like PARROT, but ignores SIGTERM and end of input. */
   private static final List<String> STUBBORN =
       List.of("sh", "-c", "trap '' TERM; echo ready; while :; do sleep 1; done");
 
@@ -127,7 +127,7 @@ class ChildProcessTest {
   void shouldEndAPausedChildWhenTheParentVanishes() throws Exception {
     ChildProcess child = start(PARROT);
     child.pause();
-    // What the kernel does for a parent that is gone: the shell's input ends.
+    // Simulate the parent's death, which closes the shell's input.
     warden.close();
 
     assertThat(child.awaitExit(LIMIT)).isTrue();
@@ -168,7 +168,7 @@ class ChildProcessTest {
             lines::add,
             warden);
     assertThat(child.awaitExit(LIMIT)).isTrue();
-    // Its last lines may come after its end.
+    // Output may still arrive after the process exits.
     String line = nextLine();
     while (line != null && !line.equals("PHIAL_NODE_ID=given")) {
       line = nextLine();

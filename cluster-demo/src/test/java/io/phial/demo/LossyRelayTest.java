@@ -115,7 +115,7 @@ class LossyRelayTest {
   @Test
   void shouldLoseExactlyThoseThatItsSeedSays() throws IOException {
     Link link = new Link(0.4, Duration.ZERO);
-    // Each round draws once up and, when that got through, once down.
+    // Each round draws once for the request and, unless that is lost, once for the reply.
     SplittableRandom twin = new SplittableRandom(42);
     try (LossyRelay relay = relay(link, 42);
         DatagramSocket client = loopback()) {
@@ -191,7 +191,7 @@ class LossyRelayTest {
       for (int i = 0; i < 20; i++) {
         send(client, relay, i);
       }
-      // The answer of the kernel to the closed port comes with one of the later ones.
+      // The ICMP error for the closed port surfaces on a later datagram.
       awaitLost(relay, 1);
       try (DatagramSocket again =
           new DatagramSocket(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))) {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The client programs, in Python and as Java twins, against a small server made of our codecs. */
+/** Tests the Python and Java client programs against a fake server that uses the real codecs. */
 @Timeout(120)
 class ProgramsTest {
   private static final int MILLIS_MAX = 30_000;
@@ -126,7 +126,7 @@ class ProgramsTest {
     }
   }
 
-  /** A node as far as one UDP client can tell. */
+  /** A fake node for one UDP client. */
   private static final class UdpNode implements AutoCloseable {
     private static final SessionKey KEY = new SessionKey(0x0123456789abcdefL, -2);
     private static final long COOKIE = 0x5ca1ab1eL;
@@ -155,12 +155,12 @@ class ProgramsTest {
       socket.send(new DatagramPacket(bytes, bytes.length, last.getSocketAddress()));
     }
 
-    /** Leads a client to its session, whatever it repeats meanwhile; what it declared. */
+    /** Completes a registration, tolerating retries, and returns the client's hello. */
     RegistrationMessage.Hello register() throws IOException {
       return register(0);
     }
 
-    /** The same, answering every beat until then with the flags. */
+    /** Completes a registration, acknowledging any earlier beats with these flags. */
     RegistrationMessage.Hello register(int flags) throws IOException {
       while (true) {
         byte[] data = receive();
@@ -183,7 +183,7 @@ class ProgramsTest {
       }
     }
 
-    /** Receives authentic beats until one has another counter than the last; that one. */
+    /** Receives authentic beats until the counter changes, and returns the new counter. */
     int beatAfter(int last) throws IOException {
       while (true) {
         byte[] data = receive();
@@ -248,7 +248,7 @@ class ProgramsTest {
       one.register();
       int unanswered = one.beatAfter(0);
 
-      // Until it knows how long answers take it waits somewhat longer, and repeats the latest.
+      // Without a round-trip estimate, the client waits longer and retries its latest beat.
       int repeated = two.beatAfter(0);
       assertThat(repeated).isGreaterThanOrEqualTo(unanswered);
       two.acknowledge(repeated, 0);

@@ -13,8 +13,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stage without processes: each fault is followed at once by the lines that a test recorded for
- * it, and the answers to questions are what the test says. Its clock moves only by faults.
+ * A fake stage that replays scripted events after each fault and returns scripted API responses. Only faults advance its clock.
  */
 final class PuppetStage implements Stage {
   static final String FLEET_UDP = "fleet-udp-0000";
@@ -40,12 +39,12 @@ final class PuppetStage implements Stage {
     }
   }
 
-  /** What happens right after a fault of this name, such as {@code kill n3}. */
+  /** Scripts the response to a fault, such as {@code kill n3}. */
   void after(String fault, Consumer<PuppetStage> recording) {
     recordings.put(fault, recording);
   }
 
-  /** An observer prints a line, so many milliseconds after the last fault. */
+  /** Emits an observer's event at this offset from the last fault. */
   void line(String observer, long afterMillis, String kind, String id, String from, String to) {
     String line =
         "{\"at\":%d,\"kind\":\"%s\",\"id\":\"%s\",\"from\":\"%s\",\"to\":\"%s\","
@@ -59,7 +58,7 @@ final class PuppetStage implements Stage {
     }
   }
 
-  /** What every node lists about a client from now on. */
+  /** Sets how every node lists the client. */
   void client(String id, String verdict, String home) {
     rows.put(id, new ClientRow(id, verdict, home, beats, "recorded"));
   }
@@ -76,7 +75,7 @@ final class PuppetStage implements Stage {
     exitCode = code;
   }
 
-  /** The faults in their order. */
+  /** Returns the injected faults in order. */
   List<String> faults() {
     return faults;
   }
@@ -133,7 +132,7 @@ final class PuppetStage implements Stage {
     return List.of(FLEET_UDP, FLEET_TCP);
   }
 
-  /** Tells the stage what it suffers. */
+  /** A fake actor that reports its faults to the stage. */
   private final class Puppet implements Actor {
     private final Role role;
 

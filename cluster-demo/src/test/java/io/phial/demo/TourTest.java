@@ -30,7 +30,7 @@ class TourTest {
   private String stopped = "";
   private String spared = "";
 
-  /** Records a cluster that says everything right. */
+  /** Scripts a cluster whose verdicts are all correct. */
   @BeforeEach
   void recordAGoodRun() throws Exception {
     chooseVictims();
@@ -66,7 +66,7 @@ class TourTest {
     stage.after("leave " + killed, s -> onAll(s, killed, 80, "ALIVE", "LEFT"));
   }
 
-  /** The order of faults tells whom the seed chose; everything fails in this trial. */
+  /** Finds out which nodes the seed selects as fault targets. */
   private void chooseVictims() throws InterruptedException {
     List<String> ids = new java.util.ArrayList<>(stage.nodeIds());
     java.util.Collections.shuffle(ids, new java.util.Random(1));
@@ -75,7 +75,7 @@ class TourTest {
     spared = ids.get(2);
   }
 
-  /** Both others say it, the second a little later. */
+  /** Emits the event on both other nodes, the second slightly later. */
   private void onAll(PuppetStage s, String subject, long afterMillis, String from, String to) {
     long after = afterMillis;
     for (String observer : s.nodeIds()) {

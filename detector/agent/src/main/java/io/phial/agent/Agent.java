@@ -17,14 +17,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** One agent: watches, a reporter, the knowledge of peers and two small servers. */
+/** Wires together the watches, the reporter, the peer cache and the two HTTP servers. */
 final class Agent implements AutoCloseable {
   private static final long GLANCE_MILLIS = 50;
   private static final long STUCK_NANOS = 60_000_000_000L;
   private static final int PUSH_PATIENCE = 3;
   private static final long OUTLIVED_NANOS = 3_000_000_000L;
 
-  /** The next agent beats by then; a death that nobody watches meanwhile is told as late. */
+  /** How long the next agent has to take over. A crash in between is reported up to this late. */
   private static final Duration NEXT_AGENT = Duration.ofSeconds(30);
 
   private final AgentConfig config;
@@ -39,7 +39,7 @@ final class Agent implements AutoCloseable {
   private final List<Future<?>> tasks = new ArrayList<>();
   private volatile long turnNanos = System.nanoTime();
 
-  /** Creates it and binds its ports; watches and says nothing before {@link #start}. */
+  /** Binds the ports. Watching and reporting begin with {@link #start}. */
   Agent(AgentConfig config, Path proc, Log log) throws IOException {
     this.config = config;
     this.log = log;
@@ -68,7 +68,7 @@ final class Agent implements AutoCloseable {
     try {
       this.health = config.healthPort() == 0 ? null : healthPort();
     } catch (IOException e) {
-      // Or the next try finds the other port taken. The JDK's server frees it only when started.
+      // Free the API port for the next attempt. The JDK server releases it only once started.
       api.start();
       api.close();
       throw e;
@@ -151,7 +151,7 @@ final class Agent implements AutoCloseable {
     guarded(reporter::glance);
   }
 
-  // An executor stops repeating a task that throws; the agent must go on.
+  // Catch exceptions, because an executor stops repeating a task that throws.
   private void guarded(Runnable task) {
     try {
       task.run();
@@ -165,8 +165,7 @@ final class Agent implements AutoCloseable {
   }
 
   /**
-   * Stops. Whoever ends an agent often ends the program at the same time: it is watched for up to 3
-   * s more, so that its end is seen and in order.
+   * Stops the agent. The program is often stopped at the same time, so keep watching for up to 3 s to report its exit as LEFT.
    */
   @Override
   public void close() {
@@ -185,7 +184,7 @@ final class Agent implements AutoCloseable {
     }
   }
 
-  /** Speaks through the SDK. */
+  /** Sends beats through the SDK. */
   private static final class SdkSender implements HeartbeatSender, ConnectionStatusListener {
     private final Phial phial;
     private final Log log;

@@ -16,25 +16,24 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of one agent, all checked. Immutable.
- *
- * @param nodes of the cluster, 1 to 64
- * @param group whose peer the program is; may be empty
- * @param name its own name
- * @param profile whose thresholds judge it; empty for none
+ * The validated settings of an agent. Immutable.
+ * @param nodes 1 to 64 cluster nodes
+ * @param group the program's peer group; may be empty
+ * @param name the program's name
+ * @param profile the profile whose thresholds apply; empty for none
  * @param zone its failure domain; may be empty
  * @param interval the promised time between beats
- * @param httpPort watched by HTTP; 0 for none
+ * @param httpPort the port for HTTP checks; 0 for none
  * @param httpPath begins with a slash
- * @param tcpPort watched by connections; 0 for none
- * @param process its base name; empty for none
- * @param timeout of one look
- * @param refusedIsGone whether a refused connection means that it is gone
- * @param payload said with the first beat; may be empty
+ * @param tcpPort the port for TCP checks; 0 for none
+ * @param process the base name of the watched process; empty for none
+ * @param timeout the timeout of one check
+ * @param refusedIsGone whether a refused connection means that the program is gone
+ * @param payload sent with the first beat; may be empty
  * @param port of the local API
  * @param healthBind numeric address of the health port
  * @param healthPort 0 for none
- * @param poll time between two questions for peers
+ * @param poll the time between peer queries
  */
 record AgentConfig(
     List<NodeAddress> nodes,
@@ -59,7 +58,7 @@ record AgentConfig(
 
   private static final Duration TIMEOUT_MAX_UNSAID = Duration.ofSeconds(1);
 
-  /** What is wrong, all of it. */
+  /** Lists all invalid settings. */
   static final class Refused extends Exception {
     private final List<String> problems;
     private final transient AgentConfig rest;
@@ -70,7 +69,7 @@ record AgentConfig(
       this.rest = rest;
     }
 
-    /** The settings with something harmless in place of what is wrong. */
+    /** Returns the settings with harmless substitutes for invalid values. */
     AgentConfig rest() {
       return rest;
     }
@@ -80,7 +79,7 @@ record AgentConfig(
     }
   }
 
-  /** The id that it beats under. */
+  /** Returns the client id. */
   String id() {
     return group.isEmpty() ? name : group + "/" + name;
   }
@@ -120,7 +119,7 @@ record AgentConfig(
     return texts;
   }
 
-  /** Reads texts and notes what is wrong with them. */
+  /** Parses option values and collects errors. */
   private record Reader(Map<AgentOption, String> texts, List<String> problems) {
     AgentConfig read(Map<String, String> environment) {
       String host = environment.getOrDefault("HOSTNAME", "");
@@ -129,8 +128,7 @@ record AgentConfig(
       String id = group.isEmpty() ? name : group + "/" + name;
       if (!ClientIds.isValid(id) || id.indexOf('=') >= 0) {
         problems.add(
-            "--group and --name must make an id of 1 to 128 printable characters without blanks"
-                + " and =, was '"
+            "--group and --name must form an id of 1 to 128 printable characters without" + " spaces or =, was '"
                 + id
                 + "'");
       }
@@ -161,7 +159,7 @@ record AgentConfig(
           of(AgentOption.REFUSED, "gone or silent", Reader::gone, true),
           of(
               AgentOption.PAYLOAD,
-              "at most 64 printable characters without blanks",
+              "at most 64 printable characters without spaces",
               Reader::payload,
               ""),
           number(AgentOption.PORT, text(AgentOption.PORT), 0, 65535),
@@ -170,7 +168,7 @@ record AgentConfig(
           duration(AgentOption.POLL, "100ms", "1m"));
     }
 
-    // A longer look would hold up the beat of a program that is slow but answers.
+    // A check longer than the interval would delay the beats of a slow but healthy program.
     private Duration timeout(Duration interval) {
       if (text(AgentOption.TIMEOUT).isEmpty()) {
         return interval.compareTo(TIMEOUT_MAX_UNSAID) < 0 ? interval : TIMEOUT_MAX_UNSAID;
@@ -219,7 +217,7 @@ record AgentConfig(
           return value;
         }
       } catch (NumberFormatException e) {
-        // Told below, with the bound.
+        // Reported below, with the valid range.
       }
       refuse(option, bound);
       return min;

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * {@link Main} bounds the time for a request.
  */
 final class EmbeddedHttpServer implements AutoCloseable {
-  /** Requests that may wait for a thread; one more holds up the port until there is room. */
+  /** The request queue size. When the queue is full, the next request blocks the port. */
   static final int WAITING_MAX = 64;
 
   private static final int THREADS_MAX = 16;

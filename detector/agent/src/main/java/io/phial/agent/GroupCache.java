@@ -10,34 +10,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last known members of the groups that were asked for, and what is said of the program itself:
- * renewed once a poll interval while somebody asks, and else often enough to have something to
- * answer when the nodes are away. When the nodes are away the last knowledge stays, marked stale
- * from the first answer on: whoever asks for knowledge older than {@value #FRESH_MILLIS} ms waits
- * {@value #PATIENCE_MILLIS} ms for a node to renew it, once, and not at all while none answers.
- * Thread-safe.
- *
- * <p>Bounds: {@value #GROUPS_MAX} groups; the one not asked for longest makes room. However often
- * it is asked, a group costs the nodes one question at a time, each {@value #FRESH_MILLIS} ms after
- * the last answer or later.
+ * Caches the members of requested groups and the program's own verdict. Entries are refreshed every poll interval while in use, and less often otherwise. Thread-safe. <p>If an entry is older than {@value #FRESH_MILLIS} ms, a caller waits up to {@value #PATIENCE_MILLIS} ms for a refresh. If that fails, callers get the entry marked stale, without waiting, until a node answers. <p>Holds {@value #GROUPS_MAX} groups and evicts the least recently used. Each group has at most one query in flight. Callers trigger no query while the entry is fresh.
  */
 final class GroupCache {
   static final int GROUPS_MAX = 16;
 
-  /** Knowledge up to this age is handed out as it is. */
+  /** Entries up to this age are served without a refresh. */
   static final long FRESH_MILLIS = 250;
 
   static final long PATIENCE_MILLIS = 250;
   private static final long FIRST_PATIENCE_MILLIS = 5000;
   private static final long FORGET_NANOS = 300_000_000_000L;
 
-  /** Who asked so lately is going to ask again. */
+  /** An entry requested within this time counts as in use. */
   private static final long BUSY_NANOS = 10_000_000_000L;
 
-  /** Between two renewals of what nobody asks for. */
+  /** The refresh interval for unused entries. */
   private static final long IDLE_NANOS = 30_000_000_000L;
 
-  /** The same while the nodes do not list the program: it may just have come. */
+  /** The refresh interval while the program is not listed, as it may just have started. */
   private static final long UNLISTED_NANOS = 3_000_000_000L;
 
   private final NodeApiClient nodes;
@@ -59,21 +50,21 @@ final class GroupCache {
   private static final class Entry {
     final Question question;
 
-    /** When somebody wanted to know last. */
+    /** When a caller last requested the entry. */
     long askedNanos;
 
-    /** When the last question to the nodes ended. */
+    /** When the last query finished. */
     long triedNanos;
 
     @Nullable GroupSnapshot last;
 
-    /** A question to the nodes is under way or about to be. */
+    /** A query is queued or in flight. */
     boolean asking;
 
-    /** The last question was not answered, or not in time. */
+    /** The last query failed or timed out. */
     boolean away;
 
-    /** Nobody has asked yet, and the nodes are to be asked soon. */
+    /** Creates an unused entry that is due for a refresh. */
     Entry(Question question, long nowNanos) {
       this.question = question;
       this.askedNanos = nowNanos - BUSY_NANOS;
@@ -82,21 +73,19 @@ final class GroupCache {
   }
 
   /**
-   * What is known of a group.
-   *
+   * A cached result.
    * @param group the last answer
-   * @param ageNanos since then
-   * @param stale the nodes are away: none has confirmed this when asked
+   * @param ageNanos the age of that answer
+   * @param stale true if no node has confirmed it in time
    */
   record Known(GroupSnapshot group, long ageNanos, boolean stale) {}
 
   /**
-   * Creates it.
-   *
-   * @param own the group that is never forgotten
-   * @param id the program's own
+   * Creates the cache.
+   * @param own the program's group, which is never evicted
+   * @param id the program's id
    * @param pollNanos the time between two calls of {@link #poll}
-   * @param asker one thread, on which nodes are asked
+   * @param asker a single-threaded executor for queries
    */
   GroupCache(
       NodeApiClient nodes,
@@ -128,8 +117,7 @@ final class GroupCache {
   }
 
   /**
-   * What a node says now, or said last; waits as described above.
-   *
+   * Returns a group, waiting briefly for a refresh if needed.
    * @return null when no node has ever answered for it
    */
   synchronized @Nullable Known of(String group) throws InterruptedException {
@@ -138,10 +126,8 @@ final class GroupCache {
   }
 
   /**
-   * What a node says now, or said last, of the program itself; waits for {@value #PATIENCE_MILLIS}
-   * ms at most.
-   *
-   * @return null when no node has ever answered; without a member when they do not know it
+   * Returns the program's own entry, waiting at most {@value #PATIENCE_MILLIS} ms for a refresh.
+   * @return null if no node has ever answered; an empty group if the program is unknown
    */
   synchronized @Nullable Known self() throws InterruptedException {
     return renewed(self, PATIENCE_MILLIS);
@@ -162,7 +148,7 @@ final class GroupCache {
     return known(entry);
   }
 
-  /** What a node said last of the program itself; never waits, and has no node asked. */
+  /** Returns the program's cached entry without waiting or querying a node. */
   synchronized @Nullable Known lastOfSelf() {
     return known(self);
   }
@@ -176,7 +162,7 @@ final class GroupCache {
     return new Known(last, age, !isFresh(entry) && (isAway(entry) || age > lateNanos));
   }
 
-  /** That nobody answered long ago says nothing about now. */
+  /** Only a recent failure suggests that the nodes are still unreachable. */
   private boolean isAway(Entry entry) {
     return entry.away && (entry.asking || clock.getAsLong() - entry.triedNanos <= lateNanos);
   }
@@ -194,7 +180,7 @@ final class GroupCache {
     }
   }
 
-  /** Has the nodes asked for all that is due. Call once a poll interval. */
+  /** Starts all refreshes that are due. Call once per poll interval. */
   synchronized void poll() {
     long now = clock.getAsLong();
     groups
@@ -210,7 +196,7 @@ final class GroupCache {
   private boolean isDue(Entry entry, long now) {
     GroupSnapshot last = entry.last;
     boolean mayListIt = entry == self || entry == ownGroup;
-    // In a large group it may never be among those listed.
+    // A truncated list may never include the program.
     boolean unlisted =
         mayListIt
             && (last == null
@@ -219,13 +205,13 @@ final class GroupCache {
         || now - entry.triedNanos >= (unlisted ? UNLISTED_NANOS : IDLE_NANOS);
   }
 
-  // On the asker's thread alone, and without the lock: it may take seconds.
+  // Runs on the query thread without the lock, because it may take seconds.
   private void renew(Entry entry) {
     GroupSnapshot answer = null;
     try {
       answer = entry.question.ask();
     } catch (IOException e) {
-      // The last knowledge stays, and is marked.
+      // Keep the cached entry. It will be marked stale.
       answer = null;
     } finally {
       take(entry, answer);

@@ -5,19 +5,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a group as a node last told it.
- *
+ * A group member as last reported by a node.
  * @param id its id
- * @param verdict the cluster's word
+ * @param verdict the cluster's verdict
  * @param phi suspicion
  * @param silenceMs since its last beat, when the node answered
- * @param payload what it says about itself, or null
+ * @param payload its latest payload, or null
  */
 record GroupMember(
     String id, String verdict, double phi, long silenceMs, @Nullable String payload) {
   private static final List<String> ORDER = List.of("ALIVE", "SUSPECT", "UNKNOWN", "DEAD", "LEFT");
 
-  /** The living first, the surest of them first of all. */
+  /** Sorts ALIVE members first, and by ascending phi within each verdict. */
   static final Comparator<GroupMember> ALIVE_FIRST =
       Comparator.<GroupMember>comparingInt(peer -> rank(peer.verdict))
           .thenComparingDouble(GroupMember::phi)

@@ -8,23 +8,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The last answer about a group.
- *
- * @param peers the living first
- * @param total how many the nodes hold, listed or not
- * @param partial a node that may hold some did not answer
+ * @param peers the members, ALIVE first
+ * @param total the group's size, including unlisted members
+ * @param partial true if a node that may hold members did not answer
  * @param atNanos when the answer came, on the monotonic clock
- * @param node who answered
+ * @param node the node that answered
  */
 record GroupSnapshot(
     List<GroupMember> peers, long total, boolean partial, long atNanos, String node) {
   /**
-   * This answer, which does not list everybody, with a newer one about the living at its head.
-   *
-   * @param max members that are listed at most
+   * Merges a newer list of ALIVE members into the front of this truncated snapshot.
+   * @param max the maximum number of members to list
    */
   GroupSnapshot led(GroupSnapshot living, int max) {
     Set<String> listed = living.peers.stream().map(GroupMember::id).collect(Collectors.toSet());
-    // Who was alive and is not any more, or is one of too many, is left out.
+    // Drop formerly ALIVE members that are missing from the newer list.
     Stream<GroupMember> others =
         peers.stream()
             .filter(peer -> !peer.verdict().equals("ALIVE") && !listed.contains(peer.id()));

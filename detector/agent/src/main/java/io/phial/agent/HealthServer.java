@@ -7,8 +7,7 @@ import java.net.InetAddress;
 import java.util.function.LongSupplier;
 
 /**
- * {@code /livez} and {@code /metrics} for a supervisor and a scraper. There is no readiness: the
- * agent must never take the program beside it out of service.
+ * Serves {@code /livez} and {@code /metrics}. There is no readiness endpoint, because the agent must never take the watched program out of service.
  */
 final class HealthServer {
   private static final String TEXT = "text/plain; version=0.0.4; charset=utf-8";
@@ -18,10 +17,9 @@ final class HealthServer {
   private final long stuckNanos;
 
   /**
-   * Creates it; {@link #bind} opens the port.
-   *
-   * @param sinceTurnNanos how long ago the agent's loop turned last
-   * @param stuckNanos after this long it is called stuck
+   * Creates the server; {@link #bind} opens the port.
+   * @param sinceTurnNanos the time since the watch loop last ran
+   * @param stuckNanos the time after which the loop counts as stuck
    */
   HealthServer(LivenessReporter reporter, LongSupplier sinceTurnNanos, long stuckNanos) {
     this.reporter = reporter;

@@ -2,26 +2,22 @@ package io.phial.agent;
 
 import io.phial.client.ConnectionStatus;
 
-/** How the agent speaks to the cluster for one life of the program. */
+/** Reports one incarnation of the program to the cluster. */
 interface HeartbeatSender {
-  /** The program lives. Never blocks. */
+  /** Sends a beat. Never blocks. */
   void beat(String payload);
 
-  /** It left in order; nothing is said after that. May wait for two seconds. */
+  /** Reports a clean exit and stops. May block for two seconds. */
   void left();
 
-  /** It is gone; nothing is said after that. May wait for two seconds. */
+  /** Reports a crash and stops. May block for two seconds. */
   void gone(String how);
 
-  /**
-   * It lives, and the next agent beats for it soon; nothing is said after that. May wait for two
-   * seconds.
-   */
+  /** Announces that another agent will take over, and stops. May block for two seconds. */
   void handedOver();
 
-  /** Nobody beats for it for now, and nothing is known of its end. */
+  /** Stops without reporting anything. */
   void abandoned();
 
-  /** How it stands with the cluster. */
   ConnectionStatus status();
 }

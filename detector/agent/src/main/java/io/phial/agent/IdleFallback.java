@@ -6,16 +6,14 @@ import java.net.InetAddress;
 import java.util.List;
 
 /**
- * Takes the place of an agent that cannot work, in a pod: a sidecar that ends is started over and
- * over, and its pod is not ready meanwhile, which takes the program out of service.
+ * Keeps a misconfigured agent running in a pod. A crash-looping sidecar makes its pod unready, which would take the program out of service.
  */
 final class IdleFallback {
   private IdleFallback() {}
 
   /**
-   * Tells what is wrong, and answers {@code /livez} for a while.
-   *
-   * @param config whose health port is as good as can be known
+   * Logs the problems and serves {@code /livez} for the given time.
+   * @param config the partly valid settings, used for the health port
    */
   static void stay(List<String> problems, AgentConfig config, PrintStream err, long millis)
       throws InterruptedException {
@@ -26,7 +24,7 @@ final class IdleFallback {
       }
       Thread.sleep(millis);
     } catch (IOException e) {
-      err.println("nor can the health port be opened: " + e.getMessage());
+      err.println("cannot open the health port either: " + e.getMessage());
       Thread.sleep(millis);
     }
   }

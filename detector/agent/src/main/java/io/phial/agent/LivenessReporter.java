@@ -6,25 +6,20 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns what the watches see into what the cluster is told: beats while the program lives, nothing
- * while it is silent, LEFT when it ends in order and DEAD evidence when it is gone otherwise.
- *
- * <p>A program ends in order when that was announced before ({@link #leave}): by itself, or by the
- * supervisor that stops the pod. Looks and glances come from one thread, everything else from any;
- * calls may wait while a last word is said, never for a look.
+ * Reports watch results to the cluster: beats while the program is alive, nothing while it is silent, a goodbye on a clean exit, and GONE on any other exit. <p>An exit is clean if the program ({@link #leave}) or its supervisor ({@link #ending}) announced it. Call {@link #look} and {@link #glance} from one thread; the other methods are thread-safe. They may block while a final message is sent, but never wait for a check.
  */
 final class LivenessReporter {
-  /** How the program stands. */
+  /** The state of the program. */
   enum Phase {
-    /** Not seen yet, or not again. */
+    /** The program has not been seen yet. */
     WAITING,
-    /** It lives and we beat for it. */
+    /** The program is alive and the agent sends beats. */
     BEATING,
-    /** It is silent, and so are we. */
+    /** The program is unresponsive and the agent sends no beats. */
     SILENT,
-    /** It was told to be gone. */
+    /** The agent has reported the program as gone. */
     GONE,
-    /** It left in order. */
+    /** The program exited cleanly. */
     LEFT
   }
 
@@ -43,12 +38,11 @@ final class LivenessReporter {
   private boolean stopped;
 
   /**
-   * Creates it; says nothing yet.
-   *
+   * Creates the reporter without sending anything.
    * @param watches all must see the program alive; one that sees it gone is enough
-   * @param push among the watches, or null
-   * @param senders opens a mouth for a life, whose number grows
-   * @param firstPayload said with the first beat of each life
+   * @param push the push watch in {@code watches}, or null
+   * @param senders creates a sender for each start of the program, given the start count
+   * @param firstPayload sent with the first beat of each incarnation
    */
   LivenessReporter(
       List<ProgramWatch> watches,
@@ -64,13 +58,12 @@ final class LivenessReporter {
   }
 
   /**
-   * What is known now.
-   *
-   * @param phase how the program stands
-   * @param detail what was seen last
-   * @param leaving whether its end was announced
-   * @param lives how often it was seen to start
-   * @param sender how the agent stands with the cluster; null while nothing was said
+   * A snapshot of the reporter's state.
+   * @param phase the state of the program
+   * @param detail the latest observation
+   * @param leaving whether an exit was announced
+   * @param lives the number of starts observed
+   * @param sender the current sender; null between incarnations
    */
   record Now(
       Phase phase, String detail, boolean leaving, long lives, @Nullable HeartbeatSender sender) {}
@@ -79,9 +72,9 @@ final class LivenessReporter {
     return new Now(phase, detail, leaving || ending, lives, sender);
   }
 
-  /** A full look at the program; call once an interval. */
+  /** Runs a full check. Call once per interval. */
   void look() {
-    // A program that hangs keeps the look waiting, but nobody who asks or says something here.
+    // Check without the lock, so a hung program does not block API calls.
     WatchResult worst = null;
     long seenBirth = 0;
     for (ProgramWatch watch : watches) {
@@ -96,7 +89,7 @@ final class LivenessReporter {
     }
   }
 
-  /** A glance at what can be seen at once; call often. */
+  /** Runs the quick checks for an exit. Call frequently. */
   void glance() {
     for (ProgramWatch watch : watches) {
       WatchResult seen = watch.glance();
@@ -110,7 +103,7 @@ final class LivenessReporter {
   synchronized void push(String payload) {
     if (push == null || stopped) {
       throw new IllegalStateException(
-          stopped ? "the agent stops" : "beats are not pushed here: the agent watches by itself");
+          stopped ? "the agent is stopping" : "cannot push beats: the agent watches the program itself");
     }
     push.onPush();
     alive(WatchResult.alive("beat pushed", 0), 0, payload);
@@ -143,7 +136,7 @@ final class LivenessReporter {
   private void alive(WatchResult seen, long seenBirth, String payload) {
     boolean another = sender == null || (seenBirth != 0 && birth != 0 && seenBirth != birth);
     if (another) {
-      end(leaving || ending, "another process of this name runs");
+      end(leaving || ending, "replaced by another process with the same name");
       lives++;
       leaving = false;
       ending = false;
@@ -159,7 +152,7 @@ final class LivenessReporter {
 
   private void silent(WatchResult seen) {
     if (sender != null && push != null && ending) {
-      // Nothing else tells that a program which pushes its beats is gone.
+      // In push mode, silence is the only sign that the program has exited.
       end(true, seen.detail());
       move(Phase.LEFT, seen);
     } else if (sender != null) {
@@ -201,37 +194,32 @@ final class LivenessReporter {
   }
 
   /**
-   * The program says that it ends now: when that is seen, it is in order. One that pushes its beats
-   * has left at once, because nothing else tells when it is gone.
+   * Records that the program announced its own exit. In push mode it becomes LEFT immediately, because the agent cannot observe the exit.
    */
   synchronized void leave() {
     leaving = true;
     log.line("leave announced", "phase", phase);
     if (push != null && sender != null) {
-      end(true, "it said so");
-      move(Phase.LEFT, WatchResult.gone("it said that it leaves"));
+      end(true, "the program announced its exit");
+      move(Phase.LEFT, WatchResult.gone("the program announced its exit"));
     }
   }
 
   /**
-   * Who runs the program, or this agent, is about to end it: an end that is seen from now on is in
-   * order. The program may live on for a while, and its beats count until then.
+   * Records that a supervisor is about to stop the program or the agent. Beats continue, and any later exit counts as clean.
    */
   synchronized void ending() {
     ending = true;
     log.line("end announced", "phase", phase);
   }
 
-  /** True while the end of the program, if it comes, will be seen. */
+  /** True while the agent can observe the program's exit. */
   synchronized boolean isWatching() {
     return push == null && sender != null;
   }
 
   /**
-   * The agent stops; nothing is said after that. A program that is seen to outlive it has not left,
-   * and the next agent goes on beating for it: the cluster waits for that, unless the program was
-   * silent already. Of one that pushed its beats nobody can tell: it has left until it pushes
-   * again.
+   * Stops reporting. If the program is still healthy, the cluster waits for the next agent to take over. In push mode the program's state is unknown, so it is LEFT until its next push.
    */
   synchronized void stop() {
     stopped = true;
@@ -240,8 +228,8 @@ final class LivenessReporter {
       return;
     }
     if (push != null || leaving) {
-      end(true, "the agent stops");
-      move(Phase.LEFT, WatchResult.gone("the agent was told to stop"));
+      end(true, "the agent is stopping");
+      move(Phase.LEFT, WatchResult.gone("the agent was stopped"));
       return;
     }
     sender = null;

@@ -14,8 +14,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the program beside the agent may ask and say, on the loopback only: GET {@code /v1/self} and
- * {@code /v1/peers?group=…}, PUT {@code /v1/beat}, {@code /v1/leave} and {@code /v1/ending}.
+ * The program's API, on loopback only: GET {@code /v1/self} and {@code /v1/peers?group=…}, PUT {@code /v1/beat}, {@code /v1/leave} and {@code /v1/ending}.
  */
 final class LocalApi {
   private static final JsonFactory JSON = new JsonFactory();
@@ -24,7 +23,7 @@ final class LocalApi {
   private final LivenessReporter reporter;
   private final GroupCache peers;
 
-  /** An answer. */
+  /** An HTTP response. */
   private record Answer(int status, String json) {}
 
   /** Writes an object's fields. */
@@ -96,7 +95,7 @@ final class LocalApi {
   private Answer beat(String payload) {
     if (!BeatLine.isPayload(payload)) {
       throw new IllegalArgumentException(
-          "payload must be at most 64 printable characters without blanks");
+          "payload must be at most 64 printable characters without spaces");
     }
     reporter.push(payload);
     return self(peers.lastOfSelf());
@@ -121,7 +120,7 @@ final class LocalApi {
     }
     String group = URLDecoder.decode(query.substring("group=".length()), StandardCharsets.UTF_8);
     if (!group.isEmpty() && !ClientIds.isValid(group)) {
-      throw new IllegalArgumentException("group must be printable without blanks, was " + group);
+      throw new IllegalArgumentException("group must be printable without spaces, was " + group);
     }
     return group;
   }
@@ -165,7 +164,7 @@ final class LocalApi {
       known = peers.of(group);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return error(503, "the agent stops");
+      return error(503, "the agent is stopping");
     }
     if (known == null) {
       return error(503, "no node has answered yet");
@@ -206,7 +205,7 @@ final class LocalApi {
       body.write(json);
       json.writeEndObject();
     } catch (IOException e) {
-      throw new IllegalStateException("a string takes everything", e);
+      throw new IllegalStateException("cannot write JSON to a string", e);
     }
     return new Answer(status, text.toString());
   }

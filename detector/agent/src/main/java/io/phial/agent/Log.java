@@ -4,7 +4,7 @@ import java.io.PrintStream;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
-/** Lines to a stream: time, words, key=value. A logging library would double the agent. */
+/** Logs a time, a message and key=value pairs. A logging library would double the jar's size. */
 final class Log {
   private final PrintStream out;
 

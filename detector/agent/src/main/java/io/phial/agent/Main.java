@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 
-/** {@code phial agent}: runs until it is told to stop. */
+/** The entry point of {@code phial agent}. */
 public final class Main {
   private static final int FAILED = 1;
   private static final int MISUSED = 2;
@@ -19,11 +19,11 @@ public final class Main {
 
   /** Exit codes: 0 ok, 1 run-time failure, 2 bad usage; 143 after SIGTERM, as for any JVM. */
   public static void main(String[] args) throws InterruptedException {
-    // Pods come and go behind a name faster than the JDK's 30 s.
+    // Pod addresses change faster than the JDK's default DNS cache time of 30 s.
     Security.setProperty("networkaddress.cache.ttl", "2");
     Security.setProperty("networkaddress.cache.negative.ttl", "1");
-    // Or a few clients that never finish a request would keep out all others. In seconds; the JDK's
-    // server has no other way to say it.
+    // Keep stalled requests from blocking all others. This property, in seconds, is the only way to
+    // set the JDK server's request timeout.
     System.setProperty("sun.net.httpserver.maxReqTime", "2");
     int code = run(Arrays.asList(args), System.getenv(), System.out, System.err);
     System.exit(code);
@@ -56,7 +56,7 @@ public final class Main {
       try {
         agent = new Agent(config, Path.of("/proc"), new Log(err));
       } catch (IOException e) {
-        String problem = "a port cannot be opened: " + e.getMessage();
+        String problem = "cannot open a port: " + e.getMessage();
         if (!inPod) {
           err.println(problem);
           return FAILED;
@@ -81,7 +81,7 @@ public final class Main {
     stopped.await();
   }
 
-  // The jar's manifest has it; classes run without their jar have none.
+  // The version comes from the jar's manifest, so unpackaged classes have none.
   static String version() {
     String built = Main.class.getPackage().getImplementationVersion();
     return "phial agent "
@@ -94,9 +94,9 @@ public final class Main {
   static String help() {
     StringBuilder text = new StringBuilder();
     text.append("Usage: phial agent --nodes HOST[:TCP-PORT[:HTTP-PORT]][,...] [OPTIONS]\n");
-    text.append("Watches the program beside it, beats for it, and answers on the loopback which");
-    text.append(" peers are alive.\nWithout --http, --tcp and --process the program pushes its");
-    text.append(" beats: PUT /v1/beat.\n\n");
+    text.append("Watches a local program, sends beats on its behalf, and tells it which");
+    text.append(" peers are alive.\nWithout --http, --tcp or --process, the program pushes its");
+    text.append(" own beats with PUT /v1/beat.\n\n");
     for (AgentOption option : AgentOption.values()) {
       text.append("  ").append(option.flag()).append("  (").append(option.environmentName());
       text.append(option.defaultText().isEmpty() ? "" : ", default " + option.defaultText());

@@ -7,10 +7,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a node, or all nodes behind a name, take beats and answer questions.
- *
+ * The host and ports of a node, or of all nodes behind a DNS name.
  * @param host a name or a numeric address
- * @param tcpPort beats
+ * @param tcpPort the port for beats
  * @param httpPort the HTTP API
  */
 record NodeAddress(String host, int tcpPort, int httpPort) {
@@ -25,16 +24,15 @@ record NodeAddress(String host, int tcpPort, int httpPort) {
   }
 
   /**
-   * Reads a list.
-   *
-   * @throws IllegalArgumentException when it has another form
+   * Parses a comma-separated list.
+   * @throws IllegalArgumentException if the list is malformed
    */
   static List<NodeAddress> parse(String text) {
     List<NodeAddress> found = new ArrayList<>();
     for (String part : text.split(",", -1)) {
       Matcher form = FORM.matcher(part.strip());
       if (!form.matches()) {
-        throw new IllegalArgumentException("out of form");
+        throw new IllegalArgumentException("malformed node address");
       }
       String host = form.group(1);
       found.add(
@@ -44,7 +42,7 @@ record NodeAddress(String host, int tcpPort, int httpPort) {
               port(form.group(3), HTTP_PORT_DEFAULT)));
     }
     if (found.size() > NODES_MAX) {
-      throw new IllegalArgumentException("too many");
+      throw new IllegalArgumentException("too many nodes");
     }
     return List.copyOf(found);
   }

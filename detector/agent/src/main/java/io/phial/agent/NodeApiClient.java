@@ -16,11 +16,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the nodes for clients: the node that answered last first, then every other address of every
- * name. Blocks; used by one thread at a time.
+ * Queries the nodes' HTTP API. Tries the last working node first, then the other addresses. Blocking and not thread-safe.
  */
 class NodeApiClient {
-  /** Members of a group that are listed at most. */
+  /** The maximum number of members listed per group. */
   static final int PEERS_MAX = 1000;
 
   private static final int CONNECT_MILLIS = 500;
@@ -43,9 +42,7 @@ class NodeApiClient {
   }
 
   /**
-   * Asks for the members of a group; of one with more than {@value #PEERS_MAX} for the living, too,
-   * since those are listed first.
-   *
+   * Fetches a group's members. If there are more than {@value #PEERS_MAX}, a second query fetches the ALIVE ones so they can be listed first.
    * @throws IOException when no node answered
    */
   GroupSnapshot ask(String group) throws IOException {
@@ -61,8 +58,7 @@ class NodeApiClient {
   }
 
   /**
-   * Asks for one client: a group of it alone, or of nobody when the nodes do not know it.
-   *
+   * Fetches one client. The snapshot is empty if the client is unknown.
    * @throws IOException when no node answered
    */
   GroupSnapshot askFor(String id) throws IOException {
@@ -74,7 +70,7 @@ class NodeApiClient {
   }
 
   private GroupSnapshot first(Question question) throws IOException {
-    IOException last = new IOException("no node has an address");
+    IOException last = new IOException("cannot resolve any node address");
     int tries = 0;
     for (String authority : authorities()) {
       if (tries++ == TRIES_MAX) {
@@ -108,7 +104,7 @@ class NodeApiClient {
           }
         }
       } catch (UnknownHostException e) {
-        // Not now; the others may have addresses.
+        // Skip this name; the others may resolve.
         found.remove(node.host());
       }
     }
@@ -142,7 +138,7 @@ class NodeApiClient {
     }
   }
 
-  /** Reads an answer; what it does not know it skips. */
+  /** Parses a response, skipping unknown fields. */
   static GroupSnapshot parse(byte[] json, String node) throws IOException {
     List<GroupMember> peers = new ArrayList<>();
     long total = 0;

@@ -12,11 +12,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches a port on the loopback: it must take a connection and, with a path, answer {@code GET}
- * with a status of 200 to 399, all within the time given.
- *
- * <p>Nobody listens on a port that was served before: that is harder evidence than silence, because
- * the kernel says it and not a busy program. A second look a moment later confirms it.
+ * Watches a loopback port. Within the timeout, the port must accept a connection and, if a path is set, answer {@code GET} with a status of 200 to 399. <p>A refused connection on a port that worked before is stronger evidence than a timeout, because it comes from the kernel. A second check confirms it.
  */
 final class PortWatch implements ProgramWatch {
   private static final int STATUS_LINE_BYTES_MAX = 256;
@@ -29,11 +25,9 @@ final class PortWatch implements ProgramWatch {
   private boolean served;
 
   /**
-   * Describes it.
-   *
+   * Creates the watch.
    * @param path begins with a slash; null for a plain connection
-   * @param refusedIsGone whether a refused connection, after good ones, means that the program is
-   *     gone
+   * @param refusedIsGone whether a refused connection, after good ones, means that the program is gone
    */
   PortWatch(int port, @Nullable String path, Duration timeout, boolean refusedIsGone) {
     this.port = port;
@@ -57,10 +51,10 @@ final class PortWatch implements ProgramWatch {
     }
     pause();
     if (!ask().is(WatchResult.State.ABSENT)) {
-      return WatchResult.silent("port " + port + " was closed for a moment");
+      return WatchResult.silent("port " + port + " was briefly closed");
     }
     served = false;
-    return WatchResult.gone("nobody listens on port " + port + " any more");
+    return WatchResult.gone("nothing is listening on port " + port + " any more");
   }
 
   private static void pause() {
@@ -71,14 +65,14 @@ final class PortWatch implements ProgramWatch {
     }
   }
 
-  /** ABSENT when nobody listens. */
+  /** Probes the port. Returns ABSENT if the connection is refused. */
   private WatchResult ask() {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     try (Socket socket = new Socket()) {
       socket.connect(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) timeout.toMillis());
       if (path == null) {
-        return WatchResult.alive("port " + port + " takes connections", 0);
+        return WatchResult.alive("port " + port + " accepts connections", 0);
       }
       socket
           .getOutputStream()
@@ -91,14 +85,14 @@ final class PortWatch implements ProgramWatch {
                   .getBytes(StandardCharsets.US_ASCII));
       return judge(statusLine(socket, deadlineNanos));
     } catch (ConnectException e) {
-      return WatchResult.absent("nobody listens on port " + port);
+      return WatchResult.absent("nothing is listening on port " + port);
     } catch (IOException e) {
       return WatchResult.silent(
           "no answer on port " + port + " within " + timeout.toMillis() + " ms");
     }
   }
 
-  // Read byte by byte so that a drip of bytes cannot keep us beyond the deadline.
+  // Check the deadline after each byte, so a slow response cannot exceed it.
   private static String statusLine(Socket socket, long deadlineNanos) throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     InputStream in = socket.getInputStream();
@@ -124,6 +118,6 @@ final class PortWatch implements ProgramWatch {
     if (line.matches("HTTP/1\\.[01] \\d{3}.*\\r?")) {
       return WatchResult.silent("port " + port + " answers " + line.substring(9, 12));
     }
-    return WatchResult.silent("port " + port + " does not answer in HTTP");
+    return WatchResult.silent("port " + port + " did not send an HTTP response");
   }
 }

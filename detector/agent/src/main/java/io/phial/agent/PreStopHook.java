@@ -7,16 +7,14 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Tells the agent of this pod that the pod is being stopped, so that the end of the program is in
- * order. For the agent's preStop hook, which runs before the program is told to end; a process of
- * its own, because a hook cannot reach the loopback otherwise.
+ * The agent's preStop hook. Notifies the agent that the pod is stopping, so the program's exit counts as clean. It runs as a separate process because an HTTP hook cannot reach the loopback interface.
  */
 public final class PreStopHook {
   private static final int MILLIS = 3000;
 
   private PreStopHook() {}
 
-  /** Ends with 0 when the agent has heard it. */
+  /** Exits with 0 if the agent accepted the request. */
   public static void main(String[] args) throws IOException {
     String port = System.getenv(AgentOption.PORT.environmentName());
     System.exit(tell(port == null ? AgentOption.PORT.defaultText() : port) ? 0 : 1);

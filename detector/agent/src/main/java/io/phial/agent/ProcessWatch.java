@@ -10,9 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches a process in the PID namespace that it shares with this one, by {@code /proc}: proc(5),
- * "stat", fields 3 (state) and 22 (start time). The oldest process of the name is the program; its
- * start time tells it from another one with the same number.
+ * Watches a process in the same PID namespace through {@code /proc}; see proc(5), "stat", fields 3 (state) and 22 (start time). Picks the oldest process with the given name, and uses its start time to detect PID reuse.
  */
 final class ProcessWatch implements ProgramWatch {
   private static final int STATE = 0;
@@ -24,15 +22,14 @@ final class ProcessWatch implements ProgramWatch {
   private final long ownPid;
   private @Nullable Seen seen;
 
-  /** A process, told from all others by number and start. */
+  /** A process, identified by PID and start time. */
   private record Seen(long pid, long startTicks) {}
 
   /**
-   * Describes it.
-   *
+   * Creates the watch.
    * @param proc where the proc file system is mounted
    * @param name the base name of the program or of one of its arguments, as in {@code app.jar}
-   * @param ownPid never taken for the program
+   * @param ownPid the agent's PID, which never matches
    */
   ProcessWatch(Path proc, String name, long ownPid) {
     this.proc = proc;
@@ -80,7 +77,7 @@ final class ProcessWatch implements ProgramWatch {
         }
       }
     } catch (IOException | NumberFormatException e) {
-      // No proc file system that we can read: nothing is seen, which the first look tells.
+      // Without a readable proc file system, the check reports the process as absent.
       return null;
     }
     return oldest;
@@ -100,7 +97,7 @@ final class ProcessWatch implements ProgramWatch {
   private boolean isNamed(long pid) {
     String before = "";
     for (String argument : read(pid, "cmdline").split("\0", -1)) {
-      // Who was told to watch the program, as the one that started this agent was, is not it.
+      // Ignore the value of --process, or the agent's own launcher would match.
       boolean watches = before.equals(FLAG) || argument.startsWith(FLAG + "=");
       if (!watches && argument.substring(argument.lastIndexOf('/') + 1).equals(name)) {
         return true;
@@ -110,7 +107,7 @@ final class ProcessWatch implements ProgramWatch {
     return read(pid, "comm").strip().equals(name);
   }
 
-  /** The fields of stat from the third on: the second may hold blanks and brackets. */
+  /** Returns the stat fields from the third on. The second may contain spaces and parentheses. */
   private List<String> stat(long pid) {
     String text = read(pid, "stat");
     int end = text.lastIndexOf(')');
@@ -122,7 +119,7 @@ final class ProcessWatch implements ProgramWatch {
       byte[] bytes = Files.readAllBytes(proc.resolve(Long.toString(pid)).resolve(file));
       return new String(bytes, StandardCharsets.ISO_8859_1);
     } catch (IOException e) {
-      // It ended between two reads.
+      // The process exited between two reads.
       return "";
     }
   }

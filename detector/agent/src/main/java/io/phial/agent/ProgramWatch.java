@@ -1,15 +1,14 @@
 package io.phial.agent;
 
-/** A way to see whether the program lives. Used by one thread; a look takes a bounded time. */
+/** Checks whether the program is alive, in bounded time. Used by one thread. */
 interface ProgramWatch {
 
-  /** A full look, once an interval. */
+  /** Runs a full check, once per interval. */
   WatchResult look();
 
   /**
-   * A glance between two looks, some ten times a second, for what can be seen at once.
-   *
-   * @return GONE when the program is gone; anything else says nothing
+   * Runs a quick check for an exit, many times a second.
+   * @return GONE if the program is gone; any other result is ignored
    */
   default WatchResult glance() {
     return WatchResult.silent("nothing new");

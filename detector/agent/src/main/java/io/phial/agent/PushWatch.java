@@ -3,8 +3,7 @@ package io.phial.agent;
 import java.util.function.LongSupplier;
 
 /**
- * The program pushes its own beats. Each push is passed on at once, so that its rhythm is judged
- * and not ours; this only remembers when the last one came. Thread-safe.
+ * Tracks when the program last pushed a beat. The reporter forwards each push immediately, so the cluster sees the program's own timing. Thread-safe.
  */
 final class PushWatch implements ProgramWatch {
   private final LongSupplier clock;
@@ -13,9 +12,8 @@ final class PushWatch implements ProgramWatch {
   private long pushedNanos;
 
   /**
-   * Creates it.
-   *
-   * @param patienceNanos without a push for this long the program is called silent
+   * Creates the watch.
+   * @param patienceNanos the time without a push after which the program counts as silent
    */
   PushWatch(LongSupplier clock, long patienceNanos) {
     this.clock = clock;

@@ -2,7 +2,7 @@ package io.phial.agent;
 
 import io.phial.client.ConnectionStatus;
 
-/** Writes into the log why the agent is not registered: each new reason, once in 30 s at most. */
+/** Logs each new reason why the agent is not registered, at most once every 30 s. */
 final class RegistrationFailureLog {
   private static final long PAUSE_NANOS = 30_000_000_000L;
 
@@ -15,7 +15,7 @@ final class RegistrationFailureLog {
     this.toldNanos = nowNanos - PAUSE_NANOS;
   }
 
-  /** How the agent stands with the cluster now. */
+  /** Logs the current problem if it is new. */
   void see(ConnectionStatus status, long nowNanos) {
     if (status.registered()) {
       told = "";

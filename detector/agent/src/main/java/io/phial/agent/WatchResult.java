@@ -1,22 +1,21 @@
 package io.phial.agent;
 
 /**
- * What one look at the program showed. Immutable.
- *
- * @param state what it says about its life
- * @param detail a few printable words for people
- * @param birth grows with every start of the program; 0 when it cannot be told
+ * The result of one check. Immutable.
+ * @param state the observed state
+ * @param detail a short human-readable description
+ * @param birth increases with every start of the program; 0 if unknown
  */
 record WatchResult(State state, String detail, long birth) {
-  /** What a look can say. */
+  /** The possible outcomes of a check. */
   enum State {
-    /** It was not there yet. */
+    /** The program has not appeared yet. */
     ABSENT,
-    /** It lives. */
+    /** The program is healthy. */
     ALIVE,
-    /** It is there, or may be, but does not do what the living do. */
+    /** The program may be running, but fails the check. */
     SILENT,
-    /** It was there and its process is gone. */
+    /** The program was running and has exited. */
     GONE
   }
 

@@ -1,6 +1,5 @@
 /**
- * The agent: watches the program beside it, beats for it, and answers on the loopback which peers
- * are alive. Depends on the client SDK only; neither Vert.x nor Hazelcast is on its class path.
+ * The agent watches a local program, sends beats on its behalf, and tells it which peers are alive. It builds on the client SDK and uses neither Vert.x nor Hazelcast.
  */
 @org.jspecify.annotations.NullMarked
 package io.phial.agent;

@@ -68,7 +68,7 @@ class AgentConfigTest {
         .hasMessageContaining("--http must be PORT/PATH, was x")
         .hasMessageContaining("--tcp must be 1 to 65535, was 0")
         .hasMessageContaining("--refused must be gone or silent, was maybe")
-        .hasMessageContaining("--group and --name must make an id");
+        .hasMessageContaining("--group and --name must form an id");
   }
 
   @Test

@@ -26,7 +26,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A whole agent against sockets that play a node. */
+/** Tests a complete agent against a fake node. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class AgentTest {
   private static final String ANSWER =

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Knowledge of peers with nodes that answer, freeze and come back. Time moves by hand. */
+/** Tests the cache with a manual clock and nodes that respond, freeze and recover. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class GroupCacheTest {
   private final AtomicLong now = new AtomicLong();
@@ -92,13 +92,13 @@ class GroupCacheTest {
     assertThat(peers.lastOfSelf().stale()).isTrue();
   }
 
-  /** Polls once a second for so long; how often the nodes were asked for the group meanwhile. */
+  /** Polls once a second and returns the number of group queries. */
   private long askedIn(int seconds) throws Exception {
     long before = asked.get();
     for (int i = 0; i < seconds; i++) {
       pass(1_000);
       peers.poll();
-      // The asker has one thread: behind this, it has asked all.
+      // The executor has one thread, so this waits for all earlier queries.
       asker.submit(() -> {}).get();
     }
     return asked.get() - before;

@@ -40,7 +40,7 @@ class MainTest {
     }
   }
 
-  /** Runs it in a pod until it answers its kubelet; it never ends by itself. */
+  /** Runs the agent as if in a pod until it answers the liveness probe. */
   private void runInPod(List<String> flags, int health) throws Exception {
     Map<String, String> environment =
         Map.of(
@@ -88,6 +88,6 @@ class MainTest {
       runInPod(
           List.of("--nodes=127.0.0.1", "--name=a", "--port=" + taken.getLocalPort()), freePort());
     }
-    assertThat(told.toString(StandardCharsets.UTF_8)).contains("a port cannot be opened");
+    assertThat(told.toString(StandardCharsets.UTF_8)).contains("cannot open a port");
   }
 }

@@ -7,7 +7,7 @@ import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Whatever answers in a node's place is read or refused as declared. */
+/** Any response is either parsed or rejected with the declared exception. */
 class NodeAnswersFuzzTest {
   private static final String ANSWER =
       "{\"total\":2,\"partial\":false,\"clients\":[{\"id\":\"a\",\"verdict\":\"ALIVE\",\"phi\":0.5,"
@@ -25,7 +25,7 @@ class NodeAnswersFuzzTest {
         IOException.class);
   }
 
-  /** From a file or a label of somebody's pod. */
+  /** This input can come from a file or a pod label. */
   @Property(tries = 5_000)
   void shouldReadAddressesOfNodesOrRefuseThem(@ForAll long seed) {
     List<byte[]> valid =

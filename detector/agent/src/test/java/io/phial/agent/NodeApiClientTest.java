@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Questions to a socket that plays a node. */
+/** Tests queries against a fake node. */
 class NodeApiClientTest {
   private static final String SOME =
       "{\"total\":5000,\"clients\":[{\"id\":\"g/a\",\"verdict\":\"DEAD\"},"

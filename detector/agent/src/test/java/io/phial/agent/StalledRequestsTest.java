@@ -20,7 +20,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A process of its own: how long a request may take is decided once for a whole process. */
+/** Uses a separate process, because the request timeout is set once per JVM. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class StalledRequestsTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

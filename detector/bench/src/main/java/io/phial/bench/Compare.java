@@ -19,7 +19,7 @@ final class Compare {
   private static final List<String> DETECTORS = List.of("phial", "cassandra", "hazelcast", "pekko");
   private static final String[] SIZES = {"1", "100000", "1000000"};
 
-  /** In a glance nothing is begun after this time. */
+  /** A quick run starts no measurement after this time. */
   private static final long QUICK_NANOS_MAX = 45_000_000_000L;
 
   private final Extent extent;
@@ -42,7 +42,7 @@ final class Compare {
 
   private void all() throws RunnerException {
     limit(SIZES);
-    // Size by size, so that what is compared is measured within a short time.
+    // Group by size, so that compared results are measured close together.
     for (String clients : SIZES) {
       for (String detector : DETECTORS) {
         measure(detector, clients, "handle|id");
@@ -57,7 +57,7 @@ final class Compare {
     weigh("phial", 1_000_000);
   }
 
-  /** What matters most; Cassandra's detector is the fastest of the others. */
+  /** Compares only against Cassandra's detector, the fastest of the others. */
   private void besideFastest(String... sizes) throws RunnerException {
     limit(sizes);
     for (String clients : sizes) {
@@ -69,7 +69,7 @@ final class Compare {
     weigh("phial", extent == Extent.GLANCE ? 10_000 : 1_000_000);
   }
 
-  /** One client has an object of its own; only many have beats at the same time. */
+  /** Measures the standalone object for one client, and batches for many. */
   private void measureOwn(String clients) throws RunnerException {
     if (clients.equals(SIZES[0])) {
       measure("phial-object", clients, "handle");
@@ -81,13 +81,13 @@ final class Compare {
   private boolean isLate(String what) {
     boolean late = extent == Extent.GLANCE && System.nanoTime() - startNanos > QUICK_NANOS_MAX;
     if (late) {
-      System.err.println("left out, for time is up: " + what);
+      System.err.println("skipped, out of time: " + what);
     }
     return late;
   }
 
   private void weigh(String detector, int clients) {
-    if (!isLate("weight of " + detector)) {
+    if (!isLate("memory use of " + detector)) {
       Comparison.Retained retained = Memory.of(detector, clients);
       comparison.retained(retained);
       System.err.printf(Locale.ROOT, "  %,.1f bytes per client%n", retained.bytesPerClient());
@@ -145,10 +145,10 @@ final class Compare {
               result.getPrimaryResult().getScore(),
               allocated == null ? Double.NaN : allocated.getScore());
       comparison.measured(speed);
-      // A long run that ends early has still told something.
+      // Print results as they arrive, in case the run is interrupted.
       System.err.printf(
           Locale.ROOT,
-          "  %s %s, %,d clients: %.1f ns of processor time, %.1f ns on the clock%n",
+          "  %s %s, %,d clients: %.1f ns of processor time, %.1f ns of wall time%n",
           speed.detector(),
           speed.operation(),
           speed.clients(),

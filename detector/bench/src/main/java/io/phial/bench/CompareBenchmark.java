@@ -18,9 +18,7 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * A beat and a question for the suspicion of the same client, over one client or many in random
- * order, in virtual time: everybody beats once a second with some milliseconds of jitter, and is
- * asked for at eight moments of the second after. {@code Main compare} makes a table of it.
+ * Measures one beat plus one phi query, for one client or many in random order. Each client beats once per virtual second with a few milliseconds of jitter. Queries cycle through eight offsets in the following second. {@code Main compare} tabulates the results.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -38,14 +36,14 @@ public class CompareBenchmark {
   private static final int FEW = 100_000;
   private static final int BEATS_OF_MANY = 16;
 
-  /** Beats taken together. */
+  /** Beats per batch. */
   static final int BATCH = 64;
 
-  /** Whose detector; {@code phial-object} is for one client only. */
+  /** The detector to measure; {@code phial-object} supports only one client. */
   @Param({"phial", "cassandra", "hazelcast", "pekko"})
   private String detector;
 
-  /** Clients; 1 means hot. */
+  /** The number of clients; 1 measures a hot cache. */
   @Param({"1", "100000", "1000000"})
   private int clients;
 
@@ -60,7 +58,7 @@ public class CompareBenchmark {
   private final int[] batch = new int[BATCH];
   private int round;
 
-  /** Makes the clients and lets each beat until its window would be full, or 16 times if large. */
+  /** Creates the clients and fills their windows. The largest setups get only 16 beats each. */
   @Setup(Level.Trial)
   public void fill() {
     SplittableRandom random = new SplittableRandom(SEED);
@@ -123,7 +121,7 @@ public class CompareBenchmark {
     return at + (asked++ & 7) * (SECOND_NANOS / 8);
   }
 
-  /** The caller has the detector at hand. */
+  /** Accesses the detector through a direct handle. */
   @Benchmark
   public double handle() {
     int client = step();
@@ -131,7 +129,7 @@ public class CompareBenchmark {
     return fleet.beat(client, at, later(at));
   }
 
-  /** The caller has the id of the client. */
+  /** Looks up the detector by client id. */
   @Benchmark
   public double id() {
     int client = step();
@@ -139,7 +137,7 @@ public class CompareBenchmark {
     return fleet.beatById(client, at, later(at));
   }
 
-  /** By handle, 64 beats at a time, as a queue or a forwarded packet brings them. Ours only. */
+  /** Processes batches of 64 beats by handle, as from a queue or forwarded packet. Phial only. */
   @Benchmark
   @OperationsPerInvocation(BATCH)
   public double batch() {
@@ -150,7 +148,7 @@ public class CompareBenchmark {
     return ((PhialFleet) fleet).batch(batch, at, later(at));
   }
 
-  /** By handle, and whoever falls silent would be told of: the wheel runs too. Ours only. */
+  /** Processes beats by handle and also runs the timer wheel. Phial only. */
   @Benchmark
   public double judged() {
     int client = step();
@@ -162,13 +160,13 @@ public class CompareBenchmark {
     return fleet.beat(client, at, at);
   }
 
-  /** When the suspicion will reach 8. Ours only. */
+  /** Computes when phi will reach 8. Phial only. */
   @Benchmark
   public long deadline() {
     return ((PhialFleet) fleet).deadline(step(), nowNanos);
   }
 
-  /** What was measured must have been the usual case. */
+  /** Fails if any verdict changed, because the benchmark must measure healthy clients. */
   @TearDown(Level.Trial)
   public void check() {
     if (fleet instanceof PhialFleet ours && ours.mistakes() > 0) {

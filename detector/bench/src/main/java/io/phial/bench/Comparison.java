@@ -5,17 +5,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** What was measured of all detectors in one run, as a table or as JSON. Not thread-safe. */
+/** The results of one run, as a table or JSON. Not thread-safe. */
 final class Comparison {
   /**
    * The time of one operation.
-   *
-   * @param detector whose, or {@code limit} for the bare record
-   * @param clients how many
-   * @param operation what was done
-   * @param nanos processor time, of the best iteration
-   * @param clockNanos time on the clock, of the mean iteration
-   * @param allocatedBytes garbage of one operation
+   * @param detector the detector's name, or {@code limit} for the bare record
+   * @param clients the number of clients
+   * @param operation the benchmark method
+   * @param nanos processor time in the best iteration
+   * @param clockNanos mean wall time
+   * @param allocatedBytes bytes allocated per operation
    */
   record Speed(
       String detector,
@@ -26,11 +25,10 @@ final class Comparison {
       double allocatedBytes) {}
 
   /**
-   * What is held per client.
-   *
-   * @param detector whose
-   * @param clients how many
-   * @param bytesPerClient all objects, characters of ids apart
+   * Retained memory per client.
+   * @param detector the detector's name
+   * @param clients the number of clients
+   * @param bytesPerClient the size of all objects, excluding the characters of ids
    */
   record Retained(String detector, int clients, double bytesPerClient) {}
 

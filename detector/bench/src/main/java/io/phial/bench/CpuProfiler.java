@@ -12,8 +12,7 @@ import org.openjdk.jmh.results.IterationResult;
 import org.openjdk.jmh.results.ScalarResult;
 
 /**
- * Processor time of the whole process per operation, garbage collection included. On a machine that
- * others use too, the time on the clock measures mostly them.
+ * Measures the process's CPU time per operation, including garbage collection. On a shared machine, wall time mostly reflects other load.
  */
 public final class CpuProfiler implements InternalProfiler {
   /** Name of its result. */
@@ -38,7 +37,7 @@ public final class CpuProfiler implements InternalProfiler {
       BenchmarkParams benchmark, IterationParams iteration, IterationResult result) {
     double nanos = system.getProcessCpuTime() - before;
     long operations = Math.max(1, result.getMetadata().getAllOps());
-    // The least of the iterations: what disturbs a measurement can only add to it.
+    // Take the minimum, because noise can only add time.
     return List.of(new ScalarResult(NANOS, nanos / operations, "ns/op", AggregationPolicy.MIN));
   }
 }

@@ -5,13 +5,13 @@ import java.util.Optional;
 
 /** How much a comparison measures. */
 enum Extent {
-  /** All detectors and operations: some twenty minutes. */
+  /** All detectors and operations; about twenty minutes. */
   ALL(""),
 
-  /** Ours and the fastest other, Cassandra's, at all sizes: some two minutes. */
+  /** Phial and Cassandra, the fastest alternative, at all sizes; about two minutes. */
   FASTEST("--fastest"),
 
-  /** These two up to 100,000 clients, within a minute; its numbers mean little. */
+  /** Phial and Cassandra up to 100,000 clients; under a minute, but imprecise. */
   GLANCE("--quick");
 
   private final String option;

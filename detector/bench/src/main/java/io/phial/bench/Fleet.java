@@ -5,14 +5,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Many clients of one failure detector, held as users of it would hold them: by the detector itself
- * when the caller has it at hand, or in a concurrent map by the client's id. One object serves one
- * thread.
- *
+ * One failure detector's state for many clients, accessed by direct handle or by id through a concurrent map. Not thread-safe.
  * @param <D> the detector of one client
  */
 abstract class Fleet<D> {
-  /** Gaps that the windows of the others hold. */
+  /** The sample window size of the other detectors. */
   static final int WINDOW = 200;
 
   final String[] ids;
@@ -29,7 +26,7 @@ abstract class Fleet<D> {
     }
   }
 
-  /** Names of clients, as a service would give them. */
+  /** Generates typical client ids. */
   static String[] ids(int clients) {
     String[] ids = new String[clients];
     for (int client = 0; client < clients; client++) {
@@ -38,12 +35,12 @@ abstract class Fleet<D> {
     return ids;
   }
 
-  /** Takes a beat, and tells the suspicion a while later. */
+  /** Records a beat and returns phi at a later time. */
   double beat(int client, long nanos, long laterNanos) {
     return beat(handles[client], nanos, laterNanos);
   }
 
-  /** The same by id. */
+  /** Looks up the client by id, records a beat and returns phi. */
   double beatById(int client, long nanos, long laterNanos) {
     D found = byId.get(ids[client]);
     return found == null ? Double.NaN : beat(found, nanos, laterNanos);
@@ -51,11 +48,11 @@ abstract class Fleet<D> {
 
   abstract double beat(D detector, long nanos, long laterNanos);
 
-  /** Whatever holds the clients, for measuring; not the ids. */
+  /** Returns the root object for measuring memory. */
   Object memory() {
     return byId;
   }
 
-  /** Lets time pass; most do not care. */
+  /** Advances time. Most detectors ignore this. */
   void tick(long nanos) {}
 }

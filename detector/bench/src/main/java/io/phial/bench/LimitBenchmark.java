@@ -16,8 +16,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The machine's limit: two words of a 64-byte record read and written, in random order, and nothing
- * else. No detector that keeps its state per client can be faster.
+ * Measures the hardware limit by updating two words of a 64-byte record, in random order. No detector with per-client state can be faster.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -31,7 +30,7 @@ public class LimitBenchmark {
   private static final int WORDS = 8;
   private static final int SEED = 7;
 
-  /** Records. */
+  /** The number of records. */
   @Param({"1", "100000", "1000000"})
   private int clients;
 
@@ -39,14 +38,14 @@ public class LimitBenchmark {
   private int[] order;
   private int next;
 
-  /** Makes the records. */
+  /** Allocates the records. */
   @Setup(Level.Trial)
   public void fill() {
     records = new long[clients * WORDS];
     order = CompareBenchmark.order(clients, new SplittableRandom(SEED));
   }
 
-  /** One record. */
+  /** Updates one record. */
   @Benchmark
   public long record() {
     if (++next == clients) {

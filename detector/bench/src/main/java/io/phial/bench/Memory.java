@@ -6,8 +6,7 @@ import java.nio.charset.StandardCharsets;
 import org.openjdk.jol.info.GraphLayout;
 
 /**
- * Counts what is retained per client, object by object: the detectors with full windows and the map
- * that holds them, or a shard; the characters of the ids apart.
+ * Measures retained memory per client by walking the object graph of a shard, or of a map of detectors with full windows. Excludes the characters of ids.
  */
 final class Memory {
   private static final long SECOND_NANOS = 1_000_000_000L;
@@ -15,11 +14,11 @@ final class Memory {
   private Memory() {}
 
   static Comparison.Retained of(String detector, int clients) {
-    System.err.println("weighing " + detector + ", " + clients + " clients");
+    System.err.println("measuring memory of " + detector + ", " + clients + " clients");
     System.setProperty("jol.magicFieldOffset", "true");
     PrintStream out = System.out;
     System.setOut(
-        new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8)); // its warnings
+        new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8)); // mutes JOL
     try {
       String[] ids = Fleet.ids(clients);
       long nowNanos = SECOND_NANOS;

@@ -5,14 +5,14 @@ import org.apache.pekko.remote.FailureDetector;
 import org.apache.pekko.remote.PhiAccrualFailureDetector;
 import scala.concurrent.duration.FiniteDuration;
 
-/** Pekko's {@code PhiAccrualFailureDetector}; its clock is ours. */
+/** Pekko's {@code PhiAccrualFailureDetector} on a virtual clock. */
 final class PekkoFleet extends Fleet<PhiAccrualFailureDetector> {
   private static final VirtualClock CLOCK = new VirtualClock();
   private static final FiniteDuration DEVIATION = millis(100);
   private static final FiniteDuration PAUSE = millis(3_000);
   private static final FiniteDuration FIRST = millis(1_000);
 
-  /** Milliseconds, as the detector takes them. */
+  /** A clock in milliseconds, the detector's unit. */
   private static final class VirtualClock extends FailureDetector.Clock {
     private long nowMillis;
 

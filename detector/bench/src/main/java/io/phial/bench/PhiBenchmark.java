@@ -16,7 +16,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What a question about one subject costs: its suspicion now, and when it will be suspected. */
+/** Measures the cost of computing phi and the suspicion deadline for one subject. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -32,7 +32,7 @@ public class PhiBenchmark {
   private long lastNanos;
   private int step;
 
-  /** Lets it learn from a lossy, jittery schedule. */
+  /** Trains the estimator on beats with loss and jitter. */
   @Setup(Level.Trial)
   public void learn() {
     SplittableRandom random = new SplittableRandom(7);

@@ -7,11 +7,11 @@ import io.phial.core.registry.Transport;
 import io.phial.core.registry.VerdictChange;
 import io.phial.core.registry.VerdictSink;
 
-/** A shard of ours; the handle of a client is its row. */
+/** A Phial shard. A client's handle is its row. */
 final class PhialFleet extends Fleet<Object> {
   private static final long SECOND_NANOS = 1_000_000_000L;
 
-  /** Counts what should not happen here. */
+  /** Counts verdict changes. */
   private static final class Count implements VerdictSink {
     private long changes;
 
@@ -43,7 +43,7 @@ final class PhialFleet extends Fleet<Object> {
 
   private final String[] allIds;
 
-  /** Virtual time goes as fast as the machine; a stall of the shard is not what is measured. */
+  /** Disables stall detection, which does not apply in virtual time. */
   static ShardOptions withoutStalls(ShardOptions o) {
     return new ShardOptions(
         o.clientsMax(),
@@ -73,10 +73,10 @@ final class PhialFleet extends Fleet<Object> {
 
   @Override
   double beat(Object detector, long nanos, long laterNanos) {
-    throw new UnsupportedOperationException("rows are numbers");
+    throw new UnsupportedOperationException("use a row number as the handle");
   }
 
-  /** Takes the beats of many at one instant, then tells the suspicion of each. */
+  /** Records a batch of beats and returns the sum of the clients' phi values. */
   double batch(int[] clients, long nanos, long laterNanos) {
     for (int i = 0; i < clients.length; i++) {
       batchRows[i] = rows[clients[i]];
@@ -104,7 +104,7 @@ final class PhialFleet extends Fleet<Object> {
     return shard;
   }
 
-  /** Verdicts but the first of each client. */
+  /** Counts verdict changes, excluding each client's first. */
   long mistakes() {
     return count.changes - rows.length;
   }

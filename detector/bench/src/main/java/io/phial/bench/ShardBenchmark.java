@@ -20,9 +20,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Beats per second that one shard takes, on one thread, in virtual time: every client beats once a
- * second, in an order that is random once and then stays, and the shard's ticks are part of it. A
- * thousand clients stay in the cache; with a million every beat is a cache miss.
+ * Measures one shard's beats per second on one thread, including ticks. Each client beats once per virtual second, in a fixed random order. A thousand clients fit in the CPU cache; with a million, every beat is a cache miss.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.Throughput)
@@ -50,7 +48,7 @@ public class ShardBenchmark {
   private int sequence;
   private long verdicts;
 
-  /** Registers everybody. */
+  /** Registers all clients. */
   @Setup(Level.Trial)
   public void register() {
     ShardOptions defaults = ShardOptions.defaults();

@@ -3,16 +3,15 @@ package io.phial.bench;
 import io.phial.core.phi.PhiOptions;
 import io.phial.core.phi.SingleSubjectPhi;
 
-/** Ours as the others are: one object for one client, without a shard, ids or verdicts. */
+/** Phial used like the other detectors: one object per client, without a shard or verdicts. */
 final class SubjectFleet extends Fleet<SingleSubjectPhi> {
   private static final long SECOND_NANOS = 1_000_000_000L;
 
   private long sequence;
 
   /**
-   * Makes the object.
-   *
-   * @param ids of one client
+   * Creates the detector.
+   * @param ids exactly one client id
    */
   SubjectFleet(String[] ids, long nowNanos) {
     super(

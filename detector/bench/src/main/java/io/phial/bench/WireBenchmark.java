@@ -25,7 +25,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What the bytes of a beat cost, from a client and between nodes. */
+/** Measures encoding and decoding of client beats and node beats. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -57,7 +57,7 @@ public class WireBenchmark {
         new Rumour.ProbeRequest(subject, 1_700_000_000, observer));
   }
 
-  /** Encodes what is to be decoded. */
+  /** Prepares the input for the decoding benchmarks. */
   @Setup(Level.Trial)
   public void encode() {
     for (int i = 0; i < SESSIONS; i++) {
@@ -72,7 +72,7 @@ public class WireBenchmark {
     return java.util.Arrays.copyOf(buffer.array(), codec.encode(frame, buffer));
   }
 
-  /** A client's datagram: its kind, its session's key, and whether its MAC is right. */
+  /** Decodes a client's datagram, derives its session key and verifies its MAC. */
   @Benchmark
   public boolean clientBeatDecode() {
     byte[] data = beats[next++ & (SESSIONS - 1)];
@@ -80,46 +80,46 @@ public class WireBenchmark {
     return BeatCodec.isAuthentic(kind, secret.keyOf(BeatCodec.session(data)), data, data.length);
   }
 
-  /** A node's beat without rumours, as nearly all are. */
+  /** Encodes a node beat without rumours, the common case. */
   @Benchmark
   public int nodeBeatEncode() {
     buffer.clear();
     return codec.encode(quiet, buffer);
   }
 
-  /** The same, read. */
+  /** Decodes the frame that the previous benchmark encodes. */
   @Benchmark
   public Frame nodeBeatDecode() throws MalformedFrameException {
     return codec.decode(ByteBuffer.wrap(quietBytes));
   }
 
-  /** A node's beat with three rumours. */
+  /** Encodes a node beat with three rumours. */
   @Benchmark
   public int nodeBeatWithRumoursEncode() {
     buffer.clear();
     return codec.encode(busy, buffer);
   }
 
-  /** The same, read. */
+  /** Decodes the frame that the previous benchmark encodes. */
   @Benchmark
   public Frame nodeBeatWithRumoursDecode() throws MalformedFrameException {
     return codec.decode(ByteBuffer.wrap(busyBytes));
   }
 
-  // Each reader must see each frame once, as in life: a frame is sealed for each that is opened.
+  // The replay guard rejects duplicates, so each decryption needs a newly encrypted frame.
   private static FrameCodec sealed() {
     KeyRing ring = KeyRing.of(1, new byte[32]);
     return new FrameCodec("bench", new AesGcmSeal("bench", ring, () -> 1, new ReplayGuard()));
   }
 
-  /** A node's beat, sealed with AES-256-GCM. */
+  /** Encrypts a node beat with AES-256-GCM. */
   @Benchmark
   public int nodeBeatSeal() {
     buffer.clear();
     return sealing.encode(quiet, buffer);
   }
 
-  /** The same, sealed and opened: both ends of a datagram. */
+  /** Encrypts and decrypts a node beat. */
   @Benchmark
   public Frame nodeBeatSealAndOpen() throws MalformedFrameException {
     buffer.clear();

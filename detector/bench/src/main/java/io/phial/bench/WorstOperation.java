@@ -11,9 +11,7 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
- * The longest single operation of a shard while a million clients come, and all but one in a
- * hundred leave again: processor time of the thread, so garbage collection and other programs are
- * not in it.
+ * Finds a shard's slowest operation while a million clients register and 99% of them leave. Uses thread CPU time, which excludes garbage collection and other processes.
  */
 final class WorstOperation {
   private static final int CLIENTS = 1_000_000;
@@ -30,7 +28,7 @@ final class WorstOperation {
     shard = new Shard(options, (row, change) -> {}, nowNanos);
   }
 
-  /** Measures twice and prints the second time: the first is for the compiler. */
+  /** Runs twice and prints the second result. The first run warms up the JIT compiler. */
   static void run() {
     new WorstOperation().rounds(false);
     new WorstOperation().rounds(true);
@@ -40,7 +38,7 @@ final class WorstOperation {
     long[] registered = new long[CLIENTS];
     long[] ticked = new long[CLIENTS / PER_TICK];
     for (int n = 0; n < CLIENTS; n++) {
-      // An interval of an hour: what is measured is the table, not the verdicts.
+      // A one-hour interval keeps verdicts out of the measurement.
       ClientSpec spec =
           new ClientSpec("client-" + n, n + 1, 1, Transport.UDP, 3_600 * SECOND_NANOS, false);
       long before = threads.getCurrentThreadCpuTime();

@@ -1,5 +1,3 @@
-/**
- * JMH benchmarks of the paths that every beat takes. {@code docs/benchmarks.md} says how to run.
- */
+/** JMH benchmarks of the per-beat code paths. See {@code docs/benchmarks.md}. */
 @org.jspecify.annotations.NullMarked
 package io.phial.bench;

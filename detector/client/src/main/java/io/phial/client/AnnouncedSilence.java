@@ -4,10 +4,7 @@ import io.phial.core.wire.BeatCodec;
 import java.util.function.LongSupplier;
 
 /**
- * A silence that a program announces: said until the cluster knows of it, then kept until its end.
- * Belongs to the loop's thread.
- *
- * <p>Its end is an instant of the wall clock: the other one stands still while a device sleeps.
+ * A silence announced by the program. The client repeats the announcement until the cluster acknowledges it. Confined to the loop thread. <p>The end is a wall-clock time, because the monotonic clock stops while a device sleeps.
  */
 final class AnnouncedSilence {
   private final long untilEpochMillis;
@@ -17,10 +14,9 @@ final class AnnouncedSilence {
   private boolean known;
 
   /**
-   * A silence from now on.
-   *
+   * Starts a silence.
    * @param clock the wall clock in milliseconds
-   * @param announced told when the cluster knows of it
+   * @param announced runs when the cluster has acknowledged the silence
    */
   AnnouncedSilence(long untilEpochMillis, LongSupplier clock, Runnable announced) {
     this.untilEpochMillis = untilEpochMillis;
@@ -28,7 +24,7 @@ final class AnnouncedSilence {
     this.announced = announced;
   }
 
-  /** What is left of it, 0 when it is over. */
+  /** Returns the remaining time, or 0 when the silence is over. */
   int millisLeft() {
     long left = untilEpochMillis - clock.getAsLong();
     return (int) Math.max(0, Math.min(BeatCodec.SILENCE_MILLIS_MAX, left));
@@ -38,19 +34,19 @@ final class AnnouncedSilence {
     return millisLeft() == 0;
   }
 
-  /** True when nothing needs to be said until its end. */
+  /** True when no further announcement is needed. */
   boolean isKnown() {
     return known;
   }
 
-  /** An announcement was acknowledged; the cluster knows of it after so many. */
+  /** Counts an acknowledgement. The announcement is complete after {@code enough} of them. */
   void acknowledged(int enough) {
     if (++acknowledged >= enough) {
       ended();
     }
   }
 
-  /** There is nothing (more) to announce. */
+  /** Marks the announcement as complete. */
   void ended() {
     known = true;
     announced.run();

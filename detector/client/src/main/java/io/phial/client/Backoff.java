@@ -5,8 +5,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Exponential pauses with full jitter: the n-th is random below {@code min(max, min * 2^n)}, so
- * that a crowd that failed together does not come back together.
+ * Exponential backoff with full jitter. The n-th delay is random below {@code min(max, min * 2^n)}, so clients that failed together do not retry together.
  */
 final class Backoff {
   private static final Pattern ASKED = Pattern.compile("retry after (\\d{1,9}) ms$");
@@ -31,7 +30,7 @@ final class Backoff {
     boundNanos = NANOS_MIN;
   }
 
-  /** How long a refusal in words asks to stay away, in nanoseconds; 0 when it does not say. */
+  /** Parses the retry delay from an error line. Returns 0 if the line has none. */
   static long askedNanos(String refusal) {
     Matcher asked = ASKED.matcher(refusal);
     long nanos = asked.find() ? Long.parseLong(asked.group(1)) * 1_000_000 : 0;

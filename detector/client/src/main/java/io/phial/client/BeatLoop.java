@@ -11,18 +11,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The one daemon thread that serves all clients of the process: a selector, a queue of tasks and a
- * queue of wake-ups. It waits without turning while there is nothing to do.
- *
- * <p>Tasks are a few per client and life, so their queue is bounded by the number of clients; each
- * client has one wake-up in force.
+ * The event loop shared by all clients in the process: one daemon thread with a selector, a task queue and a timer queue. It blocks while idle. <p>Each client submits only a few tasks and has one active timer, so the queues grow with the number of clients.
  */
 final class BeatLoop {
   private static final class Shared {
     static final BeatLoop LOOP = new BeatLoop();
   }
 
-  /** A wake-up; stale when its client has another one in force. */
+  /** A scheduled wake-up. It is stale once the client has set another timer. */
   private record Timer(ClientChannel channel, long atNanos) implements Comparable<Timer> {
     @Override
     public int compareTo(Timer other) {
@@ -42,7 +38,7 @@ final class BeatLoop {
     try {
       selector = Selector.open();
     } catch (IOException e) {
-      throw new UncheckedIOException("no selector for the beat loop", e);
+      throw new UncheckedIOException("cannot open a selector for the beat loop", e);
     }
     thread = new Thread(this::run, "phial-beats");
     thread.setDaemon(true);
@@ -60,7 +56,7 @@ final class BeatLoop {
     return this;
   }
 
-  /** Runs a task on the loop, soon. Any thread. */
+  /** Queues a task on the loop. Thread-safe. */
   void execute(Runnable task) {
     tasks.add(task);
     selector.wakeup();
@@ -70,19 +66,19 @@ final class BeatLoop {
     return Thread.currentThread() == thread;
   }
 
-  /** For channels on the loop's thread. */
+  /** Call only on the loop thread. */
   Selector selector() {
     return selector;
   }
 
-  /** Has the channel woken at this time at the latest, instead of what was in force. */
+  /** Replaces the channel's timer. */
   void wakeAt(ClientChannel channel, long atNanos) {
-    // In this order: without memory for it, the wake-up in force stays.
+    // Add first: if the allocation fails, the current timer stays active.
     timers.add(new Timer(channel, atNanos));
     channel.timerNanos(atNanos);
   }
 
-  /** A client is gone; now and then the wake-ups of those that are gone are swept out. */
+  /** Counts a closed client and occasionally removes the timers of closed clients. */
   void ended() {
     if (++ended > timers.size() / 2) {
       ended = 0;
@@ -90,13 +86,13 @@ final class BeatLoop {
     }
   }
 
-  /** Reports a failure of code that is not ours and goes on. */
+  /** Passes a failure to the uncaught exception handler. Never throws. */
   static void report(Throwable failure) {
     Thread current = Thread.currentThread();
     try {
       current.getUncaughtExceptionHandler().uncaughtException(current, failure);
     } catch (Throwable e) {
-      // The program's own handler: what it throws is nobody's, as where a thread ends.
+      // Ignore exceptions from the handler, as the JVM does.
       return;
     }
   }
@@ -106,8 +102,8 @@ final class BeatLoop {
       try {
         turn();
       } catch (Throwable e) {
-        // A defect of one client, or a moment without memory, must not silence all for ever. Should
-        // it come again at once, it does not take a whole processor.
+        // A bug in one client or a brief memory shortage must not stop all clients. The pause
+        // prevents a busy loop if the failure repeats.
         report(e);
         LockSupport.parkNanos(FAILED_PAUSE_NANOS);
       }
@@ -139,7 +135,7 @@ final class BeatLoop {
     if (waitNanos <= 0) {
       selector.selectNow();
     } else {
-      // Rounded up: waking early would only turn once more.
+      // Round up, because waking early wastes an iteration.
       selector.select(TimeUnit.NANOSECONDS.toMillis(waitNanos + 999_999));
     }
   }
@@ -148,7 +144,7 @@ final class BeatLoop {
     try {
       due.channel.wake(nowNanos);
     } catch (OutOfMemoryError e) {
-      // The next wake-up would need memory, this one is there.
+      // Reuse this timer, because a new one would need memory.
       timers.add(due);
       due.channel.timerNanos(due.atNanos);
       throw e;

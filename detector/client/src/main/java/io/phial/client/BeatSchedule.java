@@ -1,6 +1,6 @@
 package io.phial.client;
 
-/** When beats are due: every interval from the first on, never in a burst after a stall. */
+/** Schedules beats at a fixed rate, without a catch-up burst after a stall. */
 final class BeatSchedule {
   private long intervalNanos;
   private long nextNanos;
@@ -21,7 +21,7 @@ final class BeatSchedule {
     return nextNanos;
   }
 
-  /** A new interval holds from now on; the next beat may move nearer but never away. */
+  /** Changes the interval. The next beat may move earlier, but never later. */
   void interval(long nanos, long nowNanos) {
     intervalNanos = nanos;
     if (nextNanos - nowNanos > nanos) {
@@ -29,7 +29,7 @@ final class BeatSchedule {
     }
   }
 
-  /** Moves on to the next beat that is not yet due; those that a stall swallowed are skipped. */
+  /** Advances to the next future beat, skipping any missed during a stall. */
   void advance(long nowNanos) {
     long missed = Math.max(0, nowNanos - nextNanos) / intervalNanos;
     nextNanos += (missed + 1) * intervalNanos;

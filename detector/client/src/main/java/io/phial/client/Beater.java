@@ -1,50 +1,45 @@
 package io.phial.client;
 
 /**
- * One client's side of a protocol, as a state machine: inputs are what arrived, wake-ups and the
- * time; outputs go to its actions and listener. Not thread-safe.
+ * The client side of a protocol, as a state machine. Its inputs are received data, wake-ups and the time. Its outputs go to its actions and listener. Not thread-safe.
  */
 sealed interface Beater permits UdpBeater, TcpBeater {
-  /** Begins to register. */
+  /** Starts registration. */
   void start(long nowNanos);
 
-  /** Does what is due. Calls too early are harmless. */
+  /** Runs any work that is due. Early calls are harmless. */
   void onWake(long nowNanos);
 
-  /** Whether anybody looks at the program; the interval follows. */
+  /** Switches between foreground and background, and adjusts the interval. */
   void background(boolean value, long nowNanos);
 
   /**
-   * The program is going to be silent. Beats announce that until nodes have acknowledged it, and
-   * stop until its end. One that is over already ends the one before.
+   * Announces a silence in each beat until it is acknowledged, then stops beating until it ends. A silence that is already over cancels the previous one.
    */
   void quiet(AnnouncedSilence next, long nowNanos);
 
-  /** When {@link #onWake} has something to do. */
+  /** Returns when {@link #onWake} is next due. */
   long wakeAtNanos();
 
   /**
-   * The program lives: beats now, as soon as there is a connection. For manual beats only.
-   *
-   * @param payload what it says about itself; empty for nothing new
+   * Sends a manual beat as soon as there is a connection.
+   * @param payload the new payload; empty to keep the previous one
    */
   void beat(String payload, long nowNanos);
 
-  /** Says that the program is gone, if anybody listens; {@link #isDone} follows soon. */
+  /** Tries to report that the program is gone. {@link #isDone} soon becomes true. */
   void gone(String how, long nowNanos);
 
   /**
-   * Says that nobody beats for the program for up to so many milliseconds although it lives, if
-   * anybody listens; {@link #isDone} follows soon.
+   * Tries to announce that the program is alive but beats will pause for up to {@code millis}. {@link #isDone} soon becomes true.
    */
   void handOver(int millis, long nowNanos);
 
-  /** Says goodbye if anybody listens; {@link #isDone} follows after a bounded time. */
+  /** Tries to send a goodbye. {@link #isDone} becomes true within a bounded time. */
   void goodbye(long nowNanos);
 
-  /** True when nothing more is going to happen. */
+  /** True when the client has stopped. */
   boolean isDone();
 
-  /** How the client stands. */
   ConnectionStatus status();
 }

@@ -9,19 +9,18 @@ import io.phial.core.wire.Endpoint;
 import java.util.List;
 
 /**
- * Everything a client needs to know; checked before anything starts.
- *
- * @param id 1 to 128 printable characters without blanks
+ * The validated options of a client.
+ * @param id 1 to 128 printable characters without spaces
  * @param nodes 1 to 64 nodes of one cluster; the first is tried first
- * @param transport how beats travel
+ * @param transport UDP or TCP
  * @param intervalNanos the promised time between beats
- * @param leavesInterval the interval is not declared where a node can choose one by the profile
+ * @param leavesInterval whether the node chooses the interval from the profile
  * @param incarnation grows with every start of the client
- * @param manual beats are sent when the program says so, never by themselves
- * @param usage what the client says of its kind and use
- * @param backgroundNanosMax over a connection, beats may be this far apart in the background
- * @param answerEvery of so many datagrams one asks for an answer, 1 to {@value #ANSWER_EVERY_MAX}
- * @param payload what each datagram that asks for an answer carries, in ASCII; empty for nothing
+ * @param manual whether only the program triggers beats
+ * @param usage the traits that the client declares
+ * @param backgroundNanosMax the longest background interval over TCP
+ * @param answerEvery one in this many datagrams requests an ack, 1 to {@value #ANSWER_EVERY_MAX}
+ * @param payload ASCII text sent in each datagram that requests an ack; empty for none
  */
 record BeaterOptions(
     String id,
@@ -38,10 +37,10 @@ record BeaterOptions(
   static final int NODES_MAX = 64;
   static final int ANSWER_EVERY_MAX = 100;
 
-  /** A beat is repeated after half an interval, but not later than this. */
+  /** Caps the usual ack timeout of half an interval. */
   static final long ACK_TIMEOUT_NANOS_MAX = 1_000_000_000L;
 
-  /** However long a node asks a client to stay away, it tries again after this. */
+  /** Caps the retry delay that a node can request. */
   static final long RETRY_AFTER_NANOS_MAX = 3_600_000_000_000L;
 
   private static final long MILLI = 1_000_000L;
@@ -50,10 +49,10 @@ record BeaterOptions(
     nodes = List.copyOf(nodes);
     if (!ClientIds.isValid(id)) {
       throw new IllegalArgumentException(
-          "id must be 1 to 128 printable characters without blanks, not tcp:, was '" + id + "'");
+          "id must be 1 to 128 printable characters without spaces and must not start" + " with tcp:, was '" + id + "'");
     }
     if (transport == Transport.TCP && id.indexOf('=') >= 0) {
-      throw new IllegalArgumentException("id must be without = for TCP, was '" + id + "'");
+      throw new IllegalArgumentException("id must not contain = over TCP, was '" + id + "'");
     }
     check(!nodes.isEmpty() && nodes.size() <= NODES_MAX, "nodes", "1 to 64", nodes.size());
     check(!manual || transport == Transport.TCP, "transport", "TCP for manual beats", transport);
@@ -92,17 +91,17 @@ record BeaterOptions(
         "");
   }
 
-  /** The same with what few programs choose. */
+  /** Returns a copy with the less common options set. */
   BeaterOptions with(boolean manual, ClientTraits usage, long backgroundNanosMax, int answerEvery) {
     return copy(leavesInterval, manual, usage, backgroundNanosMax, answerEvery, payload);
   }
 
-  /** The same with something to say in each datagram. */
+  /** Returns a copy with this payload. */
   BeaterOptions saying(String words) {
     return copy(leavesInterval, manual, usage, backgroundNanosMax, answerEvery, words);
   }
 
-  /** The same, beating at this interval only until a node has chosen another one. */
+  /** Returns a copy that uses its interval only until a node chooses another. */
   BeaterOptions leavingInterval() {
     return copy(true, manual, usage, backgroundNanosMax, answerEvery, payload);
   }
@@ -128,7 +127,7 @@ record BeaterOptions(
         payload);
   }
 
-  /** What a registration declares, in milliseconds; 0 to leave it to the node. */
+  /** Returns the interval to declare at registration, or 0 to let the node choose. */
   int declaredMillis() {
     return leavesInterval ? 0 : (int) (intervalNanos / MILLI);
   }

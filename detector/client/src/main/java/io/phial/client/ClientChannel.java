@@ -4,8 +4,7 @@ import java.nio.channels.SelectionKey;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * A client's sockets on the loop. But for the three published fields everything belongs to the
- * loop's thread.
+ * A client's sockets. All state except {@code ended}, {@code closed} and {@code status} is confined to the loop thread.
  */
 abstract class ClientChannel {
   private final BeatLoop loop;
@@ -23,13 +22,13 @@ abstract class ClientChannel {
   /** The state machine. */
   abstract Beater beater();
 
-  /** Opens what is needed and starts the state machine. */
+  /** Opens any sockets needed and starts the state machine. */
   abstract void open(long nowNanos);
 
   /** A socket of this client is ready. */
   abstract void onReady(SelectionKey key, long nowNanos);
 
-  /** Closes the sockets; nothing else happens. */
+  /** Closes the sockets without notifying the state machine. */
   abstract void release();
 
   BeatLoop loop() {
@@ -76,7 +75,7 @@ abstract class ClientChannel {
     loop.execute(() -> guarded(input));
   }
 
-  /** Stops at once, as a crash would. */
+  /** Stops immediately, as a crash would. */
   final void abandon() {
     if (!closed) {
       closed = true;
@@ -86,7 +85,7 @@ abstract class ClientChannel {
     }
   }
 
-  /** Runs an input of the state machine and then does what its new state asks for. */
+  /** Runs a state machine input, then publishes the status and updates the timer. */
   final void guarded(Runnable input) {
     if (closed) {
       return;
@@ -94,7 +93,7 @@ abstract class ClientChannel {
     try {
       input.run();
     } catch (Throwable e) {
-      // Whatever it was, the client goes on: nobody else would wake it again.
+      // Continue after any failure, or the client would never be scheduled again.
       BeatLoop.report(e);
     }
     status = beater().status();
@@ -103,7 +102,7 @@ abstract class ClientChannel {
       return;
     }
     long wakeAt = beater().wakeAtNanos();
-    // A later wake-up leaves the timer where it is: it finds out when it fires.
+    // Keep an earlier timer. It is rescheduled when it fires.
     if (!timed || wakeAt - timerNanos < 0) {
       loop.wakeAt(this, wakeAt);
     }

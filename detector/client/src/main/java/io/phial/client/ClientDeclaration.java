@@ -5,8 +5,7 @@ import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.LineParser;
 
 /**
- * What a client says of itself over a connection: who it is, how it beats and what limits it. Not
- * thread-safe.
+ * Builds the lines in which a TCP client declares its id, interval and NAT timeout. Not thread-safe.
  */
 final class ClientDeclaration {
   private static final long MILLI = 1_000_000L;
@@ -21,7 +20,7 @@ final class ClientDeclaration {
     this.pace = pace;
   }
 
-  /** The next line declares an interval, since it is another one. */
+  /** Makes the next line declare the changed interval. */
   void due() {
     due = true;
   }
@@ -58,13 +57,13 @@ final class ClientDeclaration {
     return line.encode();
   }
 
-  /** A later line, which declares what is due. */
+  /** Builds a subsequent line, including any pending declaration. */
   String next(int silenceMillis) {
     String line = due ? changed() : "HEARTBEAT";
     return silenceMillis == 0 ? line : line + " quiet=" + silenceMillis + "ms";
   }
 
-  /** The limit only when it is another one, too. */
+  /** Declares the interval and mode, and the NAT timeout if that changed too. */
   private String changed() {
     due = false;
     int limitSeconds = pace.limitSeconds();
@@ -77,7 +76,7 @@ final class ClientDeclaration {
     return line + " nat=" + limitSeconds + "s";
   }
 
-  /** The last line of who beats for a program and has seen how it ended. */
+  /** Builds the line that reports how the watched program ended. */
   static String gone(String how) {
     int length = Math.min(how.length(), LineParser.GONE_CHARACTERS_MAX);
     return "GONE " + how.substring(0, length).replaceAll("[^ -~]", "?");

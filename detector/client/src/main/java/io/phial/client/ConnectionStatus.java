@@ -4,16 +4,14 @@ import io.phial.core.wire.Endpoint;
 import java.time.Duration;
 
 /**
- * How a client stands with the cluster at one moment.
- *
- * @param registered true while the client believes that it is judged
- * @param node where its beats go
+ * A snapshot of a client's connection to the cluster.
+ * @param registered true while the client considers itself registered
+ * @param node the node that receives its beats
  * @param interval the time between its beats
- * @param beats beats sent since it connected, repeats to another node not counted
+ * @param beats beats sent so far, excluding retries
  * @param acknowledged beats acknowledged by any node
- * @param registrations times that it was registered
- * @param problem why it is not registered, or beats go unanswered: one sentence for people, with
- *     the node in it; empty while all is well
+ * @param registrations the number of successful registrations
+ * @param problem a human-readable reason why the client is not registered or gets no acks, naming the node; empty if there is no problem
  */
 public record ConnectionStatus(
     boolean registered,

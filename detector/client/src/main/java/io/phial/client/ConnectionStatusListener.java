@@ -4,15 +4,12 @@ import io.phial.core.wire.Endpoint;
 import java.time.Duration;
 
 /**
- * Is told how a client stands with the cluster. All calls come from the one thread that serves
- * every client of the process: return at once. What a listener throws goes to that thread's
- * uncaught exception handler and changes nothing else.
+ * Receives changes in a client's connection status. Callbacks run on the thread shared by all clients in the process, so they must not block. Exceptions go to that thread's uncaught exception handler and do not affect the client.
  */
 public interface ConnectionStatusListener {
   /**
-   * The cluster judges this client from now on. Called again after each re-registration.
-   *
-   * @param node who answered
+   * Called after each successful registration. The cluster now monitors this client.
+   * @param node the node that answered
    * @param interval the time between beats that the cluster asks for
    */
   default void onRegistered(Endpoint node, Duration interval) {}
@@ -22,14 +19,13 @@ public interface ConnectionStatusListener {
 
   /**
    * A beat was not acknowledged in time, or a node could not be reached.
-   *
-   * @param unacknowledged beats in a row that this node left unanswered
+   * @param unacknowledged the number of consecutive beats that this node did not acknowledge
    */
   default void onSilent(Endpoint node, int unacknowledged) {}
 
   /** Beats go to another node from now on. */
   default void onRedirected(Endpoint from, Endpoint to) {}
 
-  /** A node refused to register this client; it tries again by itself. */
+  /** A node rejected the registration. The client retries automatically. */
   default void onRefused(Endpoint node, String reason, Duration retryAfter) {}
 }

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Which node a client uses and what came of its beats; tells its listener. */
+/** Tracks a client's current node and beat counts, and notifies the listener. */
 final class ConnectionStatusTracker {
   private static final int NONE = -1;
 
@@ -13,7 +13,7 @@ final class ConnectionStatusTracker {
   private final int configured;
   private final ConnectionStatusListener listener;
   private int node;
-  // Who answered last, until it was tried once more; and who was tried before that.
+  // The last working node, kept until it is retried, and the node tried before that retry.
   private int good = NONE;
   private int tried = NONE;
   private int unanswered;
@@ -39,10 +39,8 @@ final class ConnectionStatusTracker {
   }
 
   /**
-   * Beats go to a node that the cluster named. One that is not among those configured becomes an
-   * additional last one, in place of the one learned before.
-   *
-   * @return true when it is not among those configured
+   * Follows a redirect. A target that is not configured goes at the end of the list, replacing any earlier such target.
+   * @return true if the target is not a configured node
    */
   boolean follow(Endpoint named) {
     Endpoint from = endpoint();
@@ -63,9 +61,7 @@ final class ConnectionStatusTracker {
   }
 
   /**
-   * Whom to try when the connection to the node in use is gone: each in turn, but behind the first
-   * of them once more the one that answered last. All the others may be down, and whoever was held
-   * by a connection is soon held DEAD without one.
+   * Picks the node to try after a disconnect. The order is round robin, but the last working node is retried second. All other nodes may be down, and a disconnected client is soon declared DEAD.
    */
   int next() {
     if (good != NONE && good != node) {
@@ -87,7 +83,7 @@ final class ConnectionStatusTracker {
     return registered;
   }
 
-  /** Beats in a row that the node in use left unanswered. */
+  /** Returns how many consecutive beats the current node has not acknowledged. */
   int unanswered() {
     return unanswered;
   }
@@ -128,9 +124,8 @@ final class ConnectionStatusTracker {
   }
 
   /**
-   * A node that is not (yet) in use did not answer.
-   *
-   * @param why as much as is known, in a few words
+   * Records a failed attempt to reach a node.
+   * @param why a short reason
    */
   void unreachable(int index, int attempts, String why) {
     problem = nodes.get(index) + ": " + why;

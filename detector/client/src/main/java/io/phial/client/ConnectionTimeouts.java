@@ -1,17 +1,17 @@
 package io.phial.client;
 
-/** How long a client waits for a connection, and for the answers over it. Not thread-safe. */
+/** Computes connect and ack timeouts for TCP. Not thread-safe. */
 final class ConnectionTimeouts {
-  // A client without a connection is soon held DEAD: so the nodes are asked quickly at first, and
-  // with patience for slow ways when none of them was there.
+  // A disconnected client is soon declared DEAD, so the first round uses a short timeout. If all
+  // nodes fail, a longer timeout allows for slow networks.
   private static final long CONNECT_NANOS_MIN = 1_000_000_000L;
   private static final long CONNECT_NANOS_MAX = RoundTripEstimator.PATIENCE_NANOS_MAX;
 
-  // No system repeats a lost segment sooner, and all answers behind it are as late.
+  // The minimum TCP retransmission timeout. A lost segment delays all acks behind it.
   private static final long SEGMENT_REPEATED_NANOS = 200_000_000L;
 
-  // TCP repeats what was lost after 200 ms at the earliest, then after twice as long each time
-  // (RFC 6298). What was not answered by then is not late, but the connection is broken.
+  // TCP retransmits after 200 ms at the earliest, then doubles the delay each time (RFC 6298).
+  // Without an ack by the timeout, the connection counts as broken.
   private static final long BROKEN_NANOS_MIN = 500_000_000L;
   private static final long BROKEN_NANOS_MAX = 5_000_000_000L;
 
@@ -19,10 +19,9 @@ final class ConnectionTimeouts {
   private long askedNanos;
 
   /**
-   * A connection is asked for; returns how long to wait for it.
-   *
-   * @param failed attempts in a row before this one
-   * @param nodes that there are
+   * Records the start of a connection attempt and returns its timeout.
+   * @param failed the number of consecutive failed attempts
+   * @param nodes the number of known nodes
    */
   long connectNanos(int failed, int nodes, long nowNanos) {
     askedNanos = nowNanos;
@@ -39,7 +38,7 @@ final class ConnectionTimeouts {
     roundTrip.took(roundTripNanos);
   }
 
-  /** How long to wait for an answer where a quick way deserves so much. */
+  /** Returns the ack timeout: {@code usualNanos}, or more on a slow network. */
   long answerNanos(long usualNanos) {
     return Math.max(usualNanos, roundTrip.patienceNanos() + SEGMENT_REPEATED_NANOS);
   }

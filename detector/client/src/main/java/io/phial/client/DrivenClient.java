@@ -3,8 +3,8 @@ package io.phial.client;
 import java.util.random.RandomGenerator;
 
 /**
- * A datagram client without thread, socket or clock: the whole protocol of {@link Phial}, driven by
- * a program that has an event loop of its own, or by a simulation.
+ * A UDP client without its own thread, socket or clock. It runs the protocol of {@link Phial} in
+ * your own event loop or in a simulation.
  *
  * <pre>{@code
  * DrivenClient client =
@@ -24,23 +24,21 @@ import java.util.random.RandomGenerator;
  *
  * <p>Every method takes the same monotonic clock, in nanoseconds; instants are compared by their
  * difference, so it may start anywhere and wrap. With the same inputs and the same source of
- * randomness it does the same. Not thread-safe.
+ * randomness, the client is deterministic. Not thread-safe.
  */
 public final class DrivenClient {
-  /** For {@link #receive}: the address tells nothing about the node. */
+  /** Pass this to {@link #receive} when the source address does not identify a node. */
   public static final int ANY_NODE = -1;
 
   private final UdpBeater beater;
 
-  /** Takes the datagrams of a client. */
+  /** Sends a client's datagrams. */
   @FunctionalInterface
   public interface Network {
     /**
-     * Sends a datagram soon, or never: it counts as lost, and is repeated where that matters. Must
-     * not call the client back.
-     *
-     * @param node the place of the node among those that the client was given, from 0 on
-     * @param datagram up to 200 bytes; belongs to the network from now on
+     * Sends or drops a datagram. The client retries where needed. Must not call back into the client.
+     * @param node the zero-based index in the client's node list
+     * @param datagram up to 200 bytes; the network takes ownership of the array
      */
     void send(int node, byte[] datagram);
   }
@@ -53,7 +51,7 @@ public final class DrivenClient {
     this.beater = new UdpBeater(options, listener, random, new Outbox(network));
   }
 
-  /** Addresses are the caller's business, so all are known here. */
+  /** The caller resolves addresses, so every node counts as known. */
   private record Outbox(Network network) implements UdpBeaterActions {
     @Override
     public void datagram(int node, byte[] data) {
@@ -69,28 +67,26 @@ public final class DrivenClient {
     public void refresh(int node) {}
   }
 
-  /** Begins to register; call once, before anything else. */
+  /** Starts registration. Call once, before any other method. */
   public void start(long nowNanos) {
     beater.start(nowNanos);
   }
 
   /**
-   * Takes a datagram that arrived. Whatever it is, the client goes on; what is not authentic
-   * changes nothing.
-   *
+   * Handles a received datagram. Malformed or unauthenticated datagrams are ignored.
    * @param node the node that it came from, or {@link #ANY_NODE}
-   * @param length bytes of it in the array, from its beginning on
+   * @param length the datagram's length in bytes, starting at index 0
    */
   public void receive(int node, byte[] data, int length, long nowNanos) {
     beater.onDatagram(node, data, length, nowNanos);
   }
 
-  /** Does what is due: beats, repeats, registers. Calls too early are harmless. */
+  /** Sends any beats, retries and registrations that are due. Early calls are harmless. */
   public void wake(long nowNanos) {
     beater.onWake(nowNanos);
   }
 
-  /** When {@link #wake} has something to do; any other call may change it. */
+  /** Returns when {@link #wake} is next due. Any other call may change this time. */
   public long wakeAtNanos() {
     return beater.wakeAtNanos();
   }
@@ -100,7 +96,7 @@ public final class DrivenClient {
     beater.background(value, nowNanos);
   }
 
-  /** The index of the node that it beats to. */
+  /** Returns the index of the current node. */
   public int node() {
     return beater.node();
   }
@@ -110,17 +106,17 @@ public final class DrivenClient {
     beater.rejoin(node, nowNanos);
   }
 
-  /** Says goodbye; goes on needing its calls until {@link #isOver}, a second or so. */
+  /** Sends a goodbye. Keep driving the client until {@link #isOver}, about a second. */
   public void leave(long nowNanos) {
     beater.goodbye(nowNanos);
   }
 
-  /** True when it has left and nothing more is going to happen. */
+  /** Returns true when the client has left and stopped. */
   public boolean isOver() {
     return beater.isDone();
   }
 
-  /** How it stands with the cluster now. */
+  /** Returns the current connection status. */
   public ConnectionStatus status() {
     return beater.status();
   }

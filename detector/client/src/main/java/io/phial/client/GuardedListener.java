@@ -3,7 +3,7 @@ package io.phial.client;
 import io.phial.core.wire.Endpoint;
 import java.time.Duration;
 
-/** Keeps what the program's listener throws away from the state machine. */
+/** Shields the state machine from exceptions thrown by the program's listener. */
 final class GuardedListener implements ConnectionStatusListener {
   private final ConnectionStatusListener listener;
   private final Runnable onFirstRegistered;
@@ -44,11 +44,11 @@ final class GuardedListener implements ConnectionStatusListener {
     try {
       call.run();
     } catch (Throwable e) {
-      // Of the listener alone, and in some languages anything: it must not silence the clients of
-      // the whole process.
+      // Some JVM languages throw undeclared checked exceptions. No listener failure may stop the
+      // clients in this process.
       BeatLoop.report(e);
     } finally {
-      // An interrupted thread closes each socket that it uses; who was interrupted before stays so.
+      // Clear an interrupt set by the listener: an interrupted thread closes any channel it uses.
       if (!interrupted) {
         Thread.interrupted();
       }

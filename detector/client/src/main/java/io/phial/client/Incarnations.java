@@ -3,12 +3,7 @@ package io.phial.client;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * The numbers of lives for programs that give none: the time in milliseconds, but a higher one for
- * each further life of an id, though it follow the last one within the same millisecond or the
- * clock go back meanwhile. Thread-safe.
- *
- * <p>Ids share their last numbers by hash. With a single one a crowd that starts together would run
- * ahead of the clock, and the next process begin below it.
+ * Generates default incarnations from the time in milliseconds. An id's incarnations always increase, even within one millisecond or if the clock goes back. Thread-safe. <p>The counters are striped by id hash. A single counter would run ahead of the clock when many clients start together, and the next process would start with lower values.
  */
 final class Incarnations {
   private static final int SHARES = 256;
@@ -17,7 +12,6 @@ final class Incarnations {
 
   private Incarnations() {}
 
-  /** The number of a life of this id that begins now. */
   static long next(String id) {
     int share = id.hashCode() & (SHARES - 1);
     return LAST.accumulateAndGet(

@@ -1,19 +1,17 @@
 package io.phial.client;
 
 /**
- * Which interval a client with a connection keeps: in the foreground what it wishes, until the
- * cluster tells it another one; in the background a longer one, as its way to the node bears it.
- * Not thread-safe.
+ * Chooses a TCP client's interval. In the foreground the client uses its preferred interval until the cluster assigns another. In the background it uses a longer one, as far as the network allows. Not thread-safe.
  */
 final class IntervalPolicy {
-  // Of the beat thread, which serves all clients of the process.
+  // Confined to the beat thread, which all clients in the process share.
   private static final NatTimeoutProbe.Memory NETWORKS = new NatTimeoutProbe.Memory();
 
   private final BeaterOptions options;
   private final NatTimeoutProbe probe;
   private boolean background;
   private long foregroundNanos;
-  // In the foreground; 0 until the cluster has chosen it.
+  // The preferred foreground interval; 0 until the cluster has chosen it.
   private long wishNanos;
 
   IntervalPolicy(BeaterOptions options) {
@@ -24,22 +22,21 @@ final class IntervalPolicy {
     this.wishNanos = follows() && options.leavesInterval() ? 0 : options.intervalNanos();
   }
 
-  /** False for who beats when the program says so: nobody else can tell it when. */
+  /** False for manual beats, whose timing only the program controls. */
   boolean follows() {
     return !options.manual();
   }
 
-  /** The interval to keep. */
   long intervalNanos() {
     return background ? probe.intervalNanos() : foregroundNanos;
   }
 
-  /** True when the first line of a connection leaves it to the cluster. */
+  /** True if a connection's first line lets the cluster choose the interval. */
   boolean isLeft() {
     return wishNanos == 0 && !isSlower();
   }
 
-  /** True in the background as soon as beats are further apart there. */
+  /** True once the background interval exceeds the foreground interval. */
   boolean isSlower() {
     return intervalNanos() > foregroundNanos;
   }
@@ -52,12 +49,12 @@ final class IntervalPolicy {
     boolean wasSlower = isSlower();
     background = value;
     if (wasSlower && !value) {
-      // The node has heard of the longer one, and chooses anew.
+      // The node knows only the background interval and will choose again.
       startOver();
     }
   }
 
-  /** A new connection through this network: its node knows nothing of what was told before. */
+  /** Resets the interval for a new connection, whose node does not know the assigned one. */
   void connected(String network) {
     probe.network(network);
     startOver();
@@ -67,10 +64,10 @@ final class IntervalPolicy {
     keep(wishNanos > 0 ? wishNanos : options.intervalNanos());
   }
 
-  /** The cluster tells an interval; nobody but the client chooses the slower one. */
+  /** Applies an interval from the cluster, unless beats are manual or slowed in the background. */
   void told(long nanos) {
     if (follows() && !isSlower()) {
-      // The first one answers a line that declared none; later ones also come of the node's load.
+      // Only the first assignment becomes the preference. Later ones also reflect node load.
       wishNanos = wishNanos > 0 ? wishNanos : nanos;
       keep(nanos);
     }
@@ -86,7 +83,7 @@ final class IntervalPolicy {
     return probe.limitSeconds();
   }
 
-  /** The beat after so much silence was answered. */
+  /** Records an ack for a beat sent after this idle time. */
   void onAnswered(long silenceNanos) {
     if (background) {
       probe.onAnswered(silenceNanos);
@@ -95,12 +92,12 @@ final class IntervalPolicy {
     }
   }
 
-  /** The beat after so much silence was not, or the connection was gone. */
+  /** Records a missing ack or a lost connection after this idle time. */
   void onUnanswered(long silenceNanos) {
     if (isSlower()) {
       probe.onUnanswered(silenceNanos);
     } else if (follows()) {
-      // The next connection tells the limit, and the cluster stays below it.
+      // The next connection declares the limit, and the cluster stays below it.
       probe.onCutOff(silenceNanos, foregroundNanos);
     }
   }

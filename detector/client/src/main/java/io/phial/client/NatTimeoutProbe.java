@@ -5,27 +5,24 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Finds out for how long a connection may be silent before a box on its way (NAT, firewall, load
- * balancer) forgets it: the interval grows by a step after some beats that were answered, and goes
- * back by one after a beat that was not. What was found is remembered for each network. Not
- * thread-safe.
+ * Finds how long a connection can be idle before a middlebox (NAT, firewall, load balancer) drops it. The interval grows by one step after several acks and shrinks by one step after a missing ack. Results are cached per network. Not thread-safe.
  */
 final class NatTimeoutProbe {
-  /** Networks that are remembered; the one used longest ago makes room. */
+  /** The cache size. The least recently used network is evicted. */
   static final int NETWORKS_MAX = 20;
 
   private static final long SECOND = 1_000_000_000L;
   private static final int STEPS = 8;
   private static final int ANSWERED_TO_GROW = 3;
-  // Boxes change: after so many answered beats a limit is tried once more.
+  // Middleboxes change, so retest a limit after this many acks.
   private static final int ANSWERED_TO_FORGET = 100;
-  // A connection that ends sooner may have ended with its node.
+  // A single early disconnect may be a node failure.
   private static final int ENDED_TO_SHRINK = 2;
 
-  /** No box forgets sooner; what ends then ends for another reason, or beats get lost. */
+  /** The shortest plausible idle timeout. Earlier failures have other causes. */
   private static final long LIMIT_NANOS_MIN = 10 * SECOND;
 
-  /** What is known of a network; nanoseconds, 0 for nothing. */
+  /** The results for one network; 0 means unknown. */
   private static final class Found {
     long goodNanos;
     long badNanos;
@@ -50,14 +47,13 @@ final class NatTimeoutProbe {
   private long stepNanos;
   private final Memory memory;
   private Found found;
-  // Of this client alone: clients of a process lose their connections together when a node ends.
+  // Counted per client, because a node failure disconnects many clients in a process together.
   private int endedSooner;
 
   /**
-   * Begins in an unknown network.
-   *
+   * Starts in an unknown network.
    * @param shortestNanos as {@link #shortest}
-   * @param longestNanos never more, unless the shortest is
+   * @param longestNanos the maximum interval, unless the minimum is larger
    */
   NatTimeoutProbe(long shortestNanos, long longestNanos, Memory memory) {
     this.longestNanos = longestNanos;
@@ -66,7 +62,7 @@ final class NatTimeoutProbe {
     shortest(shortestNanos);
   }
 
-  /** The interval to begin with; never less from now on. */
+  /** Sets the initial and minimum interval. */
   void shortest(long nanos) {
     shortestNanos = nanos;
     stepNanos = Math.max(1, (longestNanos - nanos) / STEPS);
@@ -79,26 +75,24 @@ final class NatTimeoutProbe {
     found = now;
   }
 
-  /** The interval to keep. */
   long intervalNanos() {
     return Math.max(shortestNanos, Math.min(longestNanos, found.goodNanos));
   }
 
   /**
-   * The longest silence that was answered, where a longer one was not; at most {@link
-   * ClientTraits#NAT_SECONDS_MAX}, or 0 when no limit is known.
+   * Returns the longest safe idle time, capped at {@link ClientTraits#NAT_SECONDS_MAX}, or 0 if no limit is known.
    */
   int limitSeconds() {
     boolean isKnown = found.badNanos > 0 && found.goodNanos >= LIMIT_NANOS_MIN;
     return isKnown ? (int) Math.min(ClientTraits.NAT_SECONDS_MAX, found.goodNanos / SECOND) : 0;
   }
 
-  /** As {@link #onAnswered}, at an interval that others have chosen: only limits are learned. */
+  /** Like {@link #onAnswered} for an interval chosen elsewhere. Updates only the limit. */
   void onKept(long silenceNanos, long intervalNanos) {
     if (silenceNanos >= intervalNanos - intervalNanos / 5) {
       endedSooner = 0;
     }
-    // Beats that are closer together say nothing of the limit.
+    // Shorter gaps do not test the limit.
     long nearNanos = Math.max(intervalNanos, found.goodNanos);
     if (silenceNanos >= nearNanos - nearNanos / 5) {
       found.answered++;
@@ -108,10 +102,10 @@ final class NatTimeoutProbe {
     }
   }
 
-  /** As {@link #onUnanswered}, at an interval that others have chosen. */
+  /** Like {@link #onUnanswered} for an interval chosen elsewhere. */
   void onCutOff(long silenceNanos, long intervalNanos) {
     long silence = Math.min(silenceNanos, intervalNanos);
-    // Nor does one beat that was lost, with its node perhaps, whose clients all would say so.
+    // Ignore a single loss, or a node failure would make all its clients report a limit.
     if (silence > LIMIT_NANOS_MIN && ++endedSooner == ENDED_TO_SHRINK) {
       found.badNanos = silence;
       found.goodNanos = Math.max(LIMIT_NANOS_MIN, silence - silence / 4);
@@ -120,7 +114,7 @@ final class NatTimeoutProbe {
     }
   }
 
-  /** A beat after so much silence was answered. */
+  /** Records an ack for a beat sent after this idle time. */
   void onAnswered(long silenceNanos) {
     long interval = intervalNanos();
     if (silenceNanos < interval - interval / 10) {
@@ -139,8 +133,7 @@ final class NatTimeoutProbe {
   }
 
   /**
-   * A beat after so much silence was not, or the connection was gone. Proxies end idle connections
-   * in good order, which shows before the next beat is due.
+   * Records a missing ack or a lost connection after this idle time. Proxies close idle connections cleanly, so this can happen before the next beat is due.
    */
   void onUnanswered(long silenceNanos) {
     long interval = intervalNanos();

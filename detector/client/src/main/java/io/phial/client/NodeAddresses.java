@@ -17,14 +17,11 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a client's nodes are. Literals are known at once; names are looked up on a thread of their
- * own, again with each new attempt, but not more often than every few seconds. A name stands for
- * all its addresses: each new attempt takes the next one, and does not wait for a look-up where one
- * is known. Belongs to the loop's thread.
+ * Resolves a client's node addresses. Each attempt resolves the host name again in the background, at most every five seconds. Attempts rotate through a name's addresses and do not wait for DNS if one is cached. Confined to the loop thread.
  */
 final class NodeAddresses {
   private static final long LOOKUP_AGAIN_NANOS = 5_000_000_000L;
-  // A name whose servers do not answer must not hold up the others.
+  // One slow DNS lookup must not block the others.
   private static final int LOOKUPS_MAX = 4;
   private static final int LOOKUPS_WAITING_MAX = 1_024;
   private static final ThreadPoolExecutor LOOKUPS = lookups();
@@ -41,21 +38,20 @@ final class NodeAddresses {
   private final long[] askedNanos;
 
   /**
-   * Creates the list; literals are in place.
-   *
-   * @param lookedUp told on the loop's thread that a look-up ended, well or not
+   * Creates the list and parses IP literals.
+   * @param lookedUp called on the loop thread when a lookup succeeds or fails
    */
   NodeAddresses(BeatLoop loop, List<Endpoint> nodes, IntConsumer lookedUp) {
     this(loop, nodes, lookedUp, LOOKUPS);
   }
 
-  /** With other threads for look-ups. */
+  /** Uses the given executor for lookups. */
   NodeAddresses(BeatLoop loop, List<Endpoint> nodes, IntConsumer lookedUp, Executor lookups) {
     this.loop = loop;
     this.nodes = nodes;
     this.lookedUp = lookedUp;
     this.lookups = lookups;
-    // One more than configured, for a node that the cluster names.
+    // The extra entry is for a redirect target.
     addresses = new InetSocketAddress[nodes.size() + 1];
     literal = new boolean[nodes.size()];
     underWay = new boolean[nodes.size()];
@@ -85,7 +81,7 @@ final class NodeAddresses {
     return executor;
   }
 
-  /** The node behind the configured ones is this one from now on; a literal. */
+  /** Stores a redirect target, an IP literal, after the configured nodes. */
   void learn(Endpoint named) {
     addresses[nodes.size()] = lookup(named).get(0);
   }
@@ -95,7 +91,7 @@ final class NodeAddresses {
     return addresses[node];
   }
 
-  /** True while no address is known, but a look-up may still bring one. */
+  /** True while the address is unknown and a lookup is in progress. */
   boolean isAwaited(int node) {
     return addresses[node] == null && node < nodes.size() && underWay[node];
   }
@@ -110,7 +106,7 @@ final class NodeAddresses {
     return -1;
   }
 
-  /** A new attempt: the next address of a name, which is looked up if that was not done lately. */
+  /** Moves to the name's next address and starts a lookup unless one ran recently. */
   void refresh(int node, long nowNanos) {
     if (node == nodes.size() || literal[node]) {
       return;
@@ -126,8 +122,7 @@ final class NodeAddresses {
       underWay[node] = true;
       lookups.execute(() -> find(node));
     } catch (RejectedExecutionException | OutOfMemoryError e) {
-      // Too many wait already, or there is no thread to be had: what was known before has to do
-      // until the next attempt.
+      // The queue is full or no thread is available. Use cached addresses until the next attempt.
       underWay[node] = false;
       known[node] = false;
     }
@@ -169,12 +164,12 @@ final class NodeAddresses {
           .map(address -> new InetSocketAddress(address, node.port()))
           .toList();
     } catch (UnknownHostException e) {
-      // The node stays silent, which the state machine copes with.
+      // The state machine treats the node as unreachable.
       return List.of();
     }
   }
 
-  /** True for what looks like an address, so that taking it apart asks nobody. */
+  /** True if the host looks like an IP literal, which needs no DNS lookup. */
   static boolean isLiteral(String host) {
     if (host.indexOf(':') >= 0) {
       return true;

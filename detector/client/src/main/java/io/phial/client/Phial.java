@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A heart-beating client. From {@link #connect} on it beats by itself until it is closed:
+ * A client that sends heartbeats automatically from {@link #connect} until it is closed:
  *
  * <pre>{@code
  * try (Phial phial = Phial.connect("worker-7", "10.0.0.1:7070", "10.0.0.2:7070")) {
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>And with all that can be said:
+ * <p>Use the builder for more options:
  *
  * <pre>{@code
  * Phial phone =
@@ -63,67 +63,51 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Starts a client that beats once a second by datagrams.
-   *
-   * @param id its name, 1 to 128 printable ASCII characters without blanks
-   * @param nodes host:port of 1 to 64 nodes of the cluster, the favourite first
-   * @throws IllegalArgumentException when one of them is none; nothing was started
+   * Starts a client that beats once a second over UDP.
+   * @param id the client id, 1 to 128 printable ASCII characters without spaces
+   * @param nodes host:port of 1 to 64 nodes, the preferred one first
+   * @throws IllegalArgumentException if an argument is invalid
    */
   public static Phial connect(String id, String... nodes) {
     return builder().id(id).nodes(Stream.of(nodes).map(Endpoint::parse).toList()).connect();
   }
 
-  /** Starts to describe a client. */
+  /** Returns a new builder. */
   public static Builder builder() {
     return new Builder();
   }
 
-  /** The id that it beats under. */
+  /** Returns the client id. */
   public String id() {
     return id;
   }
 
-  /** How it stands with the cluster now. */
+  /** Returns the current connection status. */
   public ConnectionStatus status() {
     return channel.status();
   }
 
   /**
-   * Waits for the first registration. Not needed before anything, but a good place to find out that
-   * an address is wrong.
-   *
-   * @return false when the limit was reached first; {@link ConnectionStatus#problem} tells why
+   * Waits for the first registration. This is optional, but helps to detect a wrong address early.
+   * @return false on timeout; {@link ConnectionStatus#problem} gives the reason
    */
   public boolean awaitRegistered(Duration limit) throws InterruptedException {
     return registered.await(limit.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /**
-   * Says whether anybody looks at the program. In the background beats are further apart, to spare
-   * the battery: over datagrams as far as the profile says ({@link Builder#profile}); over a
-   * connection up to {@link Builder#backgroundInterval}, as far as the network permits, which the
-   * client finds out and remembers for each network. Never blocks.
+   * Switches between foreground and background. Never blocks. <p>In the background the client beats less often to save battery. Over UDP, the {@link Builder#profile profile} sets the interval. Over TCP, the client finds and remembers the longest interval that each network allows, up to {@link Builder#backgroundInterval}.
    */
   public void background(boolean value) {
     channel.submit(() -> channel.beater().background(value, System.nanoTime()));
   }
 
   /**
-   * Announces that nothing will be heard of the program until an instant: its device sleeps, or a
-   * new version of it is started. The cluster gives no verdict before that, and expects the client
-   * within an interval after it; when it does not return, it is DEAD as after any silence.
-   *
-   * <p>The client beats again by itself when the time has come. {@link #close} says no goodbye
-   * meanwhile, so that a program may end and its successor, of the same id, take over in time. An
-   * instant that has passed ends a silence early.
-   *
-   * <p>Waits for an acknowledgement up to two seconds, but not when called from a listener. Without
-   * one the client goes on announcing the silence with every beat.
-   *
+   * Announces that the program will be silent until the given time, for example during sleep or an upgrade. The cluster issues no verdict before then and expects a beat within one interval afterwards. A client that does not return becomes DEAD as usual. <p>Beats resume automatically. During the silence {@link #close} sends no goodbye, so the program can exit and a successor with the same id can take over. Pass a time in the past to end the silence early. <p>Waits up to two seconds for an acknowledgement, unless called from a listener. The client repeats the announcement with every beat until it is acknowledged.
    * @param until at most 24 h from now
-   * @return true when the cluster knows of it, so that the device may go to sleep
-   * @throws IllegalArgumentException when it is further away; nothing was announced
-   * @throws IllegalStateException when the client uses manual beats; nothing was announced
+   * @return true if the cluster acknowledged the silence, so the device may sleep
+   * @throws IllegalArgumentException if {@code until} is too far ahead
+   * @throws IllegalStateException if the client uses manual beats
    */
   public boolean quietUntil(Instant until) {
     if (manual) {
@@ -153,12 +137,10 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Beats now and tells something about the program; only for a client with {@link Builder#manual
-   * manual} beats. Never blocks.
-   *
-   * @param payload up to 64 printable ASCII characters without blanks; empty for nothing new
-   * @throws IllegalArgumentException when the payload is none; nothing was sent
-   * @throws IllegalStateException when the client beats by itself
+   * Sends a beat with a payload. Requires {@link Builder#manual manual} beats. Never blocks.
+   * @param payload up to 64 printable ASCII characters without spaces; empty to keep the previous payload
+   * @throws IllegalArgumentException if the payload is invalid
+   * @throws IllegalStateException if the client does not use manual beats
    */
   public void beat(String payload) {
     requireManual();
@@ -167,11 +149,9 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Says that the program this client beats for is gone, so that the cluster lists it as DEAD at
-   * once, and stops. Waits for that up to two seconds. For who beats for another process, over TCP.
-   *
-   * @param how it was seen, for people; cut after 100 characters
-   * @throws IllegalStateException when the client does not use manual beats; nothing was said
+   * Reports that the watched program is gone and stops this client. The cluster declares it DEAD immediately. Blocks for up to two seconds. Use this when sending beats on behalf of another process.
+   * @param how a human-readable reason, truncated to 100 characters
+   * @throws IllegalStateException if the client does not use manual beats
    */
   public void gone(String how) {
     requireManual();
@@ -180,13 +160,10 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Leaves the program, which lives, to the next one who beats for it, and stops: the cluster gives
-   * no verdict until then, or until a limit. Waits for that up to two seconds. For who beats for
-   * another process, over TCP.
-   *
-   * @param limit how long that may take, 10 ms to 24 h
-   * @throws IllegalArgumentException when it is another; nothing was said
-   * @throws IllegalStateException when the client does not use manual beats; nothing was said
+   * Stops this client so that another can take over sending beats for a running program. The cluster issues no verdict until beats resume or the limit expires. Blocks for up to two seconds.
+   * @param limit how long the handover may take, 10 ms to 24 h
+   * @throws IllegalArgumentException if the limit is out of range
+   * @throws IllegalStateException if the client does not use manual beats
    */
   public void handOver(Duration limit) {
     requireManual();
@@ -200,7 +177,7 @@ public final class Phial implements AutoCloseable {
   private static void requirePayload(String payload) {
     if (!BeatLine.isPayload(payload)) {
       throw new IllegalArgumentException(
-          "payload must be at most 64 printable characters without blanks, was " + payload);
+          "payload must be at most 64 printable characters without spaces, was " + payload);
     }
   }
 
@@ -211,9 +188,7 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Says goodbye, so that the cluster lists this client as LEFT, and stops; after {@link
-   * #quietUntil} it only stops. Waits for that up to two seconds, but not when called from a
-   * listener. Further calls do nothing.
+   * Sends a goodbye and stops, so the cluster lists this client as LEFT. During a silence announced with {@link #quietUntil}, it stops without a goodbye. Blocks for up to two seconds, unless called from a listener. Further calls do nothing.
    */
   @Override
   public void close() {
@@ -240,7 +215,7 @@ public final class Phial implements AutoCloseable {
     channel.loop().execute(channel::abandon);
   }
 
-  /** Describes a client. Not thread-safe. */
+  /** Configures a client. Not thread-safe. */
   public static final class Builder {
     private String id = "";
     private List<Endpoint> nodes = List.of();
@@ -257,32 +232,28 @@ public final class Phial implements AutoCloseable {
 
     private Builder() {}
 
-    /** Its name: 1 to 128 printable ASCII characters without blanks. Needed. */
+    /** Sets the client id: 1 to 128 printable ASCII characters without spaces. Required. */
     public Builder id(String value) {
       id = value;
       return this;
     }
 
     /**
-     * Nodes of the cluster, at their port for the transport, the favourite first. 1 to 64; needed.
-     * Here, unlike elsewhere, a host may be a name: it is looked up when needed, on a thread of its
-     * own, and stands for all its addresses, which are tried one after the other.
+     * Sets 1 to 64 nodes, the preferred one first. Required. Use each node's port for the chosen transport. Host names are resolved in the background, and their addresses are tried in turn.
      */
     public Builder nodes(List<Endpoint> value) {
       nodes = List.copyOf(value);
       return this;
     }
 
-    /** How beats travel; datagrams if not given. */
+    /** Sets the transport. The default is UDP. */
     public Builder transport(Transport value) {
       transport = value;
       return this;
     }
 
     /**
-     * The promised time between beats, 10 ms to 24 h. If not given, the cluster chooses it for a
-     * {@link #profile}, by the profile's wanted time of detection; else, and for {@link #manual}
-     * beats, it is 1 s.
+     * Sets the time between beats, 10 ms to 24 h. By default the cluster derives it from the target detection time of the {@link #profile}. Without a profile, or with {@link #manual} beats, the default is 1 s.
      */
     public Builder interval(Duration value) {
       interval = value;
@@ -290,10 +261,7 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * What kind of client it is, a name that the cluster knows: {@code game}, {@code service},
-     * {@code im}, {@code iot} or a further one. The cluster then chooses the interval and changes
-     * it with losses and load, but for {@link #manual} beats.
-     *
+     * Sets the profile: {@code game}, {@code service}, {@code im}, {@code iot} or a custom one defined in the cluster. The cluster then chooses the interval and adapts it to loss and load, unless beats are {@link #manual}.
      * @throws IllegalArgumentException when it is not 1 to 16 of a-z, 0-9 and -
      */
     public Builder profile(String value) {
@@ -305,10 +273,7 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Failure domain that it shares with others, such as a rack, a site or an availability zone.
-     * When many clients of a zone fall silent together, they are SUSPECT at once but DEAD slowly:
-     * the zone's network is likelier than their deaths.
-     *
+     * Sets the failure domain, such as a rack, site or availability zone. When many clients in a zone fall silent together, a network fault is the likely cause. They become SUSPECT as usual, but DEAD is delayed.
      * @throws IllegalArgumentException when it is not 1 to 64 of A-Z, a-z, 0-9 and . _ -
      */
     public Builder zone(String value) {
@@ -319,18 +284,14 @@ public final class Phial implements AutoCloseable {
       return this;
     }
 
-    /**
-     * The longest time between beats over a connection while in the background; 4 min if not given.
-     */
+    /** Sets the longest background interval over TCP. The default is 4 minutes. */
     public Builder backgroundInterval(Duration value) {
       backgroundInterval = value;
       return this;
     }
 
     /**
-     * Of so many datagrams only one asks for an answer, 1 to 100; 1 if not given. Saves the node
-     * most of its work and a phone's radio half of its packets; a node that is gone is noticed that
-     * many intervals later. Whatever the node has to say still comes at once.
+     * Requests an ack for only one in this many datagrams, 1 to 100. The default is 1. Higher values save most of the node's work and up to half of the packets, but the client notices a failed node that many intervals later. Instructions from the node are not delayed.
      */
     public Builder answerEvery(int beats) {
       answerEvery = beats;
@@ -338,8 +299,7 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Grows with every start of the client; the time in milliseconds at {@link #connect} if not
-     * given.
+     * Sets the incarnation, which must increase with every start of the client. The default is the time of {@link #connect} in milliseconds.
      */
     public Builder incarnation(long value) {
       incarnation = value;
@@ -347,31 +307,28 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Beats only when {@link Phial#beat()} is called, which should be once an interval: for who
-     * beats for another program. Needs TCP. Without a call nothing is sent, not even a connection
-     * is made.
+     * Sends beats only when you call {@link Phial#beat()}, which you should do once per interval. Use this to send beats on behalf of another program. Requires TCP. The client does not connect before the first beat.
      */
     public Builder manual() {
       manual = true;
       return this;
     }
 
-    /** Is told how the client stands. */
+    /** Sets the listener for connection status changes. */
     public Builder listener(ConnectionStatusListener value) {
       listener = value;
       return this;
     }
 
-    /** The source of pauses, phases and nonces; used on the beat thread only. */
+    /** Sets the random source for backoff, beat phases and nonces, used on the beat thread. */
     public Builder random(RandomGenerator value) {
       random = value;
       return this;
     }
 
     /**
-     * Starts the client; returns at once.
-     *
-     * @throws IllegalArgumentException when an option is out of its bounds; nothing was started
+     * Starts the client without waiting for registration.
+     * @throws IllegalArgumentException if an option is invalid
      */
     public Phial connect() {
       BeaterOptions options = options();
@@ -388,22 +345,18 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Describes a datagram client that runs on the caller's clock, thread and network. Returns at
-     * once; {@link DrivenClient#start} begins.
-     *
-     * @param network takes what it sends
-     * @throws IllegalArgumentException when an option is out of its bounds, or the transport is not
-     *     UDP
+     * Creates a UDP client that uses the caller's clock, thread and network. Call {@link DrivenClient#start} to start it.
+     * @param network sends the client's datagrams
+     * @throws IllegalArgumentException if an option is invalid or the transport is not UDP
      */
     public DrivenClient driven(DrivenClient.Network network) {
       return driven(network, "");
     }
 
     /**
-     * The same with a fixed payload in every beat that asks for an answer.
-     *
-     * @param network takes what it sends
-     * @param payload up to 64 printable ASCII characters without blanks; empty for none
+     * Creates a driven client that adds a fixed payload to every beat that requests an ack.
+     * @param network sends the client's datagrams
+     * @param payload up to 64 printable ASCII characters without spaces; empty for none
      */
     public DrivenClient driven(DrivenClient.Network network, String payload) {
       requirePayload(payload);

@@ -3,21 +3,21 @@ package io.phial.client;
 import io.phial.core.wire.Endpoint;
 import org.jspecify.annotations.Nullable;
 
-/** Which hints to go to another node a client with a connection follows. Not thread-safe. */
+/** Decides which redirects a TCP client follows. Not thread-safe. */
 final class RedirectPolicy {
   private static final String MOVED = "MOVED ";
-  // Nodes whose views differ must not send a client to and fro.
+  // Keeps nodes with different views from bouncing a client back and forth.
   private static final long FOLLOW_AGAIN_NANOS = 10_000_000_000L;
 
   private boolean followed;
   private long followedNanos;
 
-  /** True for a line that is a hint. */
+  /** True if the line is a redirect. */
   static boolean isHint(String line) {
     return line.startsWith(MOVED);
   }
 
-  /** Where to go by a hint, or null to stay with the node in use. */
+  /** Returns the redirect target, or null to stay on the current node. */
   @Nullable Endpoint follow(String hint, Endpoint inUse, long nowNanos) {
     Endpoint named;
     try {

@@ -9,14 +9,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that beats over a connection: it names itself in its first line and beats with bare
- * lines from then on. A connection that ends, or leaves a beat unanswered for longer than TCP needs
- * to repeat it, is replaced by one to the next node, and that by one to the last good node when it
- * does not come about.
- *
- * <p>Manual beats: nothing is sent on its own account. A connection is made for a beat only, since
- * its first line is one: for one that found none, or whose connection ended after it. Not when it
- * is older than an interval by then: it would tell of a life that may be over.
+ * The TCP client protocol. The first line identifies the client; later beats are bare lines. If the connection closes or an ack takes longer than TCP retransmission explains, the client tries the next node, then the last working one. <p>With manual beats, the client connects only to deliver a recent beat, because the first line counts as one. It drops a beat older than one interval: the program may have died since.
  */
 final class TcpBeater implements Beater {
   private enum State {
@@ -51,7 +44,7 @@ final class TcpBeater implements Beater {
   private long dueNanos;
   private int attempts;
   private long retryAfterNanos;
-  // Manual beats: a new connection tells of the last one, as the next may be far away.
+  // A new connection resends the last manual beat, because the next may be a long way off.
   private boolean wanted;
   private long wantedNanos;
   private String payload = "";
@@ -59,12 +52,12 @@ final class TcpBeater implements Beater {
   private final ClientDeclaration declaration;
   private long writtenNanos;
   private long silenceNanos;
-  // Some node has this client in its books: its end is worth a connection of its own.
+  // A node has registered this client, so reconnect if needed to report its end.
   private boolean known;
-  // What the program announced, until it is over.
+  // The announced silence, until it ends.
   private @Nullable AnnouncedSilence silence;
   private boolean leaving;
-  private String stranger = ""; // What the peer said that no node would say.
+  private String stranger = ""; // Set if the peer sent a line outside the protocol.
   private byte @Nullable [] lastWord;
   private long lastWordDueNanos;
 
@@ -88,26 +81,26 @@ final class TcpBeater implements Beater {
     boolean wasSlower = pace.isSlower();
     pace.background(value);
     if (wasSlower && !value) {
-      // Also when the interval stays: the node takes it for that of the background.
+      // Declare even an unchanged interval: the node still assumes background mode.
       declare(nowNanos);
     } else {
       keepInterval(nowNanos);
     }
   }
 
-  /** Takes the interval that fits by now. */
+  /** Adopts the policy's interval if it has changed. */
   private void keepInterval(long nowNanos) {
     if (pace.intervalNanos() != schedule.intervalNanos()) {
       declare(nowNanos);
     }
   }
 
-  /** The next beat declares the interval that fits by now. */
+  /** Makes the next beat declare the policy's interval. */
   private void declare(long nowNanos) {
     declaration.due();
     schedule.interval(pace.intervalNanos(), nowNanos);
     if (state == State.OPEN && !options.manual()) {
-      // At once: until then the node expects beats at the interval before.
+      // Beat now, because the node still expects the old interval.
       schedule.start(nowNanos);
     }
   }
@@ -127,7 +120,7 @@ final class TcpBeater implements Beater {
     }
   }
 
-  /** True while nothing is to be sent; sees to what follows the end of a silence. */
+  /** True while an acknowledged silence lasts. Cleans up once it has ended. */
   private boolean isSilent() {
     AnnouncedSilence said = silence;
     if (said == null || !said.isOver()) {
@@ -143,31 +136,30 @@ final class TcpBeater implements Beater {
     return false;
   }
 
-  /** What is left to announce, in milliseconds; its ack is awaited from now on. */
+  /** Returns the milliseconds of silence to announce, and starts waiting for the ack. */
   private int silenceToSay() {
     int millis = silence == null ? 0 : silence.millisLeft();
     waiting.announcing(millis > 0);
     return millis;
   }
 
-  /** The node would only find a connection that says nothing, and it may not last that long. */
+  /** Disconnects during the silence, because an idle connection might not survive it. */
   private void onAnnounced(AnnouncedSilence said, long nowNanos) {
     said.acknowledged(1);
     out.disconnect();
     state = leaving ? State.DONE : State.PAUSING;
-    // From here it looks once an interval whether the silence is over; a crowd that announced its
-    // own together comes back spread.
+    // Check once per interval for the end of the silence. Jitter spreads out returning clients.
     dueNanos = nowNanos + 1 + random.nextLong(schedule.intervalNanos());
   }
 
-  /** The cluster wants another interval; to what is about to be declared it answers anew. */
+  /** Applies an interval from the cluster, unless a pending declaration will supersede it. */
   private void follow(long nanos, long nowNanos) {
     if (declaration.isDue()) {
       return;
     }
     pace.told(nanos);
     if (pace.intervalNanos() / MILLI != nanos / MILLI) {
-      // In the background its own one holds, of which the node does not know.
+      // The background interval takes precedence, and the node does not know it yet.
       declare(nowNanos);
     } else if (pace.intervalNanos() != schedule.intervalNanos()) {
       schedule.interval(pace.intervalNanos(), nowNanos);
@@ -177,7 +169,7 @@ final class TcpBeater implements Beater {
     }
   }
 
-  /** A random phase keeps a crowd apart that connects, or is told another interval, together. */
+  /** Picks a random phase to spread out clients that connect or change interval together. */
   private void startSomewhere(long nowNanos) {
     schedule.start(nowNanos + 1 + random.nextLong(schedule.intervalNanos()));
   }
@@ -261,7 +253,7 @@ final class TcpBeater implements Beater {
       } else if (line.length() < LINE_BYTES_MAX) {
         line.append((char) (data[i] & 0xff));
       } else {
-        fail("sent an endless line", nowNanos);
+        fail("sent a line that is too long", nowNanos);
       }
     }
   }
@@ -274,15 +266,15 @@ final class TcpBeater implements Beater {
     } else if (RedirectPolicy.isHint(text)) {
       onMoved(hints.follow(text, tally.endpoint(), nowNanos), nowNanos);
     } else if (text.startsWith("ERR ")) {
-      // The node closes the connection if it means it; then the pause is as long as it asks for.
+      // If the node also closes the connection, wait the requested time before reconnecting.
       retryAfterNanos = Backoff.askedNanos(text);
       tally.refused(tally.node(), text.substring(4), retryAfterNanos);
     } else if (stranger.isEmpty() && !text.isBlank()) {
-      stranger = "is no node, it says " + text.strip().replaceAll("[^ -~]", "?");
+      stranger = "not a Phial node, it replied " + text.strip().replaceAll("[^ -~]", "?");
     }
   }
 
-  // The node takes the end of this connection for the move that it asked for.
+  // The node treats this disconnect as the move it requested.
   private void onMoved(@Nullable Endpoint to, long nowNanos) {
     if (to == null) {
       return;
@@ -293,7 +285,7 @@ final class TcpBeater implements Beater {
     }
     out.disconnect();
     state = State.PAUSING;
-    // A node that leaves sends all its clients away at once.
+    // Add jitter, because a leaving node redirects all its clients together.
     long spreadNanos = Math.min(schedule.intervalNanos(), ACK_TIMEOUT_NANOS_MAX) / 2;
     dueNanos = nowNanos + 1 + random.nextLong(Math.max(1, spreadNanos));
   }
@@ -323,9 +315,8 @@ final class TcpBeater implements Beater {
   }
 
   /**
-   * The connection ended or could not be made.
-   *
-   * @param why as much as is known, in a few words
+   * Handles a closed connection or a failed attempt.
+   * @param why a short reason
    */
   void onDisconnected(String why, long nowNanos) {
     if (state == State.CLOSING) {
@@ -361,7 +352,7 @@ final class TcpBeater implements Beater {
   @Override
   public void onWake(long nowNanos) {
     if (leaving && silence != null && silence.isOver()) {
-      // Nobody knows of the silence that the program ended in.
+      // The client is closing and its silence expired unacknowledged.
       silence = null;
       end(ascii("BYE\n"), nowNanos);
     }
@@ -397,8 +388,7 @@ final class TcpBeater implements Beater {
   }
 
   private void onWakeOpen(long nowNanos) {
-    // A connection that was never answered at all deserves less patience, and so does one whose
-    // next beat is far away.
+    // Give up sooner if the connection never got an ack, or the next beat is a long way off.
     boolean hasty = !tally.isRegistered() || pace.isBackground() || waiting.isAnnouncing();
     boolean late = waiting.isLate(ackTimeoutNanos(), nowNanos);
     if (late) {
@@ -412,7 +402,7 @@ final class TcpBeater implements Beater {
     }
     if (nowNanos - schedule.nextNanos() >= 0) {
       schedule.advance(nowNanos);
-      // Whatever follows an announcement would end the silence.
+      // Any beat after the announcement would end the silence.
       boolean waits = !isSilent() && silence != null && waiting.isAnnouncing();
       if (!options.manual() && !waits && !waiting.isFull()) {
         sendNext(nowNanos);
@@ -445,7 +435,7 @@ final class TcpBeater implements Beater {
   @Override
   public void goodbye(long nowNanos) {
     if (silence != null && !silence.isOver()) {
-      // It is expected back: no goodbye, only the announcement must have arrived.
+      // The client will return, so send no goodbye. Only wait for the announcement's ack.
       leaving = true;
       if (silence.isKnown() || (state != State.OPEN && !known)) {
         finish();
@@ -471,7 +461,7 @@ final class TcpBeater implements Beater {
       dueNanos = nowNanos + GOODBYE_TIMEOUT_NANOS;
       out.write(word);
     } else if (known && (state == State.PAUSING || state == State.CONNECTING)) {
-      // Between two connections: without this word the end would look like a crash.
+      // Reconnect to send the final line, or the exit would look like a crash.
       if (lastWord == null) {
         lastWord = word;
         lastWordDueNanos = nowNanos + LAST_WORD_NANOS_MAX;

@@ -2,12 +2,12 @@ package io.phial.client;
 
 import io.phial.core.wire.Endpoint;
 
-/** What a {@link TcpBeater} does with its one connection. */
+/** The socket operations that a {@link TcpBeater} needs. */
 interface TcpBeaterActions {
   /** Connects to the node of this index; {@code onConnected} or {@code onDisconnected} follows. */
   void connect(int node);
 
-  /** The node behind the configured ones is this one from now on; a literal address. */
+  /** Stores a redirect target, an IP literal, after the configured nodes. */
   void learn(Endpoint node);
 
   /** A name for the network that the open connection goes through. */
@@ -16,6 +16,6 @@ interface TcpBeaterActions {
   /** Writes to the open connection. */
   void write(byte[] bytes);
 
-  /** Drops the connection, or the attempt; no call follows for it. */
+  /** Closes the connection or cancels the attempt, without a callback. */
   void disconnect();
 }

@@ -10,7 +10,7 @@ import java.nio.channels.SocketChannel;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The one connection of one client. */
+/** A client's TCP connection. */
 final class TcpChannel extends ClientChannel implements TcpBeaterActions {
   private static final int UNSENT_BYTES_MAX = 4_096;
 
@@ -57,7 +57,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
     addresses.learn(node);
   }
 
-  // A device has another address in each network.
+  // The local address identifies the network, because it differs in each one.
   @Override
   public String network() {
     try {
@@ -96,7 +96,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
     }
   }
 
-  /** Not at once, since the state machine is in the middle of asking. */
+  /** Defers the failure to avoid re-entering the state machine. */
   private void failSoon(String why) {
     SocketChannel failed = socket;
     int node = wanted;
@@ -164,7 +164,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
     }
     try {
       if (bytes.length > unsent.remaining()) {
-        throw new IOException("the node reads nothing");
+        throw new IOException("the node has stopped reading");
       }
       unsent.put(bytes);
       flush(open.keyFor(loop().selector()));

@@ -13,11 +13,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that beats by datagrams.
- *
- * <p>Registration and beats run side by side: a client that hears nothing for long registers again
- * and still beats, since beats may well arrive while only their answers are lost. A beat without an
- * ack is repeated to the next node under the same counter, so that the cluster sees it once.
+ * The UDP client protocol. <p>A client that gets no acks for a long time registers again but keeps beating, because only the acks may be getting lost. It retries an unacknowledged beat on the next node with the same counter, so the cluster counts it once.
  */
 final class UdpBeater implements Beater {
   private static final long MILLI = 1_000_000L;
@@ -26,11 +22,11 @@ final class UdpBeater implements Beater {
   private static final long GOODBYE_TIMEOUT_NANOS_MAX = 200 * MILLI;
   private static final long LOST_NANOS_MIN = 10_000 * MILLI;
   private static final int SENT = 16;
-  // An announcement may get lost between two nodes although one of them acknowledged it, and no
-  // beat follows that would make up for it.
+  // An acknowledged announcement can still be lost between nodes, and no later beat would make up
+  // for it.
   private static final int ANNOUNCEMENTS = 2;
-  // Another node may still tell what was agreed before a registration, up to so many beats later.
-  // What is new is told after each beat until it is followed.
+  // For this many beats after a registration, another node may still send the old interval.
+  // Ignoring it is safe: nodes repeat a new interval until the client adopts it.
   private static final int BEATS_OF_OLD_INTERVALS = 4;
 
   private final BeaterOptions options;
@@ -46,7 +42,7 @@ final class UdpBeater implements Beater {
   private int counter;
   private int beatsSinceWelcome;
 
-  // Acks may come late, so the last few beats are remembered by the 4 bits that an ack echoes.
+  // Acks may arrive late, so keep recent beats, indexed by the 4 bits that an ack echoes.
   private final int[] sentCounter = new int[SENT];
   private final long[] sentNanos = new long[SENT];
   private final boolean[] awaited = new boolean[SENT];
@@ -54,21 +50,20 @@ final class UdpBeater implements Beater {
   private boolean pending;
   private boolean repeated;
   private int pendingNode;
-  // The newest beat that asks for an answer. Where answers take longer than an interval, several
-  // are on their way.
+  // The newest beat that requests an ack. On a slow network several can be in flight.
   private int asked;
   private long repeatedNanos;
   private long ackDueNanos;
   private long answeredNanos;
 
-  // What the program announced, until it is over; by slot, which of the last beats said so.
+  // The announced silence, and a bit mask of the recent beats that announced it.
   private @Nullable AnnouncedSilence silence;
   private int announcements;
   private boolean leaving;
   private boolean backgroundLater;
   private boolean background;
 
-  // Where the cluster chooses: what it chose before the client went to the background.
+  // Used to restore the interval that the cluster chose for the foreground.
   private boolean inBackground;
   private long foregroundNanos;
 
@@ -98,12 +93,12 @@ final class UdpBeater implements Beater {
     registration.start(nowNanos);
   }
 
-  /** The index of the node that it beats to. */
+  /** Returns the index of the current node. */
   int node() {
     return tally.node();
   }
 
-  /** Registers anew, at this node, as after an outage of the whole network. */
+  /** Registers again at this node, as after a network outage. */
   void rejoin(int node, long nowNanos) {
     if (!closing && !done && session != 0) {
       tally.unregistered();
@@ -143,7 +138,7 @@ final class UdpBeater implements Beater {
     registration.succeed();
     key = welcome.key();
     if (session != welcome.session()) {
-      // A new session begins at 1; the same one goes on, or its beats would look like repeats.
+      // Reset the counter only for a new session, or beats would look like duplicates.
       session = welcome.session();
       counter = 0;
       Arrays.fill(awaited, false);
@@ -159,13 +154,13 @@ final class UdpBeater implements Beater {
       startSomewhere(nowNanos);
     }
     if (silence != null) {
-      // A registration counts as a beat, which would end what was announced before.
+      // A registration counts as a beat and ends the silence, so announce it again.
       schedule.start(nowNanos);
     }
     tally.registered(from, schedule.intervalNanos());
   }
 
-  /** It was registered while it said goodbye, or had no session to say it with. */
+  /** Handles a registration that completes while the client is closing. */
   private void onLateWelcome(RegistrationMessage.Welcome welcome, long nowNanos) {
     registration.succeed();
     if (session != welcome.session()) {
@@ -179,7 +174,7 @@ final class UdpBeater implements Beater {
     }
   }
 
-  /** A random phase keeps a crowd apart that starts, or changes its interval, together. */
+  /** Picks a random phase to spread out clients that start or change interval together. */
   private void startSomewhere(long nowNanos) {
     schedule.start(nowNanos + 1 + random.nextLong(schedule.intervalNanos()));
   }
@@ -201,7 +196,7 @@ final class UdpBeater implements Beater {
       return;
     }
     int from = node >= 0 ? node : latest && pending ? pendingNode : tally.node();
-    // It may answer the repetition, and a guess that is too long would make the next one longer.
+    // The ack may be for the retry. Use the shorter sample to avoid inflating the timeout.
     boolean again = latest && repeated && from == pendingNode;
     roundTrip.took(nowNanos - (again ? repeatedNanos : sentNanos[slot]));
     pending = pending && sentCounter[slot] != asked;
@@ -222,8 +217,7 @@ final class UdpBeater implements Beater {
     }
     said.acknowledged(ANNOUNCEMENTS);
     if (said.isKnown()) {
-      // From here it looks once an interval whether the silence is over; a crowd that announced its
-      // own together comes back spread.
+      // Check once per interval for the end of the silence. Jitter spreads out returning clients.
       startSomewhere(nowNanos);
       pending = false;
       done = leaving;
@@ -251,7 +245,7 @@ final class UdpBeater implements Beater {
     }
   }
 
-  /** True while nothing is to be sent; sees to what follows the end of a silence. */
+  /** True while an acknowledged silence lasts. Cleans up once it has ended. */
   private boolean isSilent(long nowNanos) {
     AnnouncedSilence said = silence;
     if (said == null) {
@@ -295,7 +289,7 @@ final class UdpBeater implements Beater {
       return;
     }
     if (leaving && silence != null && silence.isOver()) {
-      // Nobody knows of the silence that the program ended in.
+      // The client is closing and its silence expired unacknowledged.
       silence = null;
       goodbye(nowNanos);
     }
@@ -365,7 +359,7 @@ final class UdpBeater implements Beater {
     out.datagram(pendingNode, latest());
   }
 
-  /** The latest beat, which is an announcement while there is something to announce. */
+  /** Encodes the latest beat, as an announcement if one is pending. */
   private byte[] latest() {
     if (silence != null && isAnnouncement(counter)) {
       return BeatCodec.announcement(key, session, counter, silence.millisLeft());
@@ -399,17 +393,17 @@ final class UdpBeater implements Beater {
 
   @Override
   public void beat(String payload, long nowNanos) {
-    throw new IllegalStateException("datagrams beat by themselves");
+    throw new IllegalStateException("manual beats require TCP");
   }
 
   @Override
   public void gone(String how, long nowNanos) {
-    throw new IllegalStateException("there is no datagram that says gone");
+    throw new IllegalStateException("gone() requires TCP");
   }
 
   @Override
   public void handOver(int millis, long nowNanos) {
-    throw new IllegalStateException("beats by datagrams are never manual");
+    throw new IllegalStateException("handOver() requires TCP");
   }
 
   @Override
@@ -419,7 +413,7 @@ final class UdpBeater implements Beater {
       return;
     }
     if (silence != null) {
-      // To say it now would end the silence.
+      // Sending the change now would end the silence.
       background = value;
       backgroundLater = true;
       return;
@@ -430,7 +424,7 @@ final class UdpBeater implements Beater {
     inBackground = value;
     long wantedNanos = options.leavesInterval() ? foregroundNanos : options.intervalNanos();
     if (!value && schedule.intervalNanos() > wantedNanos) {
-      // The node expects more beats as soon as it reads this; its answer may get lost.
+      // Speed up now: the node will expect the shorter interval even if its reply is lost.
       schedule.interval(wantedNanos, nowNanos);
       beatsSinceWelcome = 0;
     }
@@ -443,7 +437,7 @@ final class UdpBeater implements Beater {
       return;
     }
     if (silence != null && !silence.isOver()) {
-      // It is expected back: no goodbye, only the announcement must have arrived.
+      // The client will return, so send no goodbye. Only wait for the announcement's ack.
       leaving = true;
       done = silence.isKnown() || (session == 0 && !registration.isProven());
       return;
@@ -453,7 +447,7 @@ final class UdpBeater implements Beater {
       remember(nowNanos);
       sendGoodbye(nowNanos);
     } else if (registration.isProven()) {
-      // Gone without a word, it would be held DEAD.
+      // Wait for the session. Without a goodbye the client would be declared DEAD.
       goodbyeDueNanos = nowNanos + ACK_TIMEOUT_NANOS_MAX;
     } else {
       done = true;
@@ -476,7 +470,7 @@ final class UdpBeater implements Beater {
     if (closing) {
       return goodbyeDueNanos;
     }
-    // Relative to the last answer, so that instants compare right wherever the clock stands.
+    // Use times relative to the last ack, so comparisons survive clock wraparound.
     long in = registration.isRunning() ? registration.dueNanos() - answeredNanos : NEVER;
     if (session != 0) {
       in = Math.min(in, schedule.nextNanos() - answeredNanos);

@@ -1,11 +1,11 @@
 package io.phial.client;
 
-/** Where a {@link UdpBeater}'s datagrams go. */
+/** The socket operations that a {@link UdpBeater} needs. */
 interface UdpBeaterActions {
-  /** Sends a datagram to the node of this index, soon or never. */
+  /** Sends a datagram to the node at this index. It may be dropped. */
   void datagram(int node, byte[] data);
 
-  /** True when the node's address is known: its host is a literal, or was found. */
+  /** True if the node's host is an IP literal or has been resolved. */
   boolean isKnown(int node);
 
   /** A new attempt with this node begins: its name may be looked up again. */

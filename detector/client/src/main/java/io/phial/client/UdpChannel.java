@@ -10,11 +10,11 @@ import java.nio.channels.SelectionKey;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** One datagram socket of one client. */
+/** A client's UDP socket. */
 final class UdpChannel extends ClientChannel implements UdpBeaterActions {
   private static final int READS_MAX = 16;
 
-  /** Where sockets come from. */
+  /** A socket factory. */
   @FunctionalInterface
   interface Source {
     DatagramChannel open() throws IOException;
@@ -23,7 +23,7 @@ final class UdpChannel extends ClientChannel implements UdpBeaterActions {
   private final Source source;
   private final UdpBeater beater;
   private final NodeAddresses addresses;
-  // What waits for a node's name to be looked up: the newest datagram only.
+  // The newest datagram for each node whose DNS lookup is pending.
   private final byte[] @Nullable [] waiting;
   private final ByteBuffer buffer = ByteBuffer.allocate(2 * RegistrationMessage.HELLO_BYTES_MIN);
   private @Nullable DatagramChannel socket;
@@ -36,7 +36,7 @@ final class UdpChannel extends ClientChannel implements UdpBeaterActions {
     this(loop, options, listener, random, DatagramChannel::open);
   }
 
-  /** With sockets from elsewhere. */
+  /** Uses the given socket factory. */
   UdpChannel(
       BeatLoop loop,
       BeaterOptions options,
@@ -94,7 +94,7 @@ final class UdpChannel extends ClientChannel implements UdpBeaterActions {
       try {
         from = open.receive(buffer);
       } catch (IOException e) {
-        // A refused port shows here on some systems; silence says the same a moment later.
+        // Some systems report a closed port here. The ack timeout handles that case.
         return;
       }
       if (from == null) {
@@ -118,8 +118,7 @@ final class UdpChannel extends ClientChannel implements UdpBeaterActions {
     try {
       socket().send(ByteBuffer.wrap(data), to);
     } catch (IOException e) {
-      // No route, no buffer, no socket: the datagram is lost like any other, and its missing ack is
-      // noticed.
+      // Treat a failed send as packet loss. The ack timeout handles it.
       return;
     }
   }

@@ -8,14 +8,11 @@ import io.phial.core.wire.RegistrationMessage.Hello;
 import java.util.random.RandomGenerator;
 
 /**
- * How a datagram client gets its session: one node after the other, a pause after each round. Every
- * registration has one nonce, so that an answer slower than our patience still counts.
+ * Obtains a session for a UDP client. Tries the nodes in turn and backs off after each round. All attempts of a registration share one nonce, so a late reply still counts.
  */
 final class UdpRegistration {
   /**
-   * A node that asked for the cookie soon gets it so often in quick succession. It may have
-   * registered the client, and only its answer was lost: it expects beats then, which a client
-   * without a session cannot send.
+   * How often to send the cookie in quick succession to a responsive node. If only the welcome was lost, the node already expects beats, which the client cannot send without a session.
    */
   private static final int COOKIES = 4;
 
@@ -32,7 +29,7 @@ final class UdpRegistration {
   private boolean running;
   private boolean pausing;
   private boolean proven;
-  // The node answered the last attempt, but not to the end.
+  // The node answered the last attempt, but the handshake did not finish.
   private boolean there;
   private int cookiesLeft;
   private long cookieNanos;
@@ -61,7 +58,7 @@ final class UdpRegistration {
         random.nextLong(), 0, options.incarnation(), options.declaredMillis(), options.id(), usage);
   }
 
-  /** Registers anew with what has changed; a registration under way begins again. */
+  /** Registers again with changed traits, restarting any registration in progress. */
   void changed(ClientTraits now, long nowNanos) {
     usage = now.after(usage);
     running = false;
@@ -72,7 +69,7 @@ final class UdpRegistration {
     return running;
   }
 
-  /** True when a node may be registering the client by now: the cookie was sent, no answer came. */
+  /** True if the cookie was sent but not answered, so a node may have registered the client. */
   boolean isProven() {
     return running && proven;
   }
@@ -85,7 +82,7 @@ final class UdpRegistration {
     return dueNanos;
   }
 
-  /** Begins with the node in use; does nothing while a registration is under way. */
+  /** Starts with the current node, unless a registration is in progress. */
   void start(long nowNanos) {
     if (running) {
       return;
@@ -121,8 +118,8 @@ final class UdpRegistration {
     if (!pausing) {
       attempts++;
       tally.unreachable(node, attempts, out.isKnown(node) ? "no answer" : "unknown host");
-      // A node that asked for the cookie lives: only a datagram was lost, and behind a NAT no other
-      // node sees this client at the address that the cookie is for.
+      // Stay with a node that sent a challenge, because it is alive. Behind a NAT, its cookie may
+      // not match the address that other nodes see.
       node = there ? node : tally.after(node);
       there = false;
       if (attempts % tally.size() == 0) {
@@ -152,12 +149,12 @@ final class UdpRegistration {
       there = answerer == node;
       if (!pausing) {
         cookieNanos = Math.max(ROUND_TRIPS * (nowNanos - sentNanos), PATIENCE_NANOS_MIN);
-        // Not where answers take long: a node in a storm has enough to do.
+        // Skip fast retries if the node is slow, because it may be overloaded.
         boolean quick = there && COOKIES * cookieNanos <= ACK_TIMEOUT_NANOS_MAX;
         cookiesLeft = quick ? COOKIES - 1 : 0;
         dueNanos = nowNanos + (quick ? cookieNanos : ACK_TIMEOUT_NANOS_MAX);
       }
-      // Also good at other nodes that see the same address.
+      // The cookie is also valid at other nodes that see the same address.
       hello = hello.withCookie(challenge.cookie());
       out.datagram(answerer, hello.encode());
     } else if (answer instanceof RegistrationMessage.Refused refused && !pausing) {

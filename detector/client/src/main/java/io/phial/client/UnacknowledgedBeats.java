@@ -2,17 +2,17 @@ package io.phial.client;
 
 import java.util.ArrayDeque;
 
-/** The beats of one connection that wait for their acks, which come in the same order. */
+/** The unacknowledged beats of one connection. Acks arrive in order. */
 final class UnacknowledgedBeats {
   private static final int BEATS_MAX = 16;
 
   private final ArrayDeque<Long> sentNanos = new ArrayDeque<>();
-  // How many of them were already told to be late.
+  // The number of beats already reported as late.
   private int told;
-  // The ack of an announcement comes after so many; 0 for none.
+  // Acks remaining until the announcement is acknowledged; 0 if none is pending.
   private int acksToAnnouncement;
 
-  /** The connection is another one. */
+  /** Resets the state for a new connection. */
   void clear() {
     sentNanos.clear();
     told = 0;
@@ -23,7 +23,7 @@ final class UnacknowledgedBeats {
     return sentNanos.isEmpty();
   }
 
-  /** Beyond this nothing more is sent: nobody reads it. */
+  /** True if sending should stop because too many beats are unacknowledged. */
   boolean isFull() {
     return sentNanos.size() >= BEATS_MAX;
   }
@@ -32,7 +32,7 @@ final class UnacknowledgedBeats {
     sentNanos.add(nowNanos);
   }
 
-  /** The next beat announces a silence; or none does any more. */
+  /** Marks the next beat as an announcement, or clears the mark. */
   void announcing(boolean next) {
     acksToAnnouncement = next ? sentNanos.size() + 1 : 0;
   }
@@ -41,7 +41,7 @@ final class UnacknowledgedBeats {
     return acksToAnnouncement > 0;
   }
 
-  /** An ack came: how long its beat is ago, or -1 when none waits. */
+  /** Records an ack. Returns the round-trip time, or -1 if no beat is pending. */
   long acked(long nowNanos) {
     Long sent = sentNanos.poll();
     if (sent == null) {
@@ -51,7 +51,7 @@ final class UnacknowledgedBeats {
     return nowNanos - sent;
   }
 
-  /** True when the ack that just came was that of the announcement. */
+  /** True if the latest ack was for the announcement. Call once per ack. */
   boolean isAnnounced() {
     return acksToAnnouncement > 0 && --acksToAnnouncement == 0;
   }
@@ -63,13 +63,13 @@ final class UnacknowledgedBeats {
     return late;
   }
 
-  /** When the oldest beat has waited for so long; the other time given if none waits. */
+  /** Returns when the oldest beat times out, or {@code otherwiseNanos} if none is pending. */
   long waitedNanos(long patienceNanos, long otherwiseNanos) {
     Long oldest = sentNanos.peek();
     return oldest == null ? otherwiseNanos : oldest + patienceNanos;
   }
 
-  /** When the oldest beat that was not yet told to be late becomes so, or the other time given. */
+  /** Returns when the next beat becomes late, or {@code otherwiseNanos} if none will. */
   long dueNanos(long timeoutNanos, long otherwiseNanos) {
     int skip = told;
     for (long sent : sentNanos) {

@@ -1,8 +1,5 @@
 /**
- * The SDK of a program that heart-beats: {@link io.phial.client.Phial}. Depends on the core only.
- *
- * <p>The protocol is in state machines without sockets, threads or clocks ({@code UdpBeater},
- * {@code TcpBeater}); one daemon thread ({@code BeatLoop}) serves all clients of the process.
+ * The client SDK; start at {@link io.phial.client.Phial}. Depends only on the core. <p>{@code UdpBeater} and {@code TcpBeater} implement the protocol as state machines without sockets, threads or clocks. One daemon thread, {@code BeatLoop}, serves all clients in the process.
  */
 @org.jspecify.annotations.NullMarked
 package io.phial.client;

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** A program announces that it will be silent: both transports, step by step. */
+/** Tests announced silences over both transports. */
 class AnnouncedSilenceTest {
   private static final long SECOND = 1_000_000_000L;
   private static final int SESSION = 77;
@@ -82,7 +82,7 @@ class AnnouncedSilenceTest {
     return new AnnouncedSilence(wallMillis + millis, () -> wallMillis, () -> known = true);
   }
 
-  /** Both clocks go on until the client has something to do, and it does it. */
+  /** Advances both clocks to the next wake-up and runs it. */
   private void next(Beater beater) {
     long passed = Math.max(0, beater.wakeAtNanos() - now);
     now += passed;
@@ -148,7 +148,7 @@ class AnnouncedSilenceTest {
       next(udp);
       answer(datagrams.remove(0), 0);
     }
-    // Only the wall clock goes on in a sleeping device.
+    // Only the wall clock advances while a device sleeps.
     wallMillis += 600_000;
     next(udp);
     assertThat(datagrams).as("within an interval of waking").hasSize(1);

@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Whatever a node answers, or who pretends to be one, a client goes on. */
+/** The client survives any response from a node or an impostor. */
 class AnswersFuzzTest {
   private static final long SECOND = 1_000_000_000L;
   private static final int SESSION = 77;
@@ -24,7 +24,7 @@ class AnswersFuzzTest {
   private static final List<Endpoint> NODES =
       List.of(new Endpoint("127.0.0.1", 1), new Endpoint("127.0.0.1", 2));
 
-  /** What a node could answer to this datagram, whatever it is. */
+  /** Returns possible responses to this datagram. */
   private static List<byte[]> answers(byte[] datagram) {
     if (RegistrationMessage.decode(datagram, datagram.length)
         instanceof RegistrationMessage.Hello hello) {

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Clients and nodes that are far apart, or gone: both transports in virtual time. */
+/** Tests distant and failed nodes over both transports, in virtual time. */
 class DistanceTest {
   private static final long MILLI = 1_000_000L;
   private static final long SECOND = 1_000 * MILLI;
   private static final int SESSION = 77;
   private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);
 
-  /** What a node holds a client DEAD after when it saw the end of its connection. */
+  /** The time from a disconnect until the node declares the client DEAD. */
   private static final long RECONNECT_GRACE_NANOS = 3 * SECOND;
 
   private record Arrival(long atNanos, Runnable what) {}
@@ -51,7 +51,7 @@ class DistanceTest {
     return nodes;
   }
 
-  /** Time passes until there is nothing more to do before this instant. */
+  /** Runs everything that is due before this time. */
   private void runUntil(Beater beater, long untilNanos) {
     while (true) {
       Arrival next = under.peek();

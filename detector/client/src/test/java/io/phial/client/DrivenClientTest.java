@@ -42,7 +42,7 @@ class DrivenClientTest {
   void shouldRegisterBeatAndLeaveOnTheClockOfItsCaller() {
     ArrayDeque<byte[]> sent = new ArrayDeque<>();
     DrivenClient client = described().driven((node, datagram) -> sent.add(datagram));
-    // The clock wraps while the client lives.
+    // The clock wraps during the test.
     long now = Long.MAX_VALUE - 3 * SECOND;
     client.start(now);
     for (int i = 0; i < 40; i++) {

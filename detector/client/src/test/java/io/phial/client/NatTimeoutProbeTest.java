@@ -15,7 +15,7 @@ class NatTimeoutProbeTest {
     return probe;
   }
 
-  /** Beats over a box that forgets after a while; the number of beats that were lost to it. */
+  /** Sends beats through a NAT with this idle timeout and returns the number lost. */
   private static int beat(NatTimeoutProbe probe, int beats, long limitNanos) {
     int lost = 0;
     for (int i = 0; i < beats; i++) {

@@ -15,7 +15,7 @@ final class PhialExamples {
     System.out.println(line);
   }
 
-  // The client beats by itself: the body has no need to mention it.
+  // The client beats automatically, so the body does not reference it.
   @SuppressWarnings("try")
   static void shortOne() {
     try (Phial phial = Phial.connect("worker-7", "10.0.0.1:7070", "10.0.0.2:7070")) {
@@ -50,7 +50,7 @@ final class PhialExamples {
     return new byte[(int) Math.min(0, nanos)];
   }
 
-  /** That of {@link DrivenClient}. */
+  /** The example from {@link DrivenClient}. */
   static void drivenOne(List<String> addresses) {
     DrivenClient client =
         Phial.builder()

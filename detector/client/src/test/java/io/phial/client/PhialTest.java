@@ -71,7 +71,7 @@ class PhialTest {
         .hasMessageStartingWith("incarnation must be 0");
     assertThatThrownBy(
             () -> Phial.builder().id("a=b").nodes(NODES).transport(Transport.TCP).connect())
-        .hasMessageStartingWith("id must be without = for TCP");
+        .hasMessageStartingWith("id must not contain = over TCP");
   }
 
   @ParameterizedTest
@@ -95,7 +95,7 @@ class PhialTest {
     phial.close();
   }
 
-  /** As languages without checked exceptions do. */
+  /** Throws an undeclared checked exception, as other JVM languages can. */
   @SuppressWarnings("unchecked")
   private static <E extends Throwable> void throwAnything(Throwable thrown) throws E {
     throw (E) thrown;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Whoever cannot reach the cluster is told why, in words that help. */
+/** A client that cannot reach the cluster reports a useful reason. */
 @Timeout(60)
 class ProblemTest {
   private static Phial connect(Transport transport, String host, int port) {
@@ -29,7 +29,7 @@ class ProblemTest {
 
   private static String problem(Phial phial, String expected) throws InterruptedException {
     while (!phial.status().problem().contains(expected)) {
-      // Ends by the time limit of the test.
+      // The test timeout bounds this loop.
       Thread.sleep(10);
     }
     assertThat(phial.awaitRegistered(Duration.ZERO)).isFalse();
@@ -72,13 +72,13 @@ class ProblemTest {
                   socket.shutdownOutput();
                   socket.getInputStream().readAllBytes();
                 } catch (IOException e) {
-                  // The client's message says it.
+                  // The assertion on the client's message catches this failure.
                 }
               });
       server.start();
       try (Phial phial = connect(Transport.TCP, "127.0.0.1", other.getLocalPort())) {
         assertThat(problem(phial, "no node"))
-            .endsWith("is no node, it says HTTP/1.1 400 Bad Request");
+            .endsWith("not a Phial node, it replied HTTP/1.1 400 Bad Request");
       }
       server.join(20_000);
     }

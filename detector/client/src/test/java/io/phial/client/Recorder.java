@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Notes what a client was told, and where its outputs went. */
+/** Records a client's callbacks and outputs. */
 final class Recorder implements ConnectionStatusListener {
   final List<String> told = new ArrayList<>();
 
@@ -34,7 +34,7 @@ final class Recorder implements ConnectionStatusListener {
     told.add("refused " + node.port() + " " + reason + " " + retryAfter.toMillis());
   }
 
-  /** What was told since the last call. */
+  /** Returns the callbacks recorded since the last call. */
   List<String> drain() {
     List<String> result = List.copyOf(told);
     told.clear();

@@ -12,9 +12,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * A phone goes to the background and comes back at once. The node that it beat to still has the
- * long interval to tell, while another one has registered it with the short one. Seed 2 of {@code
- * ClientTrials} found it: the client kept the long one and was DEAD every half a minute.
+ * A phone briefly goes to the background. Its old node still sends the long interval after another node has registered it with the short one. Found by seed 2 of {@code ClientTrials}: the client kept the long interval and was declared DEAD every 30 s.
  */
 class StaleIntervalTest {
   private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);

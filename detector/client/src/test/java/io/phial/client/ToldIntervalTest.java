@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Clients with a connection are told another interval. */
+/** Tests how TCP clients follow an interval assigned by the cluster. */
 class ToldIntervalTest {
   private static final long SECOND = 1_000_000_000L;
   private static final BeaterOptions DECLARED =
@@ -48,7 +48,7 @@ class ToldIntervalTest {
   }
 
   private TcpBeater connected(BeaterOptions options, long seed) {
-    // What was found of a network is kept for all clients of the process.
+    // Use a unique network, because probe results are shared across the process.
     network = "told " + NETWORKS.incrementAndGet();
     beater = new TcpBeater(options, new Recorder(), new SplittableRandom(seed), new Outbox());
     beater.start(now);
@@ -61,7 +61,7 @@ class ToldIntervalTest {
     beater.onBytes(data, data.length, now);
   }
 
-  /** Time passes until the next beat, which is answered; returns it. */
+  /** Advances to the next beat, acknowledges it and returns it. */
   private String beat() {
     done.clear();
     while (done.isEmpty()) {
@@ -156,7 +156,7 @@ class ToldIntervalTest {
     return done.get(0);
   }
 
-  /** A proxy ends connections that are idle for a minute, and the cluster wants four. */
+  /** A proxy closes idle connections after one minute, but the cluster assigns four minutes. */
   @Test
   void shouldTellTheClusterHowLongItsConnectionsLast() {
     hear("ACK\nINTERVAL 240s\n");
@@ -192,7 +192,7 @@ class ToldIntervalTest {
     assertThat(done).hasSize(1).first().asString().endsWith(" mode=foreground");
   }
 
-  /** The node goes by the limit alone, and does not know that the client is in the background. */
+  /** The node uses only the limit and does not know that the client is in the background. */
   @Test
   void shouldInsistOnWhatItsConnectionBearsInTheBackground() {
     hear("ACK\nINTERVAL 48s\n");

@@ -44,7 +44,7 @@ class UdpBeaterTest {
 
   private final Recorder recorder = new Recorder();
   private final Outbox outbox = new Outbox();
-  // Just before the clock wraps, where comparing instants by size would fail.
+  // Start just before the clock wraps, where comparing instants directly would fail.
   private long now = Long.MAX_VALUE - SECOND;
   private UdpBeater beater;
 
@@ -129,7 +129,7 @@ class UdpBeaterTest {
     receive(0, new RegistrationMessage.Challenge(nextHello(0).nonce(), 99).encode());
     nextHello(0);
     long before = now;
-    // The welcome is lost: each further hello is a sign of life to who has registered it.
+    // The welcome is lost. The node counts each further hello as a beat.
     for (int i = 0; i < 4; i++) {
       passTime();
       assertThat(nextHello(0).cookie()).isEqualTo(99);
@@ -200,7 +200,7 @@ class UdpBeaterTest {
       }
     }
     assertThat(recorder.drain()).hasSize(3).allMatch(line -> line.startsWith("acknowledged 1"));
-    // News come without being asked for; and one answer that is missing has the next beat ask.
+    // Updates arrive unrequested. After a missing ack, the next beat requests one.
     ack(0, 9, 0, 2_000);
     assertThat(beater.status().interval().toMillis()).isEqualTo(2_000);
     passUntilBeat(0, SESSION, 10);
@@ -260,7 +260,7 @@ class UdpBeaterTest {
     assertThat(beats).isBetween(28, 32);
   }
 
-  /** From then on it follows what acks tell of its interval. */
+  /** After four beats the client follows the interval in acks. */
   private void beatFourTimes() {
     for (int beat = 0; beat < 4; beat++) {
       passTime();
@@ -309,7 +309,7 @@ class UdpBeaterTest {
   void shouldBeatAsItDeclaredFromTheMomentItIsInTheForeground() {
     welcome(0, nextHello(0), SESSION, 30_000);
     beater.background(false, now);
-    // The answer is lost: the node expects a beat a second nevertheless.
+    // The reply is lost, but the node still expects one beat per second.
     assertThat(untilBeat()).isLessThanOrEqualTo(SECOND);
   }
 
@@ -325,7 +325,7 @@ class UdpBeaterTest {
     beater.background(true, now);
     welcome(0, nextHello(0), SESSION, 30_000);
     beater.background(false, now);
-    // The answer is lost: the node expects what it had chosen nevertheless.
+    // The reply is lost, but the node still expects the interval it chose.
     assertThat(untilBeat()).isLessThanOrEqualTo(800 * SECOND / 1_000);
   }
 

@@ -6,8 +6,7 @@ import java.util.function.Supplier;
 import org.apache.cassandra.config.DatabaseDescriptor;
 
 /**
- * Opens Cassandra's package-private detector to the benchmarks. The class around it wants a running
- * detector of a whole node when it is loaded; it gets one that does nothing.
+ * Exposes Cassandra's package-private detector to the benchmarks. Cassandra needs a node-wide detector during class loading, so this class installs a stub.
  */
 @SuppressWarnings("auxiliaryclass") // the detector has no file of its own
 public final class ArrivalWindows {
@@ -29,7 +28,7 @@ public final class ArrivalWindows {
 
   private ArrivalWindows() {}
 
-  /** An {@code ArrivalWindow} of this many gaps. */
+  /** Creates an {@code ArrivalWindow} with this many samples. */
   public static Object create(int size) {
     return new ArrivalWindow(size);
   }
@@ -39,7 +38,7 @@ public final class ArrivalWindows {
     return new ArrivalWindow[length];
   }
 
-  /** Takes a beat. */
+  /** Records a beat. */
   public static void beat(Object window, long nanos) {
     ((ArrivalWindow) window).add(nanos, null);
   }

@@ -1,3 +1,3 @@
-/** A way into Cassandra's package-private failure detector; nothing else. */
+/** Gives the benchmarks access to Cassandra's package-private failure detector. */
 @org.jspecify.annotations.NullMarked
 package org.apache.cassandra.gms;
