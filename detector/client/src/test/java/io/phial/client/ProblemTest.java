@@ -77,7 +77,7 @@ class ProblemTest {
               });
       server.start();
       try (Phial phial = connect(Transport.TCP, "127.0.0.1", other.getLocalPort())) {
-        assertThat(problem(phial, "no node"))
+        assertThat(problem(phial, "not a Phial node"))
             .endsWith("not a Phial node, it replied HTTP/1.1 400 Bad Request");
       }
       server.join(20_000);
