@@ -45,7 +45,7 @@ final class Areas {
             .filter(area -> area.claims(plan).stream().anyMatch(plan::wants))
             .toList();
     if (chosen.isEmpty()) {
-      throw new IllegalArgumentException("--only fits no claim, was " + plan.only());
+      throw new IllegalArgumentException("--only matches no claim, was " + plan.only());
     }
     return chosen;
   }

@@ -12,7 +12,7 @@ import picocli.CommandLine.ParameterException;
 @Command(
     name = "phial-chaos",
     description =
-        "Checks that Phial does what it says: on real processes and sockets, and in virtual time.",
+        "Tests Phial's claims with real processes and sockets, and in virtual time.",
     mixinStandardHelpOptions = true,
     versionProvider = Main.Version.class,
     subcommands = {BenchCommand.class, ProveCommand.class, QosCommand.class, SimCommand.class})

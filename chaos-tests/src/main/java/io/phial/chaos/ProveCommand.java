@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Main.Version.class,
     description = {
-      "Re-measures what Phial claims and prints a table, or one line of JSON per claim.",
+      "Measures Phial's claims and prints a table, or one line of JSON per claim.",
       "Progress goes to standard error, results to standard output."
     },
     exitCodeListHeading = "Exit codes:%n",
@@ -42,15 +42,15 @@ final class ProveCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..*",
       paramLabel = "AREA",
-      description = "What to measure; all areas when none is named. Unknown names list them.")
+      description = "Areas to measure (default: all). An unknown name prints the valid names.")
   private List<String> areas = new ArrayList<>();
 
   @Option(
       names = "--quick",
-      description = "Keep each area under a minute; leaves out what needs longer.")
+      description = "Keep each area under a minute by skipping slow measurements.")
   private boolean quick;
 
-  @Option(names = "--json", description = "One line of JSON per claim instead of a table.")
+  @Option(names = "--json", description = "Print one line of JSON per claim instead of a table.")
   private boolean json;
 
   @Option(
@@ -58,13 +58,13 @@ final class ProveCommand implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "1",
       description =
-          "Repeat each measurement, 1 to 100 (default ${DEFAULT-VALUE}); judged by the worst.")
+          "Runs per measurement, 1 to 100 (default ${DEFAULT-VALUE}). The worst run counts.")
   private int runs;
 
   @Option(
       names = "--seed",
       paramLabel = "S",
-      description = "Seed of all randomness; printed when not given.")
+      description = "Random seed (default: chosen at startup and printed).")
   private @Nullable Long seed;
 
   @Option(
@@ -72,16 +72,15 @@ final class ProveCommand implements Callable<Integer> {
       paramLabel = "TEXT",
       defaultValue = "",
       description =
-          "Measure only claims whose sentence contains this, in whatever case. Scripts that measure"
-              + " none of them are left out.")
+          "Measure only claims whose name contains TEXT, ignoring case. Skips scenarios" + " without a matching claim.")
   private String only = "";
 
   @Option(
       names = "--docs",
       paramLabel = "FILE",
       description = {
-        "Also write the measured areas' sections of the claims page;",
-        "with --only, the rows of what was measured."
+        "Update the measured areas on this claims page.",
+        "With --only, update just the measured rows."
       })
   private @Nullable Path docs;
 

@@ -38,10 +38,8 @@ import picocli.CommandLine.Spec;
     name = "bench",
     mixinStandardHelpOptions = true,
     description = {
-      "Load nodes with many clients from one process and report.",
-      "Lines on standard input: 'abandon FROM UNTIL' stops these clients without a goodbye, 'rejoin"
-          + " N' has all clients register anew at once, at other nodes than the N-th (from 0; -1 for"
-          + " none), 'reset' forgets the latencies until then, 'stop' ends."
+      "Runs many clients in one process to load-test nodes, and reports statistics.",
+      "Commands on standard input: 'abandon FROM UNTIL' stops these clients without a" + " goodbye; 'rejoin N' re-registers all clients simultaneously, avoiding node N" + " (counted from 0; -1 for none); 'reset' clears the latency statistics; 'stop'" + " exits."
     })
 public final class BenchCommand implements Callable<Integer> {
   private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
@@ -61,7 +59,7 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "NAME",
       defaultValue = "udp",
       description =
-          "How beats travel: udp, tcp, websocket, mqtt or http (default: ${DEFAULT-VALUE}).")
+          "Protocol: udp, tcp, websocket, mqtt or http (default: ${DEFAULT-VALUE}).")
   private String protocol = "";
 
   @Option(
@@ -69,35 +67,35 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "HOST:PORT,…",
       split = ",",
       defaultValue = "127.0.0.1:7070",
-      description = "Nodes; clients begin at them in turn (default: ${DEFAULT-VALUE}).")
+      description = "Nodes, assigned to clients round-robin (default: ${DEFAULT-VALUE}).")
   private List<String> nodes = List.of();
 
   @Option(
       names = "--clients",
       paramLabel = "N",
       defaultValue = "1000",
-      description = "How many clients, 1 to 1000000 (default: ${DEFAULT-VALUE}).")
+      description = "Number of clients, 1 to 1000000 (default: ${DEFAULT-VALUE}).")
   private int clients;
 
   @Option(
       names = "--interval",
       paramLabel = "DURATION",
       defaultValue = "10s",
-      description = "Promised time between beats (default: ${DEFAULT-VALUE}).")
+      description = "Declared heartbeat interval (default: ${DEFAULT-VALUE}).")
   private String interval = "";
 
   @Option(
       names = "--duration",
       paramLabel = "DURATION",
       defaultValue = "60s",
-      description = "How long (default: ${DEFAULT-VALUE}).")
+      description = "Length of the run (default: ${DEFAULT-VALUE}).")
   private String duration = "";
 
   @Option(
       names = "--jitter",
       paramLabel = "DURATION",
       defaultValue = "0s",
-      description = "Each beat is late by up to this at random (default: ${DEFAULT-VALUE}).")
+      description = "Maximum random delay per beat (default: ${DEFAULT-VALUE}).")
   private String jitter = "";
 
   @Option(
@@ -105,8 +103,7 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "PERCENT",
       defaultValue = "0",
       description =
-          "Share of beats that are left out; over udp of all datagrams, either way"
-              + " (default: ${DEFAULT-VALUE}).")
+          "Percentage of beats to drop. With udp, applies to all datagrams in both" + " directions (default: ${DEFAULT-VALUE}).")
   private double lossPercent;
 
   @Option(
@@ -127,17 +124,17 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--api",
       paramLabel = "HOST:PORT",
-      description = "A node's API, asked for wrong verdicts about these clients.")
+      description = "API address of a node, used to count false verdicts.")
   private @Nullable String api;
 
-  @Option(names = "--progress", description = "Show a bar on standard error while it runs.")
+  @Option(names = "--progress", description = "Show a progress bar on standard error.")
   private boolean progress;
 
   @Option(
       names = "--id-prefix",
       paramLabel = "TEXT",
       defaultValue = "bench-",
-      description = "Ids are this and a number from 0 (default: ${DEFAULT-VALUE}).")
+      description = "Client id prefix, followed by a number from 0 (default: ${DEFAULT-VALUE}).")
   private String idPrefix = "";
 
   @Option(
@@ -151,14 +148,14 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--starts-per-second",
       paramLabel = "N",
       defaultValue = "5000",
-      description = "How quickly clients begin to register (default: ${DEFAULT-VALUE}).")
+      description = "Clients started per second (default: ${DEFAULT-VALUE}).")
   private int startsPerSecond;
 
   @Option(
       names = "--seed",
       paramLabel = "N",
       defaultValue = "1",
-      description = "Of phases and jitter (default: ${DEFAULT-VALUE}).")
+      description = "Random seed for phases and jitter (default: ${DEFAULT-VALUE}).")
   private long seed;
 
   @Spec private CommandSpec spec;

@@ -49,7 +49,7 @@ public final class AreaRun {
       area.measure(plan, ledger);
     } catch (Throwable e) {
       failure.set(e);
-      ledger.note(area.name() + " broke off: " + sentence(e));
+      ledger.note(area.name() + " aborted: " + sentence(e));
     }
   }
 

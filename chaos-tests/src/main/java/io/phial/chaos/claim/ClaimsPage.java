@@ -13,10 +13,7 @@ import java.util.regex.Pattern;
 public final class ClaimsPage {
   private static final String HEAD = "## ";
   private static final String INTRODUCTION =
-      "# Claims\n\n"
-          + "What Phial says about itself, measured. Each section is written by the command below its"
-          + " heading, perhaps with some rows measured anew by the same with --only; do not edit."
-          + " A number is judged by the worst run; the median is over the runs.\n\n";
+      "# Claims\n\nFor readers who want to check Phial's claims against" + " measurements.\n\nDo not edit this page. The command below each heading" + " generates that section, and `--only` updates single rows.\nA claim holds if" + " its worst run meets the bound. The median is taken over all runs.\n\n";
   private static final Pattern SUMMARY = Pattern.compile("(?m)^\\d+ claims: .* be measured\\.");
   private static final String ROW = "| ";
   private static final String LAST_LINE_OF_HEAD = "|---|\n";

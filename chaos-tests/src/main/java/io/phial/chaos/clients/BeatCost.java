@@ -26,10 +26,10 @@ import java.util.regex.Pattern;
  * its client. Beside it, under the same load, programs that do nothing but receive.
  */
 final class BeatCost {
-  private static final String BEATS = "datagram beats that a node takes per CPU second, against ";
+  private static final String BEATS = "UDP beats that a node processes per CPU second, relative to ";
 
-  static final Claim NETTY = claim("what a bare Netty channel receives", Bound.atLeast(70));
-  static final Claim C = claim("what a C loop around recvmmsg receives", Bound.atLeast(50));
+  static final Claim NETTY = claim("a Netty channel that only receives", Bound.atLeast(70));
+  static final Claim C = claim("a C recvmmsg loop that only receives", Bound.atLeast(50));
 
   private static final int CLIENTS = 60_000;
   private static final int ALIVE_MIN = CLIENTS * 99 / 100;
@@ -141,7 +141,7 @@ final class BeatCost {
       double seconds = used(receiver.pid()).minus(used).toNanos() / 1e9;
       long alive = receiver.alive().call();
       if (alive < ALIVE_MIN) {
-        throw new DemoException(name + ": only " + alive + " clients are ALIVE by their beats");
+        throw new DemoException(name + ": only " + alive + " clients are ALIVE");
       }
       sheet.note(
           String.format(

@@ -131,7 +131,7 @@ public final class BeatFlood {
         return;
       }
     }
-    throw new IOException("a silence was not acknowledged");
+    throw new IOException("a silence announcement was not acknowledged");
   }
 
   private @Nullable RegistrationMessage ask(

@@ -10,34 +10,34 @@ final class ClientsClaims {
   static final String AREA = "clients";
 
   static final Claim SOCKET_DEAD =
-      claim("a killed plain Python socket program is DEAD on all nodes", Bound.atMost(1_000), "ms");
+      claim("killed plain Python socket client declared DEAD on all nodes", Bound.atMost(1_000), "ms");
   static final Claim WEBSOCKET_DEAD =
-      claim("a killed python3-websockets client is DEAD on all nodes", Bound.atMost(6_000), "ms");
+      claim("killed python3-websockets client declared DEAD on all nodes", Bound.atMost(6_000), "ms");
   static final Claim GRPC =
       claim(
-          "a grpc-java health client watching at another node is told NOT_SERVING after that kill",
+          "killed WebSocket client reported as NOT_SERVING to a grpc-java health watcher" + " on another node",
           Bound.atMost(6_500),
           "ms");
   static final Claim CURL_WRONG =
       claim(
-          "beats of curl that fail, or leave their client unknown, at any node",
+          "beats sent with curl to any node that fail or do not register the client",
           Bound.exactly(0),
           "beats");
   static final Claim PAGE_FROZEN =
       claim(
-          "a page frozen in Chromium (0.5 s beats) is DEAD on all nodes",
+          "frozen Chromium page (0.5 s interval) declared DEAD on all nodes",
           Bound.atMost(15_000),
           "ms");
   static final Claim PAGE_CLOSED =
-      claim("a page closed in Chromium is LEFT on all nodes", Bound.atMost(5_000), "ms");
+      claim("closed Chromium page shown as LEFT on all nodes", Bound.atMost(5_000), "ms");
   static final Claim REDIRECTED =
       claim(
-          "MQTT 5 and WebSocket clients told another node's address by a node that leaves",
+          "MQTT 5 and WebSocket clients (one each) redirected by a leaving node",
           Bound.exactly(2),
           "clients");
   static final Claim PROBED_DEAD =
       claim(
-          "DEAD verdicts about a probed target whose node left, and no success of a new one",
+          "DEAD verdicts for a healthy probe target whose node leaves",
           Bound.exactly(0),
           "verdicts");
 

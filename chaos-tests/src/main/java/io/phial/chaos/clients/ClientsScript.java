@@ -107,7 +107,7 @@ final class ClientsScript {
               .withDeadlineAfter(Stage.LIMIT.toSeconds(), TimeUnit.SECONDS)
               .watch(HealthCheckRequest.newBuilder().setService("client/python-ws").build());
       if (watch.next().getStatus() != ServingStatus.SERVING) {
-        throw new DemoException("grpc-java was not told SERVING");
+        throw new DemoException("grpc-java did not receive SERVING");
       }
       long killed = client.signal("KILL");
       while (watch.next().getStatus() != ServingStatus.NOT_SERVING) {

@@ -37,14 +37,14 @@ import java.util.stream.Stream;
  */
 final class FuzzedPorts {
   private static final String AFTER =
-      " after wrong conversations over UDP, TCP, WebSocket, MQTT, HTTP and gRPC";
+      " after fuzzing the UDP, TCP, WebSocket, MQTT, HTTP and gRPC ports";
 
   static final Claim LOST =
-      claim("clients that beat meanwhile and are not ALIVE on all nodes" + AFTER, "clients");
-  static final Claim DEAD = claim("DEAD verdicts about them and about nodes meanwhile", "verdicts");
-  static final Claim SILENT = claim("nodes that do not serve a plain client" + AFTER, "nodes");
-  static final Claim TRACES = claim("exceptions and stack traces sent to peers", "answers");
-  static final Claim ERRORS = claim("exceptions that the nodes caught at their ports", "errors");
+      claim("healthy clients not ALIVE on all nodes" + AFTER, "clients");
+  static final Claim DEAD = claim("DEAD verdicts for healthy clients or nodes during port fuzzing", "verdicts");
+  static final Claim SILENT = claim("nodes that fail to serve a plain TCP client" + AFTER, "nodes");
+  static final Claim TRACES = claim("exceptions and stack traces leaked to peers during port fuzzing", "answers");
+  static final Claim ERRORS = claim("internal errors counted or logged by nodes after port fuzzing", "errors");
 
   private static final int FLEET_HALF = 20;
   private static final int DATAGRAMS = 50;
@@ -90,7 +90,7 @@ final class FuzzedPorts {
             .filter(s -> good.contains(s.event().id()) || isNode(s.event().id()))
             .toList();
     dead.stream().limit(5).forEach(sighting -> stage.note("unwanted: " + sighting));
-    stage.note(conversations + " wrong conversations of seed " + seed);
+    stage.note(conversations + " fuzzed conversations, seed " + seed);
     stage.put(DEAD, dead.size());
     stage.put(TRACES, traces.get());
     int lost = 0;

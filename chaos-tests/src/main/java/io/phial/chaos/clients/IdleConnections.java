@@ -61,9 +61,9 @@ final class IdleConnections {
   static final Claim TCP = againstVertx("TCP");
   static final Claim MQTT = againstVertx("MQTT");
   static final Claim WEBSOCKET = againstVertx("WebSocket");
-  static final Claim BARE_TCP = claim("TCP", "bare Netty's connection", 1.5);
-  static final Claim BARE_MQTT = claim("MQTT", "bare Netty's connection", 1.5);
-  static final Claim MOSQUITTO = claim("MQTT", "Mosquitto's connection", 5);
+  static final Claim BARE_TCP = claim("TCP", "a bare Netty server", 1.5);
+  static final Claim BARE_MQTT = claim("MQTT", "a bare Netty server", 1.5);
+  static final Claim MOSQUITTO = claim("MQTT", "Mosquitto", 5);
 
   private final long seed;
 
@@ -75,13 +75,13 @@ final class IdleConnections {
   }
 
   private static Claim againstVertx(String protocol) {
-    return claim(protocol, "that of a bare Vert.x server", 1);
+    return claim(protocol, "a bare Vert.x server", 1);
   }
 
   private static Claim claim(String protocol, String whose, double most) {
     return new Claim(
         ClientsClaims.AREA,
-        "memory of one of 18,000 idle " + protocol + " clients, against " + whose,
+        "memory per client with 18,000 idle " + protocol + " clients, relative to " + whose,
         Bound.atMost(most),
         "times");
   }
@@ -193,7 +193,7 @@ final class IdleConnections {
     sheet.note(
         String.format(
             Locale.ROOT,
-            "%s: %.0f bytes of heap and %.0f outside of it for each connection",
+            "%s: %.0f bytes on heap and %.0f off heap per connection",
             what,
             heap,
             outside));
@@ -236,7 +236,7 @@ final class IdleConnections {
 
   private static void await(String what, Poll.Question question) throws InterruptedException {
     if (!Poll.until(COME_LIMIT, question)) {
-      throw new DemoException(what + " did not come");
+      throw new DemoException(what + ": wait timed out");
     }
   }
 }

@@ -51,7 +51,7 @@ final class MalformedMqtt {
       borne += ended ? 0 : 1;
       uncounted += counted ? 0 : 1;
       if (!ended || !counted) {
-        stage.note(packet.what() + (ended ? ": not counted" : ": not cut off"));
+        stage.note(packet.what() + (ended ? ": not counted" : ": not disconnected"));
       }
     }
     List<Sighting> others = stage.cluster().verdicts().since(position);

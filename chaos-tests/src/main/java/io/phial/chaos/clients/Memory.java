@@ -37,7 +37,7 @@ record Memory(long heap, long resident) {
   private static long number(Pattern pattern, String text) {
     Matcher found = pattern.matcher(text);
     if (!found.find()) {
-      throw new DemoException("no " + pattern + " in what the process tells");
+      throw new DemoException("no " + pattern + " in the process statistics");
     }
     return Long.parseLong(found.group(1));
   }

@@ -21,21 +21,21 @@ import java.util.concurrent.atomic.AtomicReference;
 /** One node with a small heap, and a million clients that beat to it from another process. */
 final class MillionClients {
   private static final String LOAD =
-      " of 1,000,000 datagram clients that beat every 30 s to one node";
+      ", with 1,000,000 UDP clients on one node (30 s interval)";
 
-  static final Claim DEAD = claim("living ones declared DEAD in 10 minutes" + LOAD, 0, "clients");
+  static final Claim DEAD = claim("healthy clients declared DEAD in 10 minutes" + LOAD, 0, "clients");
 
   /** Phi 4 means one in 10,000; beats that the load itself sends late add to that. */
   static final Claim SUSPECT =
       new Claim(
           ClientsClaims.AREA,
-          "doubts (SUSPECT, at phi 4) about living ones, for a million beats" + LOAD,
+          "false SUSPECT verdicts per million beats at phi 4" + LOAD,
           Bound.atMost(500),
-          "doubts");
+          "verdicts");
 
-  static final Claim LOST = claim("not ALIVE at the end" + LOAD, 0, "clients");
+  static final Claim LOST = claim("clients not ALIVE after 10 minutes" + LOAD, 0, "clients");
   static final Claim HEAP =
-      new Claim(ClientsClaims.AREA, "heap that lives at the end" + LOAD, Bound.atMost(512), "MiB");
+      new Claim(ClientsClaims.AREA, "live heap after 10 minutes" + LOAD, Bound.atMost(512), "MiB");
 
   private static final int CLIENTS = 1_000_000;
   private static final int STARTS_PER_SECOND = 8_000;
@@ -109,7 +109,7 @@ final class MillionClients {
     Thread.sleep(WATCHED.toMillis());
     sheet.note("after 10 minutes: " + status.get());
     if (!status.get().path("verdictsKnown").asBoolean()) {
-      throw new DemoException("not all verdicts were heard");
+      throw new DemoException("the load generator missed some verdicts");
     }
     JsonNode last = status.get();
     sheet.put(DEAD, last.path("wrongDead").asLong());

@@ -7,44 +7,44 @@ import java.util.List;
 /** What Phial claims about MQTT clients that others wrote, and about what is no MQTT. */
 final class MqttClaims {
   static final Claim MOSQUITTO_DEAD =
-      claim("a killed mosquitto_sub is DEAD on all nodes", Bound.atMost(6_000), "ms");
+      claim("killed mosquitto_sub declared DEAD on all nodes", Bound.atMost(6_000), "ms");
   static final Claim STATUS_MISSING =
       claim(
-          "verdicts about MQTT clients that a wildcard subscriber at another node does not see",
+          "MQTT client verdicts missed by a wildcard subscriber on another node",
           Bound.exactly(0),
           "verdicts");
   static final Claim PAHO_KILLED =
-      claim("a killed paho client is DEAD on all nodes", Bound.atMost(6_000), "ms");
+      claim("killed paho client declared DEAD on all nodes", Bound.atMost(6_000), "ms");
   static final Claim PAHO_STOPPED =
       claim(
-          "a SIGSTOPped paho client (keep alive 2 s) is DEAD on all nodes",
+          "hung paho client (SIGSTOP, 2 s keep-alive) declared DEAD on all nodes",
           Bound.atMost(9_000),
           "ms");
   static final Claim TAKEN_OVER =
       claim(
-          "paho clients told 0x8E when their session is taken over at another node",
+          "paho client receives reason code 0x8E after a session takeover on another node",
           Bound.exactly(1),
           "clients");
   static final Claim BEATS_UNSEEN =
       claim(
-          "nodes that do not show the beats and the payload that mosquitto_pub publishes",
+          "nodes that do not show the beats and payload sent by mosquitto_pub",
           Bound.exactly(0),
           "nodes");
   static final Claim UNRETAINED =
       claim(
-          "nodes at which a late mosquitto_sub gets no retained status of a client",
+          "nodes that do not send a client's retained status to a late mosquitto_sub",
           Bound.exactly(0),
           "nodes");
   static final Claim MALFORMED_BORNE =
       claim(
-          "malformed MQTT packets, before and after CONNECT, whose sender is not cut off",
+          "malformed MQTT packets, before or after CONNECT, that do not cause a disconnect",
           Bound.exactly(0),
           "packets");
   static final Claim MALFORMED_UNCOUNTED =
-      claim("malformed MQTT packets that move no counter", Bound.exactly(0), "packets");
+      claim("malformed MQTT packets not counted in the metrics", Bound.exactly(0), "packets");
   static final Claim MALFORMED_OTHERS =
       claim(
-          "verdicts about other clients, and their connections lost, meanwhile",
+          "verdict changes and disconnects of other clients caused by malformed MQTT packets",
           Bound.exactly(0),
           "changes");
 

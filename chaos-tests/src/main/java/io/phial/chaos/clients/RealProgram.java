@@ -73,7 +73,7 @@ final class RealProgram implements AutoCloseable {
 
   int exit() throws InterruptedException {
     if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)) {
-      throw new DemoException("a program did not end: " + output());
+      throw new DemoException("a program did not exit: " + output());
     }
     return process.exitValue();
   }

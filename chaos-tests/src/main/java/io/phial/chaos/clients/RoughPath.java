@@ -24,15 +24,15 @@ import java.util.SplittableRandom;
  */
 final class RoughPath {
   private static final String PATH =
-      " clients behind 30 % loss each way, changing source ports, in and out of the background";
+      " with 30 % loss each way, changing source ports and switches to and from" + " background mode";
 
   static final Claim DEAD =
       new Claim(
-          ClientsClaims.AREA, "living" + PATH + " declared DEAD", Bound.exactly(0), "clients");
+          ClientsClaims.AREA, "healthy clients declared DEAD" + PATH, Bound.exactly(0), "clients");
   static final Claim TOLD =
       new Claim(
           ClientsClaims.AREA,
-          "share of them that are told to beat more often for their losses",
+          "clients asked to beat more often at 30 % loss each way",
           Bound.atLeast(90),
           "%");
 

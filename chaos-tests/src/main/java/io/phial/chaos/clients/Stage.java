@@ -127,7 +127,7 @@ final class Stage implements AutoCloseable {
 
   static void await(String what, Poll.Question question) throws InterruptedException {
     if (!Poll.until(LIMIT, question)) {
-      throw new DemoException(what + " did not come");
+      throw new DemoException(what + ": wait timed out");
     }
   }
 
@@ -174,7 +174,7 @@ final class Stage implements AutoCloseable {
       return;
     }
     long startNanos = System.nanoTime();
-    String reason = "its step ended without a number";
+    String reason = "the step produced no measurement";
     try {
       body.measure();
     } catch (InterruptedException e) {

@@ -113,7 +113,7 @@ final class Storm {
     /** How it stands now: what was said last is up to a second old. */
     JsonNode next() throws InterruptedException {
       JsonNode last = status;
-      await("word of the load", COME_LIMIT, () -> !status.equals(last));
+      await("status of the load generator", COME_LIMIT, () -> !status.equals(last));
       return status;
     }
   }
@@ -230,7 +230,7 @@ final class Storm {
   private static void await(String what, Duration limit, Poll.Question question)
       throws InterruptedException {
     if (!Poll.until(limit, question)) {
-      throw new DemoException(what + " did not come");
+      throw new DemoException(what + ": wait timed out");
     }
   }
 }

@@ -10,24 +10,24 @@ final class StormClaims {
   static final int TCP_CLIENTS = 15_000;
 
   private static final String STORM =
-      " while 50,000 UDP and 15,000 TCP clients reconnect at once to two of three nodes";
+      " in a reconnect storm (50,000 UDP and 15,000 TCP clients, one of three nodes killed)";
 
   static final Claim DEAD =
-      claim("living clients declared DEAD" + STORM, Bound.exactly(0), "clients");
+      claim("healthy clients declared DEAD" + STORM, Bound.exactly(0), "clients");
   static final Claim LOST =
-      claim("of them and 200 others, not ALIVE 90 s later", Bound.exactly(0), "clients");
+      claim("clients not ALIVE 90 s after a reconnect storm, including 200 bystanders", Bound.exactly(0), "clients");
   static final Claim BACK =
-      claim("time until the last of them is registered again", Bound.atMost(30_000), "ms");
+      claim("time until all 65,000 clients of a reconnect storm are registered again", Bound.atMost(30_000), "ms");
   static final Claim OVERFLOWED =
       claim(
-          "registrations, tasks, events, frames and answers refused by full queues meanwhile",
+          "registrations, tasks, events, frames and replies rejected by full queues in a" + " reconnect storm",
           Bound.exactly(0),
           "items");
   static final Claim OTHERS =
       claim(
-          "beat to ack of 200 other clients meanwhile, 99th percentile", Bound.atMost(2_000), "ms");
+          "p99 beat-to-ack latency of 200 bystander clients in a reconnect storm", Bound.atMost(2_000), "ms");
   static final Claim ANSWERED =
-      claim("beats of those others that are acknowledged meanwhile", Bound.atLeast(99), "%");
+      claim("acknowledged beats of 200 bystander clients in a reconnect storm", Bound.atLeast(99), "%");
 
   private StormClaims() {}
 

@@ -18,28 +18,27 @@ import java.util.stream.LongStream;
 /** The SDK and the judge against each other in virtual time, under hardship, with many seeds. */
 final class VirtualClients {
   private static final String HARDSHIP =
-      " in virtual time, with 30 % loss each way, reordering, repeats, changing source ports,"
-          + " pauses, in and out of the background";
+      " with 30 % loss each way, reordering, duplicates, changing source ports," + " pauses and background mode";
 
   static final Claim DEAD =
-      claim("registered, living clients declared DEAD" + HARDSHIP, Bound.exactly(0), "clients");
+      claim("simulated: healthy registered clients (except the game profile) declared DEAD" + HARDSHIP, Bound.exactly(0), "clients");
 
   /** It waits for three beats only, so a loss rate that is estimated too low shows here first. */
   static final Claim GAME_DEAD =
       claim(
-          "the same of the profile game, which is to be quickest, for a million beats",
+          "simulated: healthy clients with the fast game profile declared DEAD per" + " million beats, at 30 % loss each way",
           Bound.atMost(1),
           "clients");
 
   static final Claim SUSPECT =
-      claim("share of their time in which living clients are SUSPECT", Bound.atMost(0.1), "%");
+      claim("simulated: share of time that healthy clients are SUSPECT at 30 % loss each way", Bound.atMost(0.1), "%");
   static final Claim DETECTED =
       claim(
-          "a client that dies under the same losses is DEAD, the slowest of all",
+          "simulated: longest time to declare a crashed client DEAD at 30 % loss each way",
           Bound.atMost(10_000),
           "ms");
   static final Claim UNREPEATED =
-      claim("seeds that give other verdicts when repeated", Bound.exactly(0), "seeds");
+      claim("simulated: seeds that produce different verdicts when replayed", Bound.exactly(0), "seeds");
 
   private static final String GAME = "game-";
   private static final int CLIENTS = 200;
@@ -82,7 +81,7 @@ final class VirtualClients {
     sheet.note(
         String.format(
             Locale.ROOT,
-            "%d seeds, %d beats, %d deaths, on average known after %.0f ms",
+            "%d seeds, %d beats, %d crashes, mean detection time %.0f ms",
             seeds,
             beats,
             millis.length + unnoticed,

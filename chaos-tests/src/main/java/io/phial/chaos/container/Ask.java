@@ -39,7 +39,7 @@ final class Ask {
       throws InterruptedException {
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - begun > limit.toNanos()) {
-        throw new DemoException("not " + what + " within " + limit.toSeconds() + " s");
+        throw new DemoException("expected " + what + " within " + limit.toSeconds() + " s");
       }
       Thread.sleep(20);
     }

@@ -16,14 +16,14 @@ import java.util.TreeMap;
 /** What Phial claims about the chart of its nodes, asked of a real Helm; no cluster is needed. */
 final class ChartClaims {
   static final Claim SETS =
-      claim("sets of values that Helm lints and renders, defaults included", Bound.atLeast(9));
+      claim("chart value sets that Helm lints and renders, including the defaults", Bound.atLeast(9));
   static final Claim PROBLEMS =
       claim(
-          "their objects refused by a strict model, and selectors, ports, probes and volumes astray",
+          "schema violations and mismatched selectors, ports, probes or volumes in the" + " rendered chart",
           Bound.exactly(0));
   static final Claim TYPOS =
       claim(
-          "keys of the values that may be mistyped without being refused by name",
+          "misspelled chart values that Helm does not reject by name",
           Bound.exactly(0));
   static final List<Claim> ALL = List.of(SETS, PROBLEMS, TYPOS);
 
@@ -50,7 +50,7 @@ final class ChartClaims {
       }
       List<String> typos = typos(charts);
       problems.forEach(problem -> ledger.note("  " + problem));
-      typos.forEach(typo -> ledger.note("  not refused: " + typo));
+      typos.forEach(typo -> ledger.note("  not rejected: " + typo));
       Duration took = Duration.ofNanos(System.nanoTime() - begun);
       ledger.measured(SETS, sets, took);
       ledger.measured(PROBLEMS, problems.size(), took);

@@ -98,7 +98,7 @@ final class ChartReview {
     }
     for (String probe : List.of("startupProbe", "livenessProbe", "readinessProbe")) {
       Object port = map(map(node, probe), "httpGet").get("port");
-      expect(ports.containsKey(String.valueOf(port)), probe + " asks port " + port);
+      expect(ports.containsKey(String.valueOf(port)), probe + " uses unknown port " + port);
     }
   }
 
@@ -125,7 +125,7 @@ final class ChartReview {
   }
 
   private void expectFinds(Map<String, Object> all, Map<String, Object> wanted, String who) {
-    expect(!wanted.isEmpty() && all.entrySet().containsAll(wanted.entrySet()), who + " finds none");
+    expect(!wanted.isEmpty() && all.entrySet().containsAll(wanted.entrySet()), who + " selects no pods");
   }
 
   private void services() {
@@ -136,14 +136,14 @@ final class ChartReview {
       expectFinds(labels, map(spec, "selector"), "service " + name);
       for (Map<String, Object> port : list(spec, "ports")) {
         Object protocol = ports.get(String.valueOf(port.get("targetPort")));
-        expect(port.get("protocol").equals(protocol), name + " leads to no port: " + port);
+        expect(port.get("protocol").equals(protocol), name + " targets an unknown port: " + port);
       }
       governed |=
           name.equals(set.get("serviceName"))
               && "None".equals(spec.get("clusterIP"))
               && Boolean.TRUE.equals(spec.get("publishNotReadyAddresses"));
     }
-    expect(governed, "no headless service " + set.get("serviceName") + " with addresses not ready");
+    expect(governed, "no headless service " + set.get("serviceName") + " that publishes not-ready addresses");
   }
 
   /** Every port is open to somebody; the nodes' own to nodes only, and the API to them, too. */
@@ -163,8 +163,8 @@ final class ChartReview {
         for (Map<String, Object> port : list(rule, "ports")) {
           String name = String.valueOf(port.get("port"));
           open.add(name);
-          expect(port.get("protocol").equals(ports.get(name)), "policy opens no port " + port);
-          expect(nodesOnly || !INNER_PORTS.contains(name), name + " is open to others than nodes");
+          expect(port.get("protocol").equals(ports.get(name)), "policy opens unknown port " + port);
+          expect(nodesOnly || !INNER_PORTS.contains(name), name + " is not restricted to nodes");
           // They pass on beats over HTTP to the one that judges the client.
           expect(nodesToo || !name.equals("http"), "nodes do not reach each other's API");
         }
@@ -187,7 +187,7 @@ final class ChartReview {
     list(set, "volumeClaimTemplates").forEach(claim -> there.add(name(claim)));
     Set<String> mounted = new HashSet<>();
     list(node, "volumeMounts").forEach(mount -> mounted.add(String.valueOf(mount.get("name"))));
-    expect(mounted.equals(there), "mounted are " + mounted + " of " + there);
+    expect(mounted.equals(there), "the container mounts " + mounted + " of " + there);
   }
 
   // What the restricted Pod Security Standard asks for, and no token.
@@ -195,7 +195,7 @@ final class ChartReview {
     Map<String, Object> own = map(node, "securityContext");
     Map<String, Object> all = map(pod, "securityContext");
     expect(Boolean.FALSE.equals(own.get("allowPrivilegeEscalation")), "privileges may escalate");
-    expect(Boolean.TRUE.equals(own.get("readOnlyRootFilesystem")), "the root can be written");
+    expect(Boolean.TRUE.equals(own.get("readOnlyRootFilesystem")), "the root file system is writable");
     expect(List.of("ALL").equals(map(own, "capabilities").get("drop")), "capabilities are kept");
     expect(Boolean.TRUE.equals(all.get("runAsNonRoot")), "may run as root");
     expect("RuntimeDefault".equals(map(all, "seccompProfile").get("type")), "no seccomp profile");
@@ -221,7 +221,7 @@ final class ChartReview {
               "PHIAL_GOSSIP_KEYS", "1:AAECAwQFBgcICQoLDA0ODw==,cluster:" + "00".repeat(16)),
           Map.of());
     } catch (ConfigException e) {
-      problems.add("a node refuses its settings: " + e.getMessage());
+      problems.add("a node rejects its settings: " + e.getMessage());
     } finally {
       Files.delete(file);
     }

@@ -61,7 +61,7 @@ final class Charts implements AutoCloseable {
     boolean fits =
         System.getProperty("os.arch").equals("amd64")
             && System.getProperty("os.name").equals("Linux");
-    return fits ? Optional.empty() : Optional.of("Helm comes as a library for Linux on x86-64");
+    return fits ? Optional.empty() : Optional.of("the Helm library requires Linux on x86-64");
   }
 
   /** The chart of the nodes. */

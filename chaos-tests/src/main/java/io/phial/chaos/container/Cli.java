@@ -22,11 +22,11 @@ final class Cli {
    */
   static Optional<String> missing(String image, String tools, @Nullable String cleanerDisabled) {
     if (!isDone("docker", "version", "--format", "{{.Server.Version}}")) {
-      return Optional.of("no container engine answers the command docker");
+      return Optional.of("the docker command cannot reach a container engine");
     }
     for (String needed : List.of(image, tools)) {
       if (!isHere(needed)) {
-        return Optional.of("the image " + needed + " is not there: run image/build --local");
+        return Optional.of("the image " + needed + " is missing: run image/build --local");
       }
     }
     if (!Boolean.parseBoolean(cleanerDisabled)) {

@@ -167,7 +167,7 @@ final class Hurt {
   private static long pid(String id) {
     Long pid = Engine.client().inspectContainerCmd(id).exec().getState().getPidLong();
     if (pid == null) {
-      throw new DemoException("container " + id + " does not run");
+      throw new DemoException("container " + id + " is not running");
     }
     return pid;
   }
@@ -183,6 +183,6 @@ final class Hurt {
     } catch (IOException e) {
       throw new DemoException("memory of " + id + ": " + e.getMessage());
     }
-    throw new DemoException("no memory told for " + id);
+    throw new DemoException("no memory usage reported for " + id);
   }
 }

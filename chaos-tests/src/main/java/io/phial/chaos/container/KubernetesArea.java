@@ -24,73 +24,73 @@ public final class KubernetesArea implements Area {
   private static final Duration AWAY = Duration.ofSeconds(30);
   private static final Duration AWAY_QUICK = Duration.ofSeconds(8);
 
-  static final Claim IMAGE = claim("size of the image, JDK 17", Bound.atMost(200), "MB");
+  static final Claim IMAGE = claim("image size, JDK 17", Bound.atMost(200), "MB");
   static final Claim NODE_MEMORY =
-      claim("resident memory of a node of three, JDK 17", Bound.atMost(150), "MiB");
+      claim("resident memory per node in a three-node cluster, JDK 17", Bound.atMost(150), "MiB");
   static final Claim AGENT_MEMORY =
       claim("resident memory of an agent, JDK 17", Bound.atMost(90), "MiB");
-  static final Claim IMAGE_25 = claim("size of the image, JDK 25", Bound.atMost(200), "MB");
+  static final Claim IMAGE_25 = claim("image size, JDK 25", Bound.atMost(200), "MB");
   static final Claim NODE_MEMORY_25 =
-      claim("resident memory of a node of three, JDK 25", Bound.atMost(150), "MiB");
+      claim("resident memory per node in a three-node cluster, JDK 25", Bound.atMost(150), "MiB");
   static final Claim AGENT_MEMORY_25 =
       claim("resident memory of an agent, JDK 25", Bound.atMost(90), "MiB");
   static final Claim AGENT_HAZELCAST =
-      claim("classes of Hazelcast on an agent's class path", Bound.exactly(0), "");
+      claim("Hazelcast classes on the agent's class path", Bound.exactly(0), "");
   static final Claim PORTS =
       claim(
-          "ports that do not answer when every protocol is open, TLS from a secret included",
+          "unresponsive ports with all protocols enabled, including TLS from a Secret",
           Bound.exactly(0),
           "");
   static final Claim APP_KILLED =
       claim(
-          "a program killed beside its agent is DEAD at every node, from just before docker kill",
+          "killed program with an agent declared DEAD on all nodes, timed from before" + " docker kill",
           Bound.atMost(1000),
           "ms");
   static final Claim HUNG_SUSPECT =
-      claim("a hung program is SUSPECT, from just before docker pause", Bound.atMost(10_000), "ms");
+      claim("hung program marked SUSPECT, timed from before docker pause", Bound.atMost(10_000), "ms");
   static final Claim HUNG_DEAD =
-      claim("then DEAD at every node, from the same moment", Bound.atMost(15_000), "ms");
+      claim("hung program declared DEAD on all nodes, timed from before docker pause", Bound.atMost(15_000), "ms");
   static final Claim APP_LEFT =
-      claim("programs stopped with their pod and not shown as LEFT", Bound.exactly(0), "programs");
+      claim("programs not shown as LEFT after a graceful pod shutdown", Bound.exactly(0), "programs");
   static final Claim AGENT_AWAY =
       claim(
-          "DEAD verdicts about a living program whose agent is stopped for 8 s and started again",
+          "DEAD verdicts for a healthy program whose agent is down for 8 s",
           Bound.exactly(0),
           "verdicts");
   static final Claim AWAY_SILENT =
-      claim("questions that an agent leaves open while all nodes are away", Bound.exactly(0), "");
+      claim("queries that an agent fails to answer while all nodes are down", Bound.exactly(0), "");
   static final Claim AWAY_UNMARKED =
       claim(
-          "such answers that are neither marked stale nor younger than 0.25 s",
+          "agent responses older than 0.25 s but not marked stale while all nodes are down",
           Bound.exactly(0),
           "answers");
   static final Claim ROLLING_DEAD =
       claim(
-          "nodes and clients called DEAD in a rolling restart under 1,000 clients",
+          "nodes and clients declared DEAD in a rolling restart with 1,000 clients",
           Bound.exactly(0),
           "");
   static final Claim ROLLING_LEFT =
-      claim("leaves of that restart not shown as LEFT", Bound.exactly(0), "nodes");
+      claim("stopped nodes not shown as LEFT in a rolling restart", Bound.exactly(0), "nodes");
   static final Claim ROLLING_BACK =
-      claim("clients not ALIVE after that restart", Bound.exactly(0), "clients");
+      claim("clients not ALIVE after a rolling restart", Bound.exactly(0), "clients");
   static final Claim METRICS =
-      claim("lines of the nodes' metrics that name a client", Bound.exactly(0), "lines");
+      claim("lines of node metrics that contain a client id", Bound.exactly(0), "lines");
   static final Claim NODE_KILLED =
       claim(
-          "a killed node is DEAD at both others, from just before docker kill",
+          "killed node declared DEAD by both survivors, timed from before docker kill",
           Bound.atMost(10_000),
           "ms");
   static final Claim NODE_PAUSED =
       claim(
-          "a frozen node is UNREACHABLE at both others, from just before docker pause",
+          "hung node marked UNREACHABLE by both survivors, timed from before docker pause",
           Bound.atMost(4000),
           "ms");
   static final Claim NODE_CUT =
-      claim("a node without network is DEAD at both others", Bound.atMost(15_000), "ms");
+      claim("disconnected node declared DEAD by both survivors", Bound.atMost(15_000), "ms");
   static final Claim LOSS_DEAD =
-      claim("nodes seen DEAD at 30 % loss for 15 s", Bound.exactly(0), "");
+      claim("nodes declared DEAD during 15 s of 30 % packet loss", Bound.exactly(0), "");
   static final Claim ONE_WAY_DEAD =
-      claim("nodes seen DEAD while one direction is blocked for 15 s", Bound.exactly(0), "");
+      claim("nodes declared DEAD while a link is blocked in one direction for 15 s", Bound.exactly(0), "");
 
   private static Claim claim(String text, Bound bound, String unit) {
     return new Claim(AREA, text, bound, unit);
@@ -186,7 +186,7 @@ public final class KubernetesArea implements Area {
     List<Claim> claims = List.of(IMAGE_25, NODE_MEMORY_25, AGENT_MEMORY_25);
     if (!Engine.has(Engine.IMAGE_25)) {
       String make = "JAVA_HOME=JDK-25 image/build --local " + Engine.IMAGE_25;
-      String why = "no image " + Engine.IMAGE_25 + ": " + make + " makes it";
+      String why = "no image " + Engine.IMAGE_25 + ": " + make + " builds it";
       claims.forEach(claim -> ledger.unmeasured(claim, why, Duration.ZERO));
       return;
     }
@@ -273,7 +273,7 @@ public final class KubernetesArea implements Area {
     ledger.note(
         "  "
             + disturbed.dropped()
-            + " packets dropped where fewest were; a client that died meanwhile was DEAD after "
+            + " or more packets dropped per affected node; the canary client was DEAD after "
             + disturbed.canaryMillis()
             + " ms");
     if (disturbed.dropped() == 0) {

@@ -163,7 +163,7 @@ final class Manifests {
         data.forEach((key, encoded) -> files.put(key, decoded(encoded)));
       }
     } else if (!volume.containsKey("emptyDir")) {
-      throw new IllegalStateException("no such volume here: " + volume);
+      throw new IllegalStateException("unsupported volume type: " + volume);
     }
     return files;
   }

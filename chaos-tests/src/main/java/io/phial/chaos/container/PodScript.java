@@ -208,7 +208,7 @@ final class PodScript {
     try {
       Ask.until(FLEET_LIMIT, clients + " clients ALIVE", () -> alive(node) >= clients);
     } catch (DemoException e) {
-      throw new DemoException(e.getMessage() + ", but " + alive(node));
+      throw new DemoException(e.getMessage() + ", but found " + alive(node));
     }
   }
 
@@ -251,7 +251,7 @@ final class PodScript {
     } finally {
       victim.abandon();
     }
-    return Ask.until(LIMIT, "the canary's death read", () -> isReadDead(id));
+    return Ask.until(LIMIT, "a DEAD event for the canary", () -> isReadDead(id));
   }
 
   /** A node that is cut off from the client's own may not know it yet. */
@@ -419,7 +419,7 @@ final class PodScript {
       while (System.nanoTime() - begun < time.toNanos()) {
         for (int i = 0; i < PodCluster.NODES; i++) {
           if (Ask.states(pods.api(i)).contains("DEAD")) {
-            dead.add("one asked of phial-" + i);
+            dead.add("a node listed by phial-" + i);
           }
         }
         Thread.sleep(250);

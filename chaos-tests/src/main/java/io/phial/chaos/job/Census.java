@@ -40,7 +40,7 @@ record Census(Map<String, String> entries) {
   }
 
   private static DemoException silent(DemoNode observer, String what) {
-    return new DemoException(observer + " gave no whole list of " + what);
+    return new DemoException(observer + " returned no complete list of " + what);
   }
 
   /** What differs between this earlier census and a later one, one line each. */

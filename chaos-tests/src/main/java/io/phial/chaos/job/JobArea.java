@@ -29,7 +29,7 @@ public final class JobArea implements Area {
 
   @Override
   public String description() {
-    return "the main job on real processes: kills, hangs, pauses, malformed input";
+    return "failure detection with real processes: kills, hangs, pauses, malformed input";
   }
 
   @Override
@@ -52,7 +52,7 @@ public final class JobArea implements Area {
     }
     boolean underLoad = !plan.quick() && ledger.wants(JobClaims.BUSY.all());
     for (int run = 0; underLoad && run < BUSY_RUNS; run++) {
-      ledger.note("run " + (run + 1) + " of " + BUSY_RUNS + " with every core kept busy");
+      ledger.note("run " + (run + 1) + " of " + BUSY_RUNS + " under full CPU load");
       try (BusyCores busy = BusyCores.start(RUN_LIMIT)) {
         new JobScript(ledger, JobClaims.BUSY, fleetHalf, plan.seed() - 1 - run).play(false);
         if (!busy.isBusy()) {

@@ -30,40 +30,39 @@ record JobClaims(
   static final JobClaims CALM = of("");
 
   /** The very same must hold while another process keeps every core busy. */
-  static final JobClaims BUSY = of(", every core kept busy by another process");
+  static final JobClaims BUSY = of(", under full CPU load");
 
   static final Claim SEED_WRONG =
-      exactlyZero("answers other than exactly ACK to HEARTBEAT, split or coalesced", "answers");
+      exactlyZero("replies other than exactly ACK to a whole, split or coalesced HEARTBEAT", "answers");
   static final Claim SEED_DEAD =
-      claim("a killed plain TCP client is DEAD on all nodes", Bound.atMost(1_000), "ms");
+      claim("killed plain TCP client declared DEAD on all nodes", Bound.atMost(1_000), "ms");
   static final Claim UDP_DEAD =
-      claim("a killed UDP client (1 s beats) is DEAD on all nodes", Bound.atMost(15_000), "ms");
+      claim("killed UDP client (1 s interval) declared DEAD on all nodes", Bound.atMost(15_000), "ms");
   static final Claim CLIENT_PAUSE =
-      exactlyZero("DEAD verdicts about clients paused and resumed inside their grace", "verdicts");
+      exactlyZero("DEAD verdicts for clients that pause and resume within their grace period", "verdicts");
   static final Claim MALFORMED_CHANGES =
       exactlyZero(
-          "nodes, clients or verdicts changed by malformed input on every port"
-              + " but Hazelcast's own",
+          "nodes, clients or verdicts changed by malformed input on all ports except" + " Hazelcast's",
           "changes");
   static final Claim MALFORMED_SILENT =
-      exactlyZero("nodes that do not serve after malformed input on every port", "nodes");
+      exactlyZero("nodes that stop serving after malformed input on all ports except Hazelcast's", "nodes");
   static final Claim MALFORMED_UNCOUNTED =
-      exactlyZero("kinds of port on which malformed input moved no counter", "kinds");
+      exactlyZero("port types whose metrics do not count malformed input", "kinds");
 
   private static JobClaims of(String condition) {
     return new JobClaims(
         claim(
-            "a SIGSTOPped node is UNREACHABLE on all survivors" + condition,
+            "hung node (SIGSTOP) marked UNREACHABLE by all survivors" + condition,
             Bound.atMost(2_000),
             "ms"),
-        claim("a SIGSTOPped node is DEAD on all survivors" + condition, Bound.atMost(6_000), "ms"),
-        claim("a killed node is DEAD on all survivors" + condition, Bound.atMost(1_000), "ms"),
-        exactlyZero("DEAD verdicts about a node paused for 4 s" + condition, "verdicts"),
+        claim("hung node (SIGSTOP) declared DEAD by all survivors" + condition, Bound.atMost(6_000), "ms"),
+        claim("killed node declared DEAD by all survivors" + condition, Bound.atMost(1_000), "ms"),
+        exactlyZero("DEAD verdicts for nodes when one node pauses for 4 s" + condition, "verdicts"),
         exactlyZero(
-            "verdicts other than ALIVE and UNKNOWN about clients of a killed node" + condition,
+            "verdicts other than ALIVE or UNKNOWN for clients of a killed node" + condition,
             "verdicts"),
-        exactlyZero("clients lost by the death of their node" + condition, "clients"),
-        exactlyZero("DEAD verdicts about anybody healthy" + condition, "verdicts"));
+        exactlyZero("clients lost after a node is killed" + condition, "clients"),
+        exactlyZero("DEAD verdicts for healthy nodes or clients" + condition, "verdicts"));
   }
 
   /** Those about nodes, in the order in which they are shown. */

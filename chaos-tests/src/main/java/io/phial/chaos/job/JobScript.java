@@ -130,7 +130,7 @@ final class JobScript {
       } finally {
         List<VerdictEvent> wrong = falseDead(cluster, position);
         if (!wrong.isEmpty()) {
-          sheet.note(wrong.size() + " DEAD verdicts about healthy ones during " + step);
+          sheet.note(wrong.size() + " false DEAD verdicts during " + step);
           wrong.stream().limit(WRONG_SHOWN_MAX).forEach(e -> sheet.note("false: " + e));
         }
       }

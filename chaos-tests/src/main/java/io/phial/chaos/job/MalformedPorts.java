@@ -67,7 +67,7 @@ final class MalformedPorts {
           kind.attacker().attack(attack, source.split(), node.ports());
         }
         double moved = counters(kind) - counted;
-        sheet.note(kind.name() + ": counters moved by " + (long) moved);
+        sheet.note(kind.name() + ": counters increased by " + (long) moved);
         uncounted += moved > 0 ? 0 : 1;
       }
       // The half-open connections are still there: the nodes must serve beside them.

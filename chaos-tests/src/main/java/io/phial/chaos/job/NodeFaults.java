@@ -76,7 +76,7 @@ final class NodeFaults {
       throw new DemoException(ill.size() + " clients were not ALIVE on all nodes before the kill");
     }
     Set<String> homed = homedAt(node, named);
-    sheet.note(homed.size() + " clients are judged by " + node);
+    sheet.note(homed.size() + " clients are monitored by " + node);
     long position = cluster.verdicts().position();
     long at = cluster.kill(node);
     sheet.put(claims.killDead(), verdicts.nodeMillis(sheet, node, "DEAD", at, VERDICT_LIMIT));
@@ -100,7 +100,7 @@ final class NodeFaults {
     Map<String, ClientRow> rows =
         node.api()
             .clients()
-            .orElseThrow(() -> new DemoException(node + " gave no whole list of clients"));
+            .orElseThrow(() -> new DemoException(node + " returned no complete list of clients"));
     return Set.copyOf(
         named.stream()
             .filter(id -> rows.containsKey(id) && rows.get(id).home().equals(node.id()))

@@ -59,7 +59,7 @@ public final class Steps {
   public void step(List<Claim> claims, Body body) throws InterruptedException {
     Sheet sheet = new Sheet(ledger);
     long startNanos = System.nanoTime();
-    String reason = "its step ended without a number";
+    String reason = "the step produced no measurement";
     try {
       body.measure(sheet);
     } catch (InterruptedException e) {

@@ -31,10 +31,10 @@ import java.util.regex.Pattern;
 final class IdleCost {
   static final Claim TRAFFIC =
       claim(
-          "traffic of an idle node of three, above that of a bare Hazelcast member", 1_000, "B/s");
+          "extra traffic per node in an idle three-node cluster, compared with bare Hazelcast", 1_000, "B/s");
   static final Claim PROCESSOR =
       claim(
-          "processor time of an idle node of three, above that of a bare Hazelcast member",
+          "extra CPU usage per node in an idle three-node cluster, compared with bare Hazelcast",
           1,
           "% of a core");
 
@@ -65,7 +65,7 @@ final class IdleCost {
         double both = Double.parseDouble(bytes.group(1)) + Double.parseDouble(bytes.group(2));
         return new Use(both / 2, time.toNanos() / 1e9);
       } catch (IOException e) {
-        throw new DemoException("what " + process + " uses is not known: " + e.getMessage());
+        throw new DemoException("resource usage of " + process + " is unknown: " + e.getMessage());
       }
     }
 

@@ -21,7 +21,7 @@ public final class MembershipArea implements Area {
 
   @Override
   public String description() {
-    return "nodes watch nodes: whole clusters in virtual time, real ones on hosts of their own";
+    return "node failure detection, in simulated clusters and in network namespaces";
   }
 
   @Override

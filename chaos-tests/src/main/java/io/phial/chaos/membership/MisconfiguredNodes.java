@@ -25,13 +25,13 @@ import java.util.Optional;
 final class MisconfiguredNodes {
   static final Claim VIEWS =
       claim(
-          "changes of the view by a node with another key and one with a stolen id",
+          "view changes caused by a node with the wrong key and a node with a duplicate id",
           Bound.exactly(0),
           "changes");
   static final Claim DEAD =
-      claim("a killed client is DEAD at both healthy nodes beside them", Bound.atMost(5_000), "ms");
+      claim("killed client declared DEAD on both healthy nodes after two misconfigured" + " nodes start", Bound.atMost(5_000), "ms");
   static final Claim UNNAMED =
-      claim("nodes that do not name the setting to compare", Bound.exactly(0), "nodes");
+      claim("nodes that do not name the setting to check after a key mismatch or duplicate id", Bound.exactly(0), "nodes");
 
   private static final List<Claim> ALL = List.of(VIEWS, DEAD, UNNAMED);
   private static final int HEALTHY = 2;
@@ -68,7 +68,7 @@ final class MisconfiguredNodes {
     long startNanos = System.nanoTime();
     Optional<String> obstacle = NetLab.obstacle();
     List<Claim> owed = new ArrayList<>(ALL);
-    String reason = obstacle.orElse("the script ended without a number");
+    String reason = obstacle.orElse("the scenario produced no measurement");
     if (obstacle.isEmpty()) {
       try (NetCluster cluster = NetCluster.start(HEALTHY, 2, true, List.of())) {
         measure(cluster, startNanos, owed);
@@ -86,7 +86,7 @@ final class MisconfiguredNodes {
     cluster.awaitAll(cluster.ids(), UP_LIMIT);
     awaitView(cluster);
     ChildProcess living = client(cluster, "n1", "living-", 100);
-    ledger.note("  without them: DEAD after " + dead(cluster, "before-") + " ms");
+    ledger.note("  without misconfigured nodes: DEAD after " + dead(cluster, "before-") + " ms");
     long epoch = epoch(cluster);
     ChildProcess otherKey = cluster.startSpare(3, "n3", otherKey(cluster.keys()));
     ChildProcess sameId = cluster.startSpare(4, "n2", cluster.keys());

@@ -8,60 +8,60 @@ import java.util.List;
 /** What Phial claims about real node processes, each on a host of its own. */
 final class ProcessClaims {
   static final Claim STOP_UNREACHABLE =
-      claim("a SIGSTOPped process of five is UNREACHABLE at all others", Bound.atMost(2_000), "ms");
+      claim("hung node (SIGSTOP) marked UNREACHABLE by all four survivors", Bound.atMost(2_000), "ms");
   static final Claim STOP_DEAD =
-      claim("a SIGSTOPped process of five is DEAD at all others", Bound.atMost(6_000), "ms");
+      claim("hung node (SIGSTOP) declared DEAD by all four survivors", Bound.atMost(6_000), "ms");
   static final Claim KILL_DEAD =
-      claim("a killed process of five is DEAD at all others", Bound.atMost(500), "ms");
+      claim("killed node declared DEAD by all four survivors", Bound.atMost(500), "ms");
   static final Claim ONE_WAY =
-      zero("UNREACHABLE or DEAD verdicts while one node cannot send to one other");
-  static final Claim DEAF = zero("DEAD verdicts while nothing arrives at one node");
-  static final Claim LOSS = zero("DEAD verdicts while every host loses 30 % of what arrives");
+      zero("UNREACHABLE or DEAD verdicts while one link is blocked in one direction");
+  static final Claim DEAF = zero("DEAD verdicts with 100 % inbound loss at one node");
+  static final Claim LOSS = zero("DEAD verdicts with 30 % inbound loss at every node");
   static final Claim RETURN_EVICTS =
-      zero("UNREACHABLE or DEAD verdicts by a process that wakes after its own death");
+      zero("UNREACHABLE or DEAD verdicts issued by a node that resumes after being declared DEAD");
   static final Claim RETURN_INCARNATION =
       claim(
-          "a process that wakes after its own death returns with a higher incarnation",
+          "incarnation increase of a node that resumes after being declared DEAD",
           Bound.atLeast(1),
           "steps");
 
-  static final Claim SHORT_PAUSE = zero("DEAD verdicts about a process that pauses for 4 s");
-  static final Claim DEAFENED = zero("DEAD verdicts while one host loses 80 % of what arrives");
+  static final Claim SHORT_PAUSE = zero("DEAD verdicts when a node pauses for 4 s");
+  static final Claim DEAFENED = zero("DEAD verdicts with 80 % inbound loss at one node");
   static final Claim FRAIL_UNSEEN =
       claim(
-          "others to whom a host that loses 80 % both ways for a minute is not UNREACHABLE then",
+          "peers that still consider a node reachable after a minute of 80 % loss each way",
           Bound.exactly(0), "nodes");
-  static final Claim FRAIL_DECLARES = zero("DEAD verdicts by a process on such a host");
+  static final Claim FRAIL_DECLARES = zero("DEAD verdicts issued by a node with 80 % loss each way");
   static final Claim PAUSE_EVICTS =
-      zero("UNREACHABLE or DEAD verdicts by a process that wakes after 45 s");
+      zero("UNREACHABLE or DEAD verdicts issued by a node that resumes after a 45 s pause");
   static final Claim PAUSE_INCARNATION =
       claim(
-          "a process that wakes after 45 s returns with a higher incarnation",
+          "incarnation increase of a node that resumes after a 45 s pause",
           Bound.atLeast(1),
           "steps");
   static final Claim AGAIN_UNREACHABLE =
       claim(
-          "stopped again after a pause of 45 s, it is UNREACHABLE at all others",
+          "hung node marked UNREACHABLE by all survivors, after an earlier 45 s pause",
           Bound.atMost(2_000),
           "ms");
   static final Claim AGAIN_DEAD =
       claim(
-          "stopped again after a pause of 45 s, it is DEAD at all others",
+          "hung node declared DEAD by all survivors, after an earlier 45 s pause",
           Bound.atMost(6_000),
           "ms");
   static final Claim LOSSY_DEAD =
       claim(
-          "a process that stops right after minutes of losses is DEAD at all others",
+          "hung node declared DEAD by all survivors, right after minutes of packet loss",
           Bound.atMost(8_000),
           "ms");
   static final Claim HAZELCAST_STOP =
       claim(
-          "a SIGSTOPped process of three with Hazelcast is DEAD at the others",
+          "hung node (SIGSTOP) declared DEAD by both survivors, with Hazelcast",
           Bound.atMost(6_000),
           "ms");
   static final Claim HAZELCAST_KILL =
       claim(
-          "a killed process of three with Hazelcast is DEAD at the others",
+          "killed node declared DEAD by both survivors, with Hazelcast",
           Bound.atMost(500),
           "ms");
 

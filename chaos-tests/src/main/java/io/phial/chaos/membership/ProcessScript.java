@@ -99,7 +99,7 @@ final class ProcessScript {
     } catch (IOException | DemoException e) {
       giveUp(AreaRun.sentence(e));
     }
-    giveUp("the script ended without a number");
+    giveUp("the scenario produced no measurement");
   }
 
   private void giveUp(String reason) {
@@ -174,14 +174,14 @@ final class ProcessScript {
     Thread.sleep(SETTLE_MILLIS);
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     double rate = (cluster.metric("n1", metric) - before) / seconds;
-    ledger.note("  a calm node sends " + Math.round(rate) + " bytes per second, headers counted");
+    ledger.note("  an idle node sends " + Math.round(rate) + " bytes per second, including headers");
   }
 
   private void step(List<Claim> claims, Body body) throws InterruptedException {
     if (!ledger.wants(claims)) {
       return;
     }
-    String reason = "its step ended without a number";
+    String reason = "the step produced no measurement";
     stepNanos = System.nanoTime();
     try {
       body.measure();
@@ -318,7 +318,7 @@ final class ProcessScript {
   private void stopAfterLosses(NetCluster cluster) throws IOException, InterruptedException {
     long at = cluster.process("n5").pause();
     long unreachable = elapsed(cluster, living(cluster, "n5"), "n5", "UNREACHABLE", at);
-    ledger.note("  stopped after the losses, it is UNREACHABLE after " + unreachable + " ms");
+    ledger.note("  after packet loss, the hung node was UNREACHABLE in " + unreachable + " ms");
     enter(LOSSY_DEAD, elapsed(cluster, living(cluster, "n5"), "n5", "DEAD", at));
     cluster.process("n5").resume();
     cluster.awaitAll(cluster.ids(), UP_LIMIT);
@@ -333,7 +333,7 @@ final class ProcessScript {
       throws InterruptedException {
     return cluster
             .lastToSay(observers, subject, word, sinceMillis, VERDICT_LIMIT)
-            .orElseThrow(() -> new DemoException(subject + " was not " + word + " at all in 20 s"))
+            .orElseThrow(() -> new DemoException(subject + " was not " + word + " on all nodes within 20 s"))
         - sinceMillis;
   }
 

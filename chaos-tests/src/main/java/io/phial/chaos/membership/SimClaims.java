@@ -42,52 +42,52 @@ final class SimClaims {
   SimClaims(Plan plan) {
     quick = plan.quick();
     int seeds = SimScript.seeds(plan);
-    violations = zero(seeds + " seeds of 5 to 50 nodes, invariants broken", "violations");
-    falseDead = zero(seeds + " seeds of 5 to 50 nodes, wrong DEAD verdicts", "verdicts");
+    violations = zero(seeds + " seeds with 5 to 50 nodes, invariant violations", "violations");
+    falseDead = zero(seeds + " seeds with 5 to 50 nodes, false DEAD verdicts", "verdicts");
     for (int nodes : quick ? HANG_NODES_QUICK : HANG_NODES) {
       unreachable.put(
           nodes,
-          atMost("a hung node of " + nodes + " is UNREACHABLE at all others, median", 1_500, "ms"));
+          atMost("hung node in a cluster of " + nodes + " marked UNREACHABLE by all survivors, median", 1_500, "ms"));
       dead.put(
-          nodes, atMost("a hung node of " + nodes + " is DEAD at all others, median", 5_000, "ms"));
+          nodes, atMost("hung node in a cluster of " + nodes + " declared DEAD by all survivors, median", 5_000, "ms"));
     }
     int most = quick ? 50 : 500;
-    growth = atMost("growth of both from 5 nodes to " + most, 15, "%");
-    bytes = atMost("bytes per second and node, all headers and the seal counted", 640, "B/s");
-    bytesGrowth = atMost("change of these beyond 10 nodes", 20, "%");
-    large = atMost("nodes of 5,000 that do not know of a hang after 30 s", 0, "nodes");
-    String minutes = SimScript.enduredSeconds(plan) / 60 + " minutes of ";
+    growth = atMost("increase in time to UNREACHABLE and to DEAD from 5 nodes to " + most, 15, "%");
+    bytes = atMost("gossip traffic per node, including headers and encryption overhead", 640, "B/s");
+    bytesGrowth = atMost("change in gossip traffic per node as the cluster grows beyond 10 nodes", 20, "%");
+    large = atMost("nodes in a cluster of 5,000 that have not declared a hung node DEAD after 30 s", 0, "nodes");
+    String minutes = SimScript.enduredSeconds(plan) / 60 + " minutes with ";
     for (Hardship hardship : Hardship.values()) {
       hardships.put(
           hardship,
-          zero("DEAD verdicts about the unimpaired in " + minutes + hardship.text(), "verdicts"));
+          zero("DEAD verdicts for healthy nodes in " + minutes + hardship.text(), "verdicts"));
     }
     cutOffUnseen =
         zero(
-            "others to whom a node that loses 80 % both ways for a minute is not UNREACHABLE then",
+            "peers that still consider a node reachable after a minute of 80 % loss each way",
             "nodes");
-    cutOffDeclares = zero("DEAD verdicts by such a node", "verdicts");
-    pauseEvicts = zero("DEAD verdicts by a node that wakes from a pause of 45 s", "verdicts");
+    cutOffDeclares = zero("DEAD verdicts issued by a node with 80 % loss each way", "verdicts");
+    pauseEvicts = zero("DEAD verdicts issued by a node that resumes after a 45 s pause", "verdicts");
     pauseReturns =
         new Claim(
             AREA,
-            SIMULATED + "share of such nodes that come back everywhere with a new incarnation",
+            SIMULATED + "share of nodes that rejoin all peers with a new incarnation after a 45 s pause",
             Bound.exactly(1),
             "of 1");
     pauseSlowdown =
         atMost(
-            "median time to the next UNREACHABLE after it, over that of the first", 1.15, "times");
-    planUnreachable = atMost("error of the planned time to UNREACHABLE", 20, "%");
-    planDead = atMost("error of the planned time to DEAD", 20, "%");
-    planBytes = atMost("error of the planned bytes per second", 20, "%");
+            "median time to UNREACHABLE after an earlier 45 s hang, relative to that first hang", 1.15, "times");
+    planUnreachable = atMost("error in the predicted time to UNREACHABLE", 20, "%");
+    planDead = atMost("error in the predicted time to DEAD", 20, "%");
+    planBytes = atMost("error in the predicted gossip traffic", 20, "%");
     planMistakes =
         atMost(
-            "error of the planned mistakes per year at " + (quick ? "10 %" : "1 to 20 %") + " loss",
+            "error in the predicted false suspicions per year at " + (quick ? "10 %" : "1 to 20 %") + " loss",
             20,
             "%");
     planMistakenVerdicts =
         atMost(
-            "mistaken UNREACHABLE at phi 1 and 2 and 30 % loss, over the most planned", 1, "times");
+            "false UNREACHABLE verdicts with phi thresholds 1 and 2 at 30 % loss, relative" + " to the predicted maximum", 1, "times");
   }
 
   List<Claim> announced() {

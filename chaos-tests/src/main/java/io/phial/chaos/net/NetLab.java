@@ -45,7 +45,7 @@ public final class NetLab implements AutoCloseable {
         return Optional.of("network namespaces need root");
       }
     } catch (IOException e) {
-      return Optional.of("id does not run: " + e.getMessage());
+      return Optional.of("cannot run the id command: " + e.getMessage());
     }
     try (NetLab lab = open(1)) {
       lab.loss(lab.hosts().get(0), 0.5);

@@ -42,7 +42,7 @@ final class LastNode {
       sheet.note("all clients ALIVE after " + seconds(killed) + " s");
       bench.tell("abandon " + (CLIENTS - VICTIMS) + " " + CLIENTS);
       missing += listed.missing(last, PREFIX, "DEAD", VICTIMS);
-      sheet.note("the dead found out after " + seconds(killed) + " s");
+      sheet.note("stopped clients detected after " + seconds(killed) + " s");
       sheet.put(OutageClaims.LAST_UNJUDGED, missing);
       cluster.restart(lost);
       listed.missing(last, PREFIX, "ALIVE", CLIENTS - VICTIMS);

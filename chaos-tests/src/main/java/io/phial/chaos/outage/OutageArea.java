@@ -20,7 +20,7 @@ public final class OutageArea implements Area {
 
   @Override
   public String description() {
-    return "a cluster that is split, and one that is killed whole and comes back";
+    return "network partitions, loss of the majority and full cluster restarts";
   }
 
   @Override

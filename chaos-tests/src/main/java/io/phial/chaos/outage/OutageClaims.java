@@ -9,38 +9,38 @@ final class OutageClaims {
   static final String AREA = "outage";
 
   /** Three nodes go on without two. */
-  static final SplitClaims UNEVEN = SplitClaims.of("a partition");
+  static final SplitClaims UNEVEN = SplitClaims.of("a 3:2 partition");
 
   /** Two nodes and two: no side has a majority. */
-  static final SplitClaims EVEN = SplitClaims.of("an even partition");
+  static final SplitClaims EVEN = SplitClaims.of("a 2:2 partition");
 
   /** One node alone with its clients, and two. */
-  static final SplitClaims LONE = SplitClaims.of("a partition that leaves one of three alone");
+  static final SplitClaims LONE = SplitClaims.of("a 1:2 partition");
 
   static final Claim RESTART_FORGOTTEN =
-      zero("clients not known after SIGKILL and restart of all nodes", "clients");
+      zero("clients forgotten after all nodes are killed and restarted", "clients");
   static final Claim RESTART_CONFUSED =
       zero(
-          "clients that are not LEFT, DEAD or UNKNOWN as they were before SIGKILL of all nodes",
+          "clients with the wrong verdict after all nodes are killed and restarted",
           "clients");
   static final Claim RESTART_FALSE =
-      zero("DEAD verdicts about living clients after that restart", "verdicts");
+      zero("DEAD verdicts for healthy clients after all nodes are killed and restarted", "verdicts");
 
   static final Claim LAST_UNJUDGED =
       zero(
-          "clients, living or dying, that the last of three nodes misjudges after SIGKILL of two",
+          "healthy or crashed clients with the wrong verdict after two of three nodes are" + " killed",
           "clients");
   static final Claim LAST_FALSE =
-      zero("DEAD verdicts about living clients until the others are back", "verdicts");
+      zero("DEAD verdicts for healthy clients while two of three nodes are killed and restarted", "verdicts");
   static final Claim LAST_UNLISTED =
-      zero("clients dead before the return that a node does not list afterwards", "clients");
+      zero("DEAD clients missing from a node's list after two of three nodes are killed" + " and restarted", "clients");
 
   static final Claim CONNECTED_UNJUDGED =
       zero(
-          "clients with connections, living or killed with their node, misjudged after its SIGKILL",
+          "healthy or crashed TCP clients with the wrong verdict after a node is killed",
           "clients");
   static final Claim CONNECTED_FALSE =
-      zero("DEAD verdicts about clients that connected to another node then", "verdicts");
+      zero("DEAD verdicts for healthy TCP clients that fail over from a killed node", "verdicts");
 
   private OutageClaims() {}
 

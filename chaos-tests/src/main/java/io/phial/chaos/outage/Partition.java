@@ -155,7 +155,7 @@ final class Partition {
                 LIMIT)
             .size();
     if (said < nearSide.size()) {
-      throw new DemoException("the larger side did not call " + lost + " dead");
+      throw new DemoException("the majority did not declare " + lost + " dead");
     }
   }
 
@@ -169,7 +169,7 @@ final class Partition {
       alive = alive(cluster, "n1", NEAR) + alive(cluster, cut, FAR);
     }
     sheet.note(
-        "clients ALIVE on their side of the cut: %d, %d s after it"
+        "clients ALIVE on their own side: %d, %d s into the partition"
             .formatted(alive, (System.currentTimeMillis() - at) / 1000));
     benches.forEach(b -> b.tell("abandon " + (CLIENTS - VICTIMS) + " " + CLIENTS));
     long deadline = System.nanoTime() + LIMIT.toNanos();
@@ -178,7 +178,7 @@ final class Partition {
       Thread.sleep(POLL_MILLIS);
       dead = dead(cluster, "n1", NEAR) + dead(cluster, cut, FAR);
     }
-    sheet.note("of those who died then, DEAD there: " + dead);
+    sheet.note("stopped clients DEAD on their own side: " + dead);
     sheet.put(claims.unjudged(), 2 * CLIENTS - alive + 2 * VICTIMS - dead);
   }
 
@@ -237,7 +237,7 @@ final class Partition {
             .filter(e -> e.path("to").asText().equals(DEAD))
             .filter(e -> !isVictim(e.path("id").asText()))
             .toList();
-    sheet.note("DEAD about clients behind the cut, in the log: " + dead.size());
+    sheet.note("logged DEAD verdicts for clients across the partition: " + dead.size());
     return dead.stream().filter(e -> !e.path("partial").asBoolean()).count();
   }
 

@@ -25,26 +25,26 @@ record SplitClaims(
   static SplitClaims of(String partition) {
     return new SplitClaims(
         zero(
-            "DEAD verdicts of a node in " + partition + " about clients that beat to its side",
+            "DEAD verdicts for healthy clients on a node's own side of " + partition ,
             "verdicts"),
         zero(
-            "clients that beat or die on one side of " + partition + " and are not judged there",
+            "healthy or crashed clients without the correct verdict on their own side of " + partition ,
             "clients"),
         zero(
-            "DEAD verdicts across " + partition + " about clients that are not marked partial",
+            "DEAD verdicts not marked partial for clients on the other side of " + partition ,
             "verdicts"),
         zero(
-            "DEAD verdicts about clients or nodes that are well, from the healing of "
+            "DEAD verdicts for healthy clients or nodes after "
                 + partition
-                + " on",
+                + " heals",
             "verdicts"),
         new Claim(
             OutageClaims.AREA,
-            "time from the healing of " + partition + " until all clients are judged ALIVE",
+            "time until all healthy clients are ALIVE after " + partition + " heals",
             Bound.atMost(60),
             "s"),
         zero(
-            "living clients whose last event at a node is not ALIVE after " + partition + " heals",
+            "healthy clients whose latest event on some node is not ALIVE after " + partition + " heals",
             "clients"));
   }
 

@@ -93,7 +93,7 @@ final class WholeRestart {
       say(first, "DELETE", LEAVING + i);
     }
     quick.tell("abandon " + QUICK_CLIENTS / 2 + " " + QUICK_CLIENTS);
-    await("the dead DEAD", () -> first.api().count("DEAD").orElse(0) == QUICK_CLIENTS / 2);
+    await("stopped clients DEAD", () -> first.api().count("DEAD").orElse(0) == QUICK_CLIENTS / 2);
     Thread.sleep(2_000 * CHECKPOINT_SECONDS);
 
     Map<String, String> before = verdicts(first);
@@ -181,7 +181,7 @@ final class WholeRestart {
         HttpRequest.newBuilder(beat).method(method, BodyPublishers.noBody()).build();
     int status = http.send(request, BodyHandlers.discarding()).statusCode();
     if (status >= 400) {
-      throw new DemoException(method + " of a beat was answered " + status);
+      throw new DemoException(method + " of a beat returned status " + status);
     }
   }
 
@@ -189,7 +189,7 @@ final class WholeRestart {
     long begun = System.nanoTime();
     while (!holds.call()) {
       if (System.nanoTime() - begun > LIMIT.toNanos()) {
-        throw new DemoException("not within " + LIMIT.toSeconds() + " s: " + what);
+        throw new DemoException("condition not met within " + LIMIT.toSeconds() + " s: " + what);
       }
       Thread.sleep(POLL_MILLIS);
     }

@@ -30,13 +30,13 @@ final class BenchClaims implements ClaimGroup {
 
   private static final String TOGETHER = "batch";
 
-  private static final Claim GARBAGE = claim("bytes allocated for each beat and query", 0.05, "B");
+  private static final Claim GARBAGE = claim("bytes allocated per beat and query", 0.05, "B");
   private static final Claim HOT =
-      claim("beat and query of one client by its object, against Cassandra's", 1, "times");
+      claim("time per beat and query with a single-client detector object, relative to" + " Cassandra's detector", 1, "times");
   private static final Claim SHUFFLED = shuffled("100000");
   private static final Claim SHUFFLED_MILLION = shuffled("1000000");
   private static final Claim STATE =
-      claim("bytes held for each of 1000000 clients, characters of ids apart", 104, "B");
+      claim("memory per client with 1,000,000 clients, excluding the characters of ids", 104, "B");
 
   private static Claim claim(String text, double most, String unit) {
     return new Claim(PhiArea.NAME, text, Bound.atMost(most), unit);
@@ -44,7 +44,7 @@ final class BenchClaims implements ClaimGroup {
 
   private static Claim shuffled(String clients) {
     String text =
-        "times faster than Cassandra's detector over %s shuffled clients, 64 beats at once"
+        "speedup over Cassandra's detector with %s clients in random order, in batches of 64 beats"
             .formatted(clients);
     return new Claim(PhiArea.NAME, text, Bound.atLeast(3), "times");
   }
@@ -57,7 +57,7 @@ final class BenchClaims implements ClaimGroup {
   @Override
   public void measure(long seed, Ledger ledger) throws IOException, InterruptedException {
     if (!Files.isRegularFile(JAR)) {
-      throw new IOException("there is no " + JAR + " from here; build the project first");
+      throw new IOException("there is no " + JAR + " in the working directory; build the project first");
     }
     long start = System.nanoTime();
     JsonNode compared = compare();

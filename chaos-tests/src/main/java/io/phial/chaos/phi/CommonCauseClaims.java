@@ -19,13 +19,13 @@ final class CommonCauseClaims implements ClaimGroup {
   private static final long WATCHED = 600 * VirtualShard.SECOND;
 
   private static final Claim SUSPECT =
-      claim("half a cohort silent at once: SUSPECT, against the time foretold", 1.1, "times");
+      claim("half a cohort goes silent: time to SUSPECT, relative to the prediction", 1.1, "times");
   private static final Claim SLOWED =
-      claim("half a cohort silent at once: DEAD within 1 s of when one alone would be", 10, "%");
+      claim("half a cohort goes silent: clients declared DEAD at most 1 s later than a" + " single silent client would be", 10, "%");
   private static final Claim RELEASED =
-      claim("half a cohort silent at once: seconds until all of them are DEAD", 600, "s");
+      claim("half a cohort goes silent: time until all silent clients are DEAD", 600, "s");
   private static final Claim ALONE =
-      claim("one client of a cohort silent: DEAD, against the time foretold", 1.1, "times");
+      claim("one client in a cohort goes silent: time to DEAD, relative to the prediction", 1.1, "times");
 
   private static Claim claim(String text, double most, String unit) {
     return new Claim(PhiArea.NAME, text, Bound.atMost(most), unit);

@@ -29,7 +29,7 @@ final class IntervalClaims implements ClaimGroup {
   private static final Claim ANNOUNCED =
       new Claim(
           PhiArea.NAME,
-          "wrong verdicts when 1 s is announced to become 30 s, and back",
+          "false verdicts after announced interval changes from 1 s to 30 s and back",
           Bound.exactly(0),
           "verdicts");
 
@@ -42,18 +42,18 @@ final class IntervalClaims implements ClaimGroup {
       Claim slower, Claim faster, Transport transport, long declaredNanos, double loss) {
     static Unannounced of(String who, Transport transport, long declaredNanos, double loss) {
       return new Unannounced(
-          claim("30 s, " + who, 3), claim("1 s again, " + who, 5), transport, declaredNanos, loss);
+          claim("30 s, " + who, 3), claim("1 s from 30 s, " + who, 5), transport, declaredNanos, loss);
     }
 
     private static Claim claim(String change, int beatsMax) {
-      String text = "beats until an unannounced change is learned: to " + change;
+      String text = "beats needed to learn an unannounced interval change to " + change;
       return new Claim(PhiArea.NAME, text, Bound.atMost(beatsMax), "beats");
     }
   }
 
   private static final List<Unannounced> UNANNOUNCED =
       List.of(
-          Unannounced.of("TCP, nothing declared", Transport.TCP, 0, 0),
+          Unannounced.of("TCP, no interval declared", Transport.TCP, 0, 0),
           Unannounced.of("TCP, 1 s declared", Transport.TCP, SHORT, 0),
           Unannounced.of("UDP, 1 s declared, 3 % loss", Transport.UDP, SHORT, LOSS));
 

@@ -18,13 +18,13 @@ final class ModelClaims implements ClaimGroup {
   private static final double[] THRESHOLDS = {0.5, 1, 2, 3, 4, 6, 8, 12, 16, 30};
 
   private static final Claim FALLS =
-      claim("phi falls or leaves the numbers in up to 10^6 intervals of silence", 0, "cases");
+      claim("cases where phi decreases or is not finite during up to 10^6 intervals of silence", 0, "cases");
   private static final Claim AGREES =
-      claim("phi at the deadline for a threshold, off that threshold, in millionths", 1, "10^-6");
+      claim("difference between a threshold and phi at the computed deadline, in millionths", 1, "10^-6");
   private static final Claim RESTORES =
-      claim("deadlines that differ after export and restore", 0, "deadlines");
+      claim("deadlines that change when an estimate is exported and restored", 0, "deadlines");
   private static final Claim BYTES =
-      claim("exported estimate", ArrivalModel.EXPORT_BYTES_MAX, "bytes");
+      claim("size of an exported estimate", ArrivalModel.EXPORT_BYTES_MAX, "bytes");
 
   private static Claim claim(String text, double most, String unit) {
     return new Claim(PhiArea.NAME, text, Bound.atMost(most), unit);

@@ -22,13 +22,13 @@ final class OutageClaims implements ClaimGroup {
   private static final int AVERAGED_BEATS = 20;
   private static final double PHI = 4;
 
-  private static final Claim QUIET = claim("quiet network, all clients at once");
-  private static final Claim MOBILE = claim("mobile network, all clients at once");
-  private static final Claim QUIET_ALONE = claim("quiet network, one client alone");
-  private static final Claim MOBILE_ALONE = claim("mobile network, one client alone");
+  private static final Claim QUIET = claim("all clients, quiet network");
+  private static final Claim MOBILE = claim("all clients, mobile network");
+  private static final Claim QUIET_ALONE = claim("one client, quiet network");
+  private static final Claim MOBILE_ALONE = claim("one client, mobile network");
 
   private static Claim claim(String network) {
-    String text = "change of the next detection time by one outage of 600 s, " + network;
+    String text = "change in detection time after a 600 s outage of " + network;
     return new Claim(PhiArea.NAME, text, Bound.atMost(10), "%");
   }
 

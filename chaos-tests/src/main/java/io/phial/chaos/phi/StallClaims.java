@@ -16,7 +16,7 @@ final class StallClaims implements ClaimGroup {
   private static final Claim NONE =
       new Claim(
           PhiArea.NAME,
-          "verdicts from stalls of the judging loop of 1 to 30 s with beats waiting",
+          "false verdicts when the event loop stalls for 1 to 30 s with beats queued",
           Bound.exactly(0),
           "verdicts");
 

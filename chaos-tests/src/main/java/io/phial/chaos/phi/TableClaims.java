@@ -28,16 +28,15 @@ final class TableClaims implements ClaimGroup {
   private static final Claim LATE =
       new Claim(
           PhiArea.NAME,
-          "SUSPECT later than its deadline, 1000 clients of 0.1 s to 60 s after jitter, losses and"
-              + " changed intervals",
+          "delay of SUSPECT past its deadline, for 1,000 clients with intervals of 0.1 s" + " to 60 s, jitter, loss and interval changes",
           Bound.atMost(ShardOptions.defaults().tickNanos() / 1e6),
           "ms");
   private static final Claim EARLY =
-      new Claim(PhiArea.NAME, "SUSPECT before its deadline", Bound.exactly(0), "verdicts");
+      new Claim(PhiArea.NAME, "SUSPECT verdicts issued before their deadline", Bound.exactly(0), "verdicts");
   private static final Claim DIFFERS =
       new Claim(
           PhiArea.NAME,
-          "answers of the table other than a map's, 100000 random operations",
+          "differences between the client table and a reference map in 100,000 random" + " operations",
           Bound.exactly(0),
           "answers");
 

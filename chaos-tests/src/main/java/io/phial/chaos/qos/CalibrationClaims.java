@@ -23,7 +23,7 @@ public final class CalibrationClaims {
   private static final int SHIFT_CLIENTS = 100;
   private static final long SHIFT_BEATS_EACH = 500;
   private static final String TEXT =
-      "mistakes per beat against 10^-phi, worst factor of phi 2, 3 and 4: ";
+      "worst factor between 10^-phi and the false suspicion rate at phi 2, 3 and 4: ";
 
   private final Map<TraceKind, Claim> alone = new EnumMap<>(TraceKind.class);
   private final Claim shifted;
@@ -31,10 +31,10 @@ public final class CalibrationClaims {
   /** Those of an area. */
   public CalibrationClaims(String area) {
     for (TraceKind kind : TraceKind.values()) {
-      String where = kind == TraceKind.SHIFT ? "after a shift, later" : kind.label();
+      String where = kind == TraceKind.SHIFT ? "after the first 100 beats following a network change" : kind.label() + " trace";
       alone.put(kind, new Claim(area, TEXT + where, Bound.atMost(3), "times"));
     }
-    String first = "first hundred beats after a shift that follows 750 quiet ones";
+    String first = "first 100 beats after a network change that follows 750 quiet beats";
     shifted = new Claim(area, TEXT + first, Bound.atMost(10), "times");
   }
 
@@ -102,7 +102,7 @@ public final class CalibrationClaims {
       double beats = some.stream().mapToLong(Score::beats).sum();
       double mistakes = some.stream().mapToLong(Score::mistakes).sum();
       if (beats < judgedMin) {
-        ledger.unmeasured(claim, "only " + (long) beats + " beats were judged", took);
+        ledger.unmeasured(claim, "only " + (long) beats + " beats were scored", took);
         return;
       }
       // Half a mistake stands for none.

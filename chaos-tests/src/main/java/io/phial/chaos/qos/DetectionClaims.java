@@ -48,19 +48,20 @@ public final class DetectionClaims {
       boolean oneSetting = kind == TraceKind.MIXED || kind == TraceKind.SHIFT;
       String at = quick ? "10^-3" : "10^-3 and 10^-4";
       String text =
-          "mean detection time against the best tuned classic detector at "
+          "mean detection time relative to the best-tuned classic detector at "
               + at
-              + " mistakes per beat: "
-              + kind.label();
+              + " false suspicions per beat: "
+              + kind.label()
+              + " trace";
       ratios.put(kind, new Claim(area, text, Bound.atMost(oneSetting ? 1 : 1.15), "times"));
     }
-    String worst = "worst detection time after %s against the mean, phi 3 and 4";
+    String worst = "worst detection time relative to the mean after %s, at phi 3 and 4";
     worsts.put(
         TraceKind.BURSTS,
         new Claim(area, worst.formatted("bursts of loss"), Bound.atMost(WORST_MAX), "times"));
     worsts.put(
         TraceKind.PAUSES,
-        new Claim(area, worst.formatted("drained queues"), Bound.atMost(WORST_MAX), "times"));
+        new Claim(area, worst.formatted("bursts of queued beats"), Bound.atMost(WORST_MAX), "times"));
   }
 
   /** In the order in which they are shown. */

@@ -26,7 +26,7 @@ public final class NfdSClaims {
    */
   public NfdSClaims(String area, boolean quick) {
     this.quick = quick;
-    String of = " of NFD-S in the simulator, off its closed form";
+    String of = " of the simulated NFD-S detector, deviation from the closed form";
     recurrence = new Claim(area, "mistake recurrence time" + of, Bound.atMost(3), "%");
     duration = new Claim(area, "mistake duration" + of, Bound.atMost(3), "%");
     detection = new Claim(area, "detection time" + of, Bound.atMost(3), "%");

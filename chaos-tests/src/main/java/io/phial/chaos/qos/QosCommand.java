@@ -23,10 +23,8 @@ import picocli.CommandLine.Spec;
     name = "qos",
     mixinStandardHelpOptions = true,
     description = {
-      "Scores every detector over the same beats, generated from a seed or recorded.",
-      "Detection time, mistakes, query accuracy and calibration over a sweep of thresholds. The same"
-          + " seed gives the same bytes. Progress goes to standard error, results to standard"
-          + " output."
+      "Compares all detectors on the same generated or recorded beats.",
+      "Reports detection time, mistakes, query accuracy and calibration for a range" + " of thresholds. The same seed gives identical output. Progress goes to" + " standard error, results to standard output."
     },
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {"0:done", "2:bad usage, or the recorded trace cannot be read"})
@@ -55,7 +53,7 @@ public final class QosCommand implements Callable<Integer> {
       names = "--only",
       paramLabel = "NAME",
       split = ",",
-      description = "Generated traces or detectors to run, by name. All when none is named.")
+      description = "Names of the generated traces or detectors to run (default: all).")
   private List<String> only = new ArrayList<>();
 
   @Option(
@@ -71,14 +69,14 @@ public final class QosCommand implements Callable<Integer> {
       names = "--unit",
       paramLabel = "UNIT",
       defaultValue = "ms",
-      description = "Of the times in the recorded trace: ns, us, ms, s (default ${DEFAULT-VALUE}).")
+      description = "Time unit of the recorded trace: ns, us, ms, s (default ${DEFAULT-VALUE}).")
   private String unit = "ms";
 
   @Option(
       names = "--interval-ms",
       paramLabel = "MS",
       defaultValue = "0",
-      description = "Agreed interval of a recorded trace; found from its first beats when 0.")
+      description = "Heartbeat interval of the recorded trace; 0 infers it from the first beats.")
   private double intervalMillis;
 
   @Option(names = "--json", description = "One line of JSON per trace, detector and threshold.")
@@ -87,7 +85,7 @@ public final class QosCommand implements Callable<Integer> {
   @Option(
       names = "--html",
       paramLabel = "FILE",
-      description = "Also write one page with plots that needs no network.")
+      description = "Also write a self-contained HTML page with plots.")
   private @Nullable Path html;
 
   @Override

@@ -49,8 +49,8 @@ final class QosPage {
         .append("vertical-align:middle}</style></head><body>\n")
         .append("<h1>Failure detectors: quality of service</h1>\n<p>")
         .append(Svg.escaped(origin))
-        .append(". Every detector sees the same beats. A mistake is a gap in which a living sender")
-        .append(" is suspected; detection is from a crash right after a beat was sent to its")
+        .append(". Every detector sees the same beats. A mistake is a gap in which a healthy sender")
+        .append(" is suspected. Detection time runs from a crash right after a beat to the first")
         .append(" suspicion.</p>\n");
     page.append(key());
     page.append(
@@ -58,8 +58,8 @@ final class QosPage {
             + " Nearer to the lower left is better; dots mark phi 2, 3 and 4.</p>\n");
     page.append("<div class=\"plots\">\n");
     QosReport.byTrace(scores).forEach((trace, some) -> page.append(tradeOff(trace, some)));
-    page.append("</div>\n<h1>Calibration</h1>\n<p>What phi came to. On the diagonal, phi means")
-        .append(" what it says; the band is a factor of 3. Where no mistake was seen, nothing is")
+    page.append("</div>\n<h1>Calibration</h1>\n<p>A perfectly calibrated detector lies on the")
+        .append(" diagonal. The band marks a factor of 3. Thresholds without mistakes are not")
         .append(" drawn.</p>\n<div class=\"plots\">\n");
     QosReport.byTrace(scores).forEach((trace, some) -> page.append(calibration(trace, some)));
     return page.append("</div>\n</body></html>\n").toString();

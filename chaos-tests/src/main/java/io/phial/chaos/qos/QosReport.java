@@ -73,8 +73,7 @@ final class QosReport {
 
   private static String heading(String trace, long beats) {
     return format(
-        "%n%s, %d beats: the soonest setting with at most this share of mistaken beats%n%-16s %-7s"
-            + " %10s %10s %10s %11s %11s %11s %12s%n",
+        "%n%s, %d beats: the fastest setting with at most this mistake rate%n%-16s %-7s" + " %10s %10s %10s %11s %11s %11s %12s%n",
         trace,
         beats,
         "detector",

@@ -15,7 +15,7 @@ enum TraceKind {
   PAUSES("pauses", "as lan; 1 in 500 beats begins a pause of the sender, mean 1 s, then a burst"),
   DRIFT("drift", "as lan; clocks off by up to 500 ppm, wandering"),
   MIXED("mixed", "a fifth each of lan, wan, loss10, bursts and mobile, one setting for all"),
-  SHIFT("shift", "all from lan to mobile at half time"),
+  SHIFT("shift", "all senders switch from lan to mobile halfway through"),
   INTERVALS(
       "intervals", "announced changes between 1 s and 5 s every 200 to 400 beats; 20 ms, 1 %");
 

@@ -71,7 +71,7 @@ final class CrashIsKnown implements Invariant {
               && world.now() - observer.startedNanos >= BOUND_NANOS;
       MemberState state = correct ? world.opinion(observer, debt.subject) : null;
       if (state != null && state != MemberState.DEAD && state != MemberState.LEFT) {
-        world.violated(this, observer + " holds " + debt.subject + " " + state);
+        world.violated(this, observer + " considers " + debt.subject + " " + state);
       }
     }
   }

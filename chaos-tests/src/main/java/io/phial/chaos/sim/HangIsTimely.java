@@ -13,7 +13,7 @@ final class HangIsTimely implements Invariant {
 
   @Override
   public String sentence() {
-    return "a hang in calm times is DEAD at all others within " + BOUND_SECONDS + " s";
+    return "without other faults, all survivors declare a hung node DEAD within " + BOUND_SECONDS + " s";
   }
 
   /** Checks a measurement that has lasted so long. */

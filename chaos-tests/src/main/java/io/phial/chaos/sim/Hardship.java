@@ -38,13 +38,13 @@ public enum Hardship {
   /** In words. */
   public String text() {
     return switch (this) {
-      case LOSS_EVERYWHERE -> "30 % loss everywhere";
+      case LOSS_EVERYWHERE -> "30 % loss on all links";
       case INBOUND_60 -> "60 % inbound loss at one node";
       case INBOUND_80 -> "80 % inbound loss at one node";
-      case FLIP_FLOP_IN -> "input of 1 % of the nodes cut 20 s on, 20 s off";
-      case FLIP_FLOP_OUT -> "output of 1 % of the nodes cut 20 s on, 20 s off";
-      case STARVATION -> "CPU starvation of a machine with a quarter of the nodes";
-      case SHORT_PAUSES -> "a pause of 0.5 to 4 s at a random node each minute";
+      case FLIP_FLOP_IN -> "inbound traffic of 1 % of the nodes blocked for 20 s every 40 s";
+      case FLIP_FLOP_OUT -> "outbound traffic of 1 % of the nodes blocked for 20 s every 40 s";
+      case STARVATION -> "CPU starvation on a machine that hosts a quarter of the nodes";
+      case SHORT_PAUSES -> "a random node pausing for 0.5 to 4 s every minute";
     };
   }
 

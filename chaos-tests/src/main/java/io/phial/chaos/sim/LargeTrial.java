@@ -23,7 +23,7 @@ public final class LargeTrial {
   public static int unaware(long seed, int nodes) throws IOException, InterruptedException {
     var system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
     if (system.getTotalMemorySize() >> 30 <= HEAP_GIGABYTES) {
-      throw new IOException("it needs a heap of " + HEAP_GIGABYTES + " GB");
+      throw new IOException("the simulation needs a heap of " + HEAP_GIGABYTES + " GB");
     }
     Process process =
         new ProcessBuilder(
@@ -41,7 +41,7 @@ public final class LargeTrial {
       int status = process.waitFor();
       String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       if (status != 0) {
-        throw new IOException("its process ended with " + status + ": " + firstLine(said));
+        throw new IOException("the simulation exited with " + status + ": " + firstLine(said));
       }
       return Integer.parseInt(said.strip());
     } finally {
@@ -50,7 +50,7 @@ public final class LargeTrial {
   }
 
   private static String firstLine(String text) {
-    return text.lines().findFirst().orElse("nothing was said");
+    return text.lines().findFirst().orElse("no output");
   }
 
   /** The process itself: prints the number. */

@@ -43,7 +43,7 @@ final class Links {
     int source = from.index;
     int target = to.index;
     return rule(
-        "no way from " + from + " to " + to,
+        "link blocked from " + from + " to " + to,
         (f, t, now) -> f == source && t == target ? 1 : 0,
         List.of());
   }

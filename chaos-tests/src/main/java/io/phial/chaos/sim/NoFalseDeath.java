@@ -42,7 +42,7 @@ final class NoFalseDeath implements Invariant {
       deserved.merge(subject, event.incarnation(), Math::max);
     } else if (event.incarnation() > deserved.getOrDefault(subject, -1L)) {
       count++;
-      world.violated(this, observer + " holds " + subject + " DEAD: " + event.reason());
+      world.violated(this, observer + " considers " + subject + " DEAD: " + event.reason());
     }
   }
 }

@@ -193,7 +193,7 @@ final class Processes {
   /** A node hangs, and the first observer that accuses it is killed in the act. */
   Fault observerDies(@Nullable SimNode hung) {
     if (hung == null) {
-      throw new IllegalArgumentException("somebody must hang");
+      throw new IllegalArgumentException("hung must not be null");
     }
     Fault hang = hang(hung);
     Killer killer = new Killer(hung);

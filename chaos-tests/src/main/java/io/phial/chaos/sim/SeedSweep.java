@@ -53,7 +53,7 @@ final class SeedSweep {
     try {
       return future.get();
     } catch (ExecutionException e) {
-      throw new IllegalStateException("seed " + seed + " broke off", e.getCause());
+      throw new IllegalStateException("seed " + seed + " aborted", e.getCause());
     }
   }
 }

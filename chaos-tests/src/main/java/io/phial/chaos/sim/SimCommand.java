@@ -16,11 +16,11 @@ import picocli.CommandLine.Spec;
     name = "sim",
     mixinStandardHelpOptions = true,
     description = {
-      "Plays whole clusters in virtual time, one per seed, and checks every invariant.",
-      "Faults are drawn from the seed: the same one gives the same output."
+      "Simulates one cluster per seed in virtual time and checks every invariant.",
+      "The seed determines the faults, so the same seed gives the same output."
     },
     exitCodeListHeading = "Exit codes:%n",
-    exitCodeList = {"0:no invariant was broken", "1:at least one was", "2:bad usage"})
+    exitCodeList = {"0:all invariants held", "1:an invariant was violated", "2:bad usage"})
 public final class SimCommand implements Callable<Integer> {
   private static final int NODES_LIMIT = 500;
 
@@ -42,7 +42,7 @@ public final class SimCommand implements Callable<Integer> {
       description = "How many nodes, 3 to 500 (default ${DEFAULT-VALUE}).")
   private String nodes = "5..50";
 
-  @Option(names = "--narrate", description = "Tell one seed's story, line by line.")
+  @Option(names = "--narrate", description = "Print every event of a single seed.")
   private boolean narrate;
 
   @Option(names = "--json", description = "End with one line of JSON instead of a summary.")
@@ -51,7 +51,7 @@ public final class SimCommand implements Callable<Integer> {
   @Option(
       names = "--threads",
       paramLabel = "N",
-      description = "How many seeds at a time (default: as many as there are cores).")
+      description = "Seeds to run in parallel (default: number of cores).")
   private @Nullable Integer threads;
 
   @Override
@@ -62,7 +62,7 @@ public final class SimCommand implements Callable<Integer> {
     int parallel = threads == null ? Runtime.getRuntime().availableProcessors() : threads;
     check(count >= 1, "--seeds must be 1 or more, was " + count);
     check(parallel >= 1, "--threads must be 1 or more, was " + parallel);
-    check(!narrate || count == 1, "--narrate must go with one seed, were " + count);
+    check(!narrate || count == 1, "--narrate requires exactly one seed, got " + count);
     PrintWriter out = specOrThrow().commandLine().getOut();
     MemberOptions options = MemberOptions.defaults();
     List<SeedResult> results;

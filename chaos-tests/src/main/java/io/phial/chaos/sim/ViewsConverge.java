@@ -41,7 +41,7 @@ final class ViewsConverge implements Invariant {
   private List<String> faults(SimNode node) {
     List<String> faults = new ArrayList<>();
     if (node.membership.isImpaired()) {
-      faults.add(node + " still holds itself impaired");
+      faults.add(node + " still considers itself impaired");
     }
     if (!node.membership.hasMajority()) {
       faults.add(node + " sees no majority");
@@ -50,12 +50,12 @@ final class ViewsConverge implements Invariant {
     for (Member member : node.membership.members(node.clock())) {
       SimNode subject = world.node(member.node().id());
       if (subject == null) {
-        faults.add(node + " knows " + member.node().id() + ", which never was");
+        faults.add(node + " knows " + member.node().id() + ", which never existed");
       } else if (subject.up) {
         alive++;
         expect(node, member, subject, faults);
       } else if (member.state() != MemberState.DEAD && member.state() != MemberState.LEFT) {
-        faults.add(node + " holds " + subject + ", which is gone, " + member.state());
+        faults.add(node + " considers " + subject + ", which is gone, " + member.state());
       }
     }
     long up = world.nodes().stream().filter(other -> other.up).count();
@@ -70,7 +70,7 @@ final class ViewsConverge implements Invariant {
     if (member.state() != MemberState.ALIVE || member.incarnation() != incarnation) {
       faults.add(
           node
-              + " holds "
+              + " considers "
               + subject
               + " "
               + member.state()

@@ -15,7 +15,7 @@ final class WakesGently implements Invariant {
 
   @Override
   public String sentence() {
-    return "a paused node evicts nobody when it wakes";
+    return "a paused node evicts no peers when it resumes";
   }
 
   @Override

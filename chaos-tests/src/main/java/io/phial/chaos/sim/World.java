@@ -171,7 +171,7 @@ final class World {
     try {
       return codec.decode(ByteBuffer.wrap(encoded));
     } catch (MalformedFrameException e) {
-      throw new IllegalStateException("a frame of our own cannot be read", e);
+      throw new IllegalStateException("cannot decode a frame that the simulator encoded", e);
     }
   }
 

@@ -17,11 +17,11 @@ record AwayClaims(Claim beats, Claim verdicts, Claim heap, Claim lost) {
   /** For one way of going away, told as a clause. */
   static AwayClaims of(String cause) {
     return new AwayClaims(
-        claim("beats acknowledged while " + cause + ", of those sent", Bound.atLeast(99), "%"),
-        claim("clients killed while " + cause + " that are not DEAD in time", zero(), "clients"),
-        claim("what a node's heap gains while " + cause, Bound.atMost(32), "MB"),
+        claim("share of beats acknowledged while " + cause , Bound.atLeast(99), "%"),
+        claim("killed clients not declared DEAD in time while " + cause , zero(), "clients"),
+        claim("heap growth per node while " + cause, Bound.atMost(32), "MB"),
         claim(
-            "verdicts given while " + cause + " that are lost or doubled in the log afterwards",
+            "verdicts issued while " + cause + " that the event log loses or duplicates",
             zero(),
             "verdicts"));
   }

@@ -35,7 +35,7 @@ final class Deaths {
       dead = found(ids, atMillis);
     }
     long last = dead.values().stream().mapToLong(Long::longValue).max().orElse(0);
-    sheet.note("the last of " + dead.size() + " was DEAD " + last + " ms after its end");
+    sheet.note("the last of " + dead.size() + " was DEAD " + last + " ms after it stopped");
     sheet.put(claim, (long) ids.size() - dead.size());
   }
 

@@ -48,7 +48,7 @@ final class ThreadsPaused implements HazelcastFault {
         }
       }
       if (paused == 0) {
-        throw new DemoException(node + " has no threads of Hazelcast");
+        throw new DemoException(node + " has no Hazelcast threads");
       }
     }
   }

@@ -35,7 +35,7 @@ public final class ViewArea implements Area {
 
   @Override
   public String description() {
-    return "slots, takeovers and the log of events under the load of many clients";
+    return "slots, takeovers and the event log under load";
   }
 
   @Override

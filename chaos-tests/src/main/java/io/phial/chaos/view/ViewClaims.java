@@ -10,45 +10,44 @@ final class ViewClaims {
   static final String AREA = "view";
 
   static final Claim DRAIN_FOREIGN =
-      zero("slots moved by a draining node that were not its own", "slots");
+      zero("slots of other nodes that move when a node drains", "slots");
   static final Claim DRAIN_AGAIN =
       claim(
-          "intervals from the SIGTERM of a node until all its clients are judged ALIVE elsewhere",
+          "time from SIGTERM of a node until all its clients are ALIVE on other nodes",
           Bound.atMost(2),
           "intervals");
   static final Claim LOAD =
-      claim("clients of the fullest of three nodes against the mean", Bound.atMost(1.25), "times");
+      claim("clients on the busiest of three nodes, relative to the mean", Bound.atMost(1.25), "times");
   static final Claim JOIN_MOVED =
-      claim("slots moved by the join of a fourth node", Bound.atMost(30), "%");
+      claim("slots that move when a fourth node joins", Bound.atMost(30), "%");
   static final Claim KILL_AGAIN =
       claim(
-          "intervals from the SIGKILL of a node until all its clients are judged ALIVE again",
+          "time from SIGKILL of a node until all its clients are ALIVE on other nodes",
           Bound.atMost(2),
           "intervals");
   static final Claim KILL_WITH =
       claim(
-          "clients killed together with their node that are not DEAD within grace and detection",
+          "clients killed with their node and not declared DEAD within the grace period" + " plus detection time",
           Bound.exactly(0),
           "clients");
   static final Claim STOP_AGAIN =
       claim(
-          "intervals from the DEAD of a SIGSTOPped node until all its clients are ALIVE again",
+          "time from declaring a hung node (SIGSTOP) DEAD until all its clients are ALIVE" + " on other nodes",
           Bound.atMost(2),
           "intervals");
   static final Claim STOP_WITH =
       zero(
-          "clients killed together with a node's SIGSTOP that are not DEAD within grace and"
-              + " detection",
+          "clients killed as their node hangs (SIGSTOP) and not declared DEAD within the" + " grace period plus detection time",
           "clients");
   static final Claim STALE =
-      zero("stale events about clients in the log by a node back from SIGSTOP", "events");
+      zero("stale client events logged by a node that resumes after SIGSTOP", "events");
   static final Claim TWO_LOST =
       zero("clients that had to register again after two of four nodes were killed", "clients");
-  static final Claim FALSE_DEAD = zero("DEAD verdicts about clients that beat", "verdicts");
-  static final Claim BLOCKED = zero("warnings of blocked event loops in the nodes' logs", "lines");
+  static final Claim FALSE_DEAD = zero("DEAD verdicts for healthy clients", "verdicts");
+  static final Claim BLOCKED = zero("blocked event loop warnings in the node logs", "lines");
 
   /** The packets between the nodes' Hazelcast ports are dropped. */
-  static final AwayClaims CUT = AwayClaims.of("Hazelcast is cut off");
+  static final AwayClaims CUT = AwayClaims.of("Hazelcast traffic is blocked");
 
   /** Its threads stand still in all nodes. */
   static final AwayClaims HUNG = AwayClaims.of("Hazelcast hangs");

@@ -124,7 +124,7 @@ final class ViewScript {
     double sum = 0;
     for (DemoNode node : cluster.nodesUp()) {
       double held = Scrape.of(node.ports().url()).sum(Pattern.compile("^phial_clients(\\{.*)?$"));
-      sheet.note(node + " judges " + (long) held + " clients");
+      sheet.note(node + " monitors " + (long) held + " clients");
       most = Math.max(most, held);
       sum += held;
     }
@@ -153,7 +153,7 @@ final class ViewScript {
       sheet.put(ViewClaims.DRAIN_AGAIN, (double) (now() - at) / interval.toMillis());
     } finally {
       // The next steps need it, whatever came of this one.
-      await("it has ended", SETTLE_LIMIT, () -> !guest.process().isRunning());
+      await("the node has exited", SETTLE_LIMIT, () -> !guest.process().isRunning());
       cluster.restart(guest);
       untilOwners(guest, true);
       await("all clients ALIVE after its return", SETTLE_LIMIT, this::allLivingAlive);
@@ -228,7 +228,7 @@ final class ViewScript {
   private Set<String> victims(Load load, @Nullable DemoNode node) throws InterruptedException {
     List<String> owners = owners();
     if (node != null && !owners.contains(node.id())) {
-      throw new DemoException(node + " judges nobody, so nobody can die with it");
+      throw new DemoException(node + " owns no slots, so it has no clients to kill");
     }
     Set<String> ids = new HashSet<>();
     int until = victims;
@@ -338,7 +338,7 @@ final class ViewScript {
   }
 
   private NodesView view() throws InterruptedException {
-    return survivor().api().nodes().orElseThrow(() -> new DemoException("no answer of n1"));
+    return survivor().api().nodes().orElseThrow(() -> new DemoException("no response from n1"));
   }
 
   private String state(DemoNode node) throws InterruptedException {
@@ -355,7 +355,7 @@ final class ViewScript {
     long begun = System.nanoTime();
     while (!holds.call()) {
       if (System.nanoTime() - begun > limit.toNanos()) {
-        throw new DemoException("not within " + limit.toSeconds() + " s: " + what);
+        throw new DemoException("condition not met within " + limit.toSeconds() + " s: " + what);
       }
       Thread.sleep(POLL_MILLIS);
     }
