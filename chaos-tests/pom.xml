@@ -41,7 +41,7 @@
       <groupId>io.kubernetes</groupId>
       <artifactId>client-java-api</artifactId>
       <exclusions>
-        <!-- Not needed, or others here bring another version. -->
+        <!-- Unused, or provided in another version by other dependencies. -->
         <exclusion>
           <groupId>org.apache.commons</groupId>
           <artifactId>commons-lang3</artifactId>
@@ -77,7 +77,7 @@
       <groupId>io.phial</groupId>
       <artifactId>phial-testkit</artifactId>
       <exclusions>
-        <!-- For properties in tests; the harmful bytes need nothing. -->
+        <!-- Needed only for property tests, not for generating malformed input. -->
         <exclusion>
           <groupId>net.jqwik</groupId>
           <artifactId>jqwik-api</artifactId>
@@ -92,11 +92,11 @@
       <resource>
         <directory>src/main/resources</directory>
       </resource>
-      <!-- The charts, so that the pods that are run are those that they render. -->
+      <!-- Bundle the charts, so that tests run the pods they render. -->
       <resource>
         <directory>../helm</directory>
         <excludes>
-          <!-- What helm dependency build leaves. -->
+          <!-- Output of helm dependency build. -->
           <exclude>examples/*/charts/**</exclude>
           <exclude>examples/*/Chart.lock</exclude>
         </excludes>

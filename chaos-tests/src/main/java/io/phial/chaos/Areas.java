@@ -12,7 +12,9 @@ import io.phial.chaos.view.ViewArea;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Every area there is, in the order in which they are measured. */
+/**
+ * All areas, in measurement order.
+ */
 final class Areas {
   static final List<Area> ALL =
       List.of(
@@ -27,9 +29,7 @@ final class Areas {
   private Areas() {}
 
   /**
-   * The areas of these names, in the order of the registry; all of them when no name is given.
-   * Those without a claim that the plan wants are left out.
-   *
+   * Returns the named areas in registry order, or all areas if no name is given. Skips areas without a selected claim.
    * @throws IllegalArgumentException when a name is unknown, or no claim is wanted
    */
   static List<Area> named(List<String> names, Plan plan) {

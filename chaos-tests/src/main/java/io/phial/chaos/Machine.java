@@ -2,7 +2,9 @@ package io.phial.chaos;
 
 import java.util.List;
 
-/** What of the machine matters for a measured time; nothing that would tell which one it is. */
+/**
+ * Describes the machine's timing-relevant properties without identifying it.
+ */
 final class Machine {
   private Machine() {}
 

@@ -21,7 +21,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code phial-chaos prove}: measures every claim of the chosen areas and judges it. */
+/**
+ * {@code phial-chaos prove}: measures the selected claims and checks their bounds.
+ */
 @Command(
     name = "prove",
     mixinStandardHelpOptions = true,
@@ -93,7 +95,7 @@ final class ProveCommand implements Callable<Integer> {
       plan = new Plan(quick, runs, seed == null ? System.nanoTime() : seed, only);
       chosen = Areas.named(areas, plan);
       if (docs != null && !only.isEmpty()) {
-        // Else this would be known only when all is measured.
+        // Fail now if a section is missing, rather than after all measurements.
         chosen.forEach(a -> ClaimsPage.renewed(page, a.name(), a.claims(plan), List.of()));
       }
     } catch (IllegalArgumentException e) {
@@ -129,7 +131,9 @@ final class ProveCommand implements Callable<Integer> {
     return Report.exitCode(results);
   }
 
-  /** The command that measures the same again; names no file. */
+  /**
+   * Returns the command that repeats this measurement, without the output file.
+   */
   private static String commandLine(Area area, Plan plan) {
     return "java -jar chaos-tests/target/phial-chaos.jar prove"
         + (plan.quick() ? " --quick" : "")

@@ -10,7 +10,9 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Arrows between modules point one way: chaos, demo, node, client, core. */
+/**
+ * Module dependencies point one way: chaos, demo, node, client, core.
+ */
 class ArrowsTest {
   private static JavaClasses classes;
 
@@ -24,7 +26,7 @@ class ArrowsTest {
 
   @Test
   void shouldPointOneWayBetweenModules() {
-    // A layer without classes fails the rule, so a renamed package cannot hollow it out.
+    // An empty layer fails the rule, so renaming a package cannot silently disable it.
     layeredArchitecture()
         .consideringOnlyDependenciesInAnyPackage("io.phial..")
         .layer("core")

@@ -29,10 +29,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * Is very many clients at once, of one protocol. One JSON line a second says how they stand, the
- * last one sums up. Lines on standard input steer it: {@code abandon FROM UNTIL} stops clients
- * without a goodbye, {@code rejoin N} has all register anew at once, {@code reset} forgets the
- * latencies until then, {@code stop} ends it.
+ * Runs many clients of one protocol. Prints a JSON status line every second and a final summary. The help text lists the commands accepted on standard input.
  */
 @Command(
     name = "bench",
@@ -183,7 +180,7 @@ public final class BenchCommand implements Callable<Integer> {
           showProgress(begun, lasts);
         }
       }
-      // The last turn of counting.
+      // Wait for the last update of the totals.
       TimeUnit.MILLISECONDS.sleep(4 * TURN_MILLIS);
       report("summary", fleet.totals(), begun);
       return fleet.totals().acknowledged() > 0 ? ExitCode.OK : ExitCode.SOFTWARE;
@@ -197,7 +194,9 @@ public final class BenchCommand implements Callable<Integer> {
     return stopAsked || signals.isRequested() || System.nanoTime() - begun > lasts.toNanos();
   }
 
-  /** What both kinds of fleets can do. */
+  /**
+   * Operations common to UDP and connection fleets.
+   */
   private record Fleet(
       Runnable starting,
       java.util.function.Supplier<UdpFleet.Totals> counting,
@@ -277,7 +276,7 @@ public final class BenchCommand implements Callable<Integer> {
         .toList();
   }
 
-  // 40 characters, on one line that is written again and again.
+  // Redraws a 40-character bar on the same line.
   private void showProgress(long begun, Duration lasts) {
     if (progress) {
       double done = Math.min(1, (System.nanoTime() - begun) / (double) lasts.toNanos());
@@ -331,7 +330,9 @@ public final class BenchCommand implements Callable<Integer> {
     lateness.recordValue(Math.max(0, Math.min(nanos, LATENCY_NANOS_MAX)));
   }
 
-  /** A daemon: it ends with the process, for reading cannot be interrupted. */
+  /**
+   * Reads commands on a daemon thread, because reading standard input cannot be interrupted.
+   */
   private void startSteering(Fleet fleet) {
     Thread reader =
         new Thread(
@@ -429,7 +430,9 @@ public final class BenchCommand implements Callable<Integer> {
     }
   }
 
-  /** Hears of all clients. */
+  /**
+   * Receives the callbacks of all clients.
+   */
   private final class Listener implements ConnectionStatusListener {
     @Override
     public void onAcknowledged(Endpoint node, Duration roundTrip) {

@@ -18,7 +18,9 @@ public final class BenchLauncher {
 
   private BenchLauncher() {}
 
-  /** Starts datagram clients that beat straight to these nodes and end with the cluster. */
+  /**
+   * Starts UDP clients that beat directly to these nodes and stop with the cluster.
+   */
   public static ChildProcess start(
       DemoCluster cluster, List<DemoNode> targets, List<String> args, Consumer<String> lines)
       throws IOException {
@@ -26,7 +28,9 @@ public final class BenchLauncher {
     return start(cluster, "bench", ports, args, lines);
   }
 
-  /** The same towards any ports, with a name for the process and its log. */
+  /**
+   * Starts clients for the given ports. The name identifies the process and its log.
+   */
   public static ChildProcess start(
       DemoCluster cluster,
       String name,

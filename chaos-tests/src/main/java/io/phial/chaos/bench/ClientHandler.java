@@ -5,29 +5,38 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.phial.core.wire.Endpoint;
 import java.time.Duration;
 
-/** One connection's side of a protocol; belongs to its event loop. */
+/**
+ * The client side of a protocol for one connection. Confined to its event loop.
+ */
 abstract class ClientHandler extends ChannelInboundHandlerAdapter {
-  /** Hears what became of the connection. */
+  /**
+   * Receives connection events.
+   */
   interface Listener {
-    /** The node took the client. */
+    /**
+     * The node accepted the client.
+     */
     void onWelcome();
 
-    /** The oldest beat without an answer was answered. */
+    /**
+     * The node acknowledged the oldest pending beat.
+     */
     void onAck();
 
-    /** The connection is over. */
+    /**
+     * The connection closed.
+     */
     void onEnd();
   }
 
   /**
-   * Who speaks.
-   *
+   * The client behind a connection.
    * @param id the client
-   * @param incarnation grows when it comes back
-   * @param node where it is connected to
-   * @param interval promised
+   * @param incarnation increases when the client returns
+   * @param node the node to connect to
+   * @param interval the declared interval
    * @param payload of each beat; may be empty
-   * @param listener told of answers
+   * @param listener receives connection events
    */
   record Role(
       String id,
@@ -43,13 +52,19 @@ abstract class ClientHandler extends ChannelInboundHandlerAdapter {
     this.role = role;
   }
 
-  /** Adds what the protocol needs before this handler; the connection is not open yet. */
+  /**
+   * Adds the protocol's codecs ahead of this handler, before the connection opens.
+   */
   void prepare(io.netty.channel.ChannelPipeline pipeline) {}
 
-  /** Sends a beat; one answer is due. */
+  /**
+   * Sends a beat that expects one acknowledgement.
+   */
   abstract void beat(ChannelHandlerContext context);
 
-  /** Leaves in order; the connection ends. */
+  /**
+   * Sends a goodbye, which ends the connection.
+   */
   abstract void goodbye(ChannelHandlerContext context);
 
   @Override

@@ -3,29 +3,35 @@ package io.phial.chaos.bench;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Very many clients by the time at which they want to be woken: a hashed timing wheel (Varghese and
- * Lauck 1987, scheme 6). To put one in, move it or take it out costs the same however many there
- * are. Belongs to one thread.
+ * A hashed timing wheel for client wake-ups (Varghese and Lauck 1987, scheme 6). Adding, moving and removing an entry take constant time. Not thread-safe.
  */
 final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
-  /** Somebody wakes up to so much later than wanted. */
+  /**
+   * The resolution: a wake-up can be this much late.
+   */
   static final long TICK_NANOS = 1_000_000L;
 
   private static final int SLOTS = 1 << 16;
 
-  /** Who is in a wheel; once at most, and always in the same one. */
+  /**
+   * A wheel entry. It is scheduled at most once at a time, always in the same wheel.
+   */
   abstract static class Sleeper<T extends Sleeper<T>> {
     private long atNanos;
     private int slot = -1;
     private @Nullable T next;
     private @Nullable T previous;
 
-    /** True while it is in. */
+    /**
+     * True while the entry is scheduled.
+     */
     final boolean isAsleep() {
       return slot >= 0;
     }
 
-    /** When it wanted to be woken last. */
+    /**
+     * The most recently requested wake-up time.
+     */
     final long wokenAtNanos() {
       return atNanos;
     }
@@ -34,10 +40,14 @@ final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
   private final Object[] heads = new Object[SLOTS];
   private final long startNanos;
 
-  /** The first tick that is not over for everybody in its slot. */
+  /**
+   * The first tick whose slot is not fully processed.
+   */
   private long tick;
 
-  /** In the slot of that tick, who is looked at next. */
+  /**
+   * The next entry to examine in the current slot.
+   */
   private @Nullable T at;
 
   /** Creates an empty wheel whose time begins now. */
@@ -45,12 +55,14 @@ final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
     startNanos = nowNanos;
   }
 
-  /** Wakes a sleeper then, and not when it wanted before; a time that is over means soon. */
+  /**
+   * Schedules or reschedules an entry. A time in the past means the next tick.
+   */
   void schedule(T sleeper, long atNanos) {
     remove(sleeper);
     Sleeper<T> entry = sleeper;
     entry.atNanos = atNanos;
-    // Not into the slot that is being looked through, or it could be passed over for a whole round.
+    // Avoid the slot being scanned, where the entry could be missed for a full rotation.
     long due = Math.max(tick + 1, (atNanos - startNanos) / TICK_NANOS);
     entry.slot = (int) (due % SLOTS);
     T head = head(entry.slot);
@@ -66,7 +78,9 @@ final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
     return (T) heads[slot];
   }
 
-  /** Takes a sleeper out; nothing when it is not in. */
+  /**
+   * Removes an entry if it is scheduled.
+   */
   void remove(T sleeper) {
     Sleeper<T> entry = sleeper;
     if (entry.slot < 0) {
@@ -90,7 +104,9 @@ final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
     entry.slot = -1;
   }
 
-  /** Takes out one whose time has come; null when there is none. */
+  /**
+   * Removes and returns a due entry, or null if there is none.
+   */
   @Nullable T poll(long nowNanos) {
     long now = (nowNanos - startNanos) / TICK_NANOS;
     while (tick < now) {
@@ -109,7 +125,9 @@ final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
     return null;
   }
 
-  /** Time until somebody may have to be woken, up to a bound; 0 when somebody waits. */
+  /**
+   * Returns the time until an entry may be due, at most {@code nanosMax}.
+   */
   long pauseNanos(long nowNanos, long nanosMax) {
     long now = (nowNanos - startNanos) / TICK_NANOS;
     if (tick < now) {

@@ -18,9 +18,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Very many clients with a connection each, on one thread, for load tests. A connection that ends
- * is made anew after a pause with full jitter. Thread-safe; the consumers are called on the fleet's
- * thread.
+ * Runs many load-test clients on one thread, each with its own connection. Clients reconnect after a backoff with full jitter. Thread-safe; callbacks run on the fleet's thread.
  */
 final class ConnectionFleet implements AutoCloseable {
   private static final long TURN_MILLIS = 10;
@@ -39,7 +37,7 @@ final class ConnectionFleet implements AutoCloseable {
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final EventLoop loop = (EventLoop) group.next();
 
-  // Below: the loop's own, but for the totals.
+  // The fields below are confined to the event loop, except for totals.
   private final @Nullable Client[] clients;
   private int started;
   private int registered;
@@ -53,10 +51,9 @@ final class ConnectionFleet implements AutoCloseable {
   private volatile Totals totals = new Totals(0, 0, 0, 0, 0, 0);
 
   /**
-   * Creates the fleet; starts nothing.
-   *
-   * @param roundTripNanos told how long each answer took
-   * @param lateNanos told how late each beat was sent
+   * Creates the fleet without starting it.
+   * @param roundTripNanos receives each round-trip time
+   * @param lateNanos receives the send delay of each beat
    */
   ConnectionFleet(
       ConnectionFleetOptions options, LongConsumer roundTripNanos, LongConsumer lateNanos) {
@@ -78,7 +75,9 @@ final class ConnectionFleet implements AutoCloseable {
         });
   }
 
-  /** The clients from one number up to another end their connections without a word. */
+  /**
+   * Disconnects the clients in this range without a goodbye.
+   */
   void abandon(int from, int until) {
     loop.execute(
         () -> {
@@ -92,8 +91,7 @@ final class ConnectionFleet implements AutoCloseable {
   }
 
   /**
-   * All connections end without a word at once, and the clients connect again.
-   *
+   * Drops all connections without a goodbye, so that the clients reconnect.
    * @param lost the number of a node that is gone; -1 for none
    */
   void rejoin(int lost) {
@@ -108,7 +106,9 @@ final class ConnectionFleet implements AutoCloseable {
         });
   }
 
-  /** How it stands, as of the last turn. */
+  /**
+   * Returns the latest totals.
+   */
   Totals totals() {
     return totals;
   }
@@ -137,7 +137,9 @@ final class ConnectionFleet implements AutoCloseable {
     }
   }
 
-  /** One client; it survives its connections. */
+  /**
+   * One client, which outlives its connections.
+   */
   private final class Client implements ClientHandler.Listener {
     private final int index;
     private final ArrayDeque<Long> sentNanos = new ArrayDeque<>(2);
@@ -259,7 +261,7 @@ final class ConnectionFleet implements AutoCloseable {
     void rejoin(int lost) {
       Channel open = channel;
       if (open != null && !gone) {
-        // The end takes it to the next node: to the one after that if that one is lost.
+        // Closing moves the client to the next node. Skip that node if it is the lost one.
         attempts += (index + attempts + 1) % options.nodes().size() == lost ? 1 : 0;
         var unused = open.close();
       }
@@ -285,7 +287,7 @@ final class ConnectionFleet implements AutoCloseable {
       if (gone) {
         return;
       }
-      // Full jitter below 250 ms times two to the number of failures in a row.
+      // Full jitter up to 250 ms * 2^(consecutive failures).
       long boundNanos = Math.min(BACKOFF_NANOS_MAX, 250_000_000L << Math.min(attempts, 7));
       attempts += left ? 0 : 1;
       var unused =
@@ -312,8 +314,8 @@ final class ConnectionFleet implements AutoCloseable {
     }
   }
 
-  // An address of one's own has some 28,000 free ports towards one port of a node; the loopback has
-  // many addresses.
+  // A source address has about 28,000 ephemeral ports per destination, so use several loopback
+  // addresses.
   private static java.net.@Nullable SocketAddress source(Endpoint node, int index) {
     boolean loopback = node.host().startsWith("127.");
     return loopback && index >= SOURCE_CLIENTS
@@ -321,7 +323,9 @@ final class ConnectionFleet implements AutoCloseable {
         : null;
   }
 
-  /** Ends all connections without a word. */
+  /**
+   * Closes all connections without a goodbye.
+   */
   @Override
   public void close() {
     loop.execute(

@@ -5,19 +5,18 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What a fleet of connections is.
- *
- * @param protocol what all speak
- * @param nodes where to connect; clients begin at them in turn
+ * Options of a {@link ConnectionFleet}.
+ * @param protocol used by all clients
+ * @param nodes assigned to clients round-robin
  * @param clients 1 to {@value #CLIENTS_MAX}; the process needs a file for each
- * @param idPrefix ids are this and a number from 0
+ * @param idPrefix followed by a number from 0 to form each id
  * @param interval between beats
- * @param jitterNanos each beat is late by an even draw from zero to this
+ * @param jitterNanos maximum of the uniform random delay per beat
  * @param loss share of the beats that are left out, 0 to 0.99
  * @param churnPerSecond clients that say goodbye in a second and come back at once
  * @param payloadBytes printable bytes that each beat carries; 0 for none
  * @param startsPerSecond how quickly clients begin to connect
- * @param incarnation of every client; grows when it comes back
+ * @param incarnation the initial incarnation of every client
  * @param seed of phases, jitter, loss and churn
  */
 record ConnectionFleetOptions(
@@ -33,10 +32,14 @@ record ConnectionFleetOptions(
     int startsPerSecond,
     long incarnation,
     long seed) {
-  /** More do not fit behind one address and one table of files. */
+  /**
+   * Limited by the ports of one address and the file descriptors of one process.
+   */
   static final int CLIENTS_MAX = 60_000;
 
-  /** What a line of the plain protocol can carry. */
+  /**
+   * The payload limit of the plain TCP protocol.
+   */
   static final int PAYLOAD_BYTES_MAX = 64;
 
   /** Checks the bounds. */

@@ -4,7 +4,9 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The protocols with connections that a fleet can speak. */
+/**
+ * The connection-based protocols that a fleet supports.
+ */
 enum ConnectionProtocol {
   /** Plain lines. */
   TCP,
@@ -15,7 +17,9 @@ enum ConnectionProtocol {
   /** One connection for each client, kept alive. */
   HTTP;
 
-  /** By its lower-case name. */
+  /**
+   * Looks up a protocol by its lower-case name.
+   */
   static Optional<ConnectionProtocol> named(String name) {
     return Stream.of(values())
         .filter(protocol -> protocol.name().toLowerCase(Locale.ROOT).equals(name))

@@ -31,7 +31,7 @@ final class MqttClientHandler extends ClientHandler {
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    // Whole seconds: an interval below one is promised as one.
+    // MQTT uses whole seconds, so round up.
     long seconds = Math.max(1, (role.interval().toMillis() + 999) / 1000);
     send(
         context,

@@ -4,7 +4,9 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
 
-/** Plain lines: the first names the client, bare ones follow. */
+/**
+ * Sends beats as plain lines. Only the first line names the client.
+ */
 final class TcpClientHandler extends ClientHandler {
   private static final byte[] ACK_END = {'K', '\n'};
 

@@ -3,8 +3,7 @@ package io.phial.chaos.bench;
 import java.util.SplittableRandom;
 
 /**
- * What a fleet does wrong on purpose: datagrams get lost, and clients leave. Belongs to the fleet's
- * thread.
+ * Injects packet loss and client churn. Confined to the fleet's thread.
  */
 final class UdpFaultInjector {
   private final UdpFaultOptions faultOptions;
@@ -18,12 +17,16 @@ final class UdpFaultInjector {
     this.seenNanos = nowNanos;
   }
 
-  /** Does the next datagram, in whichever direction, get lost? */
+  /**
+   * Decides whether to drop the next datagram, inbound or outbound.
+   */
   boolean isLost() {
     return faultOptions.loss() > 0 && random.nextDouble() < faultOptions.loss();
   }
 
-  /** How many clients leave now; what is left of one is owed to the next call. */
+  /**
+   * Returns how many clients leave now. Fractions carry over to the next call.
+   */
   int leaving(long nowNanos) {
     owed += (nowNanos - seenNanos) / 1e9 * faultOptions.churnPerSecond();
     seenNanos = nowNanos;

@@ -26,15 +26,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Very many datagram clients over a few sockets and one thread, for load tests: each is a whole
- * client of its own (registration, beats, acks, failover), only the sockets are shared. Answers
- * find their client by session, or by nonce while it registers.
- *
- * <p>Thread-safe; the listener is called on the fleet's thread for all clients alike. A client
- * costs some 800 bytes here.
+ * Runs many UDP load-test clients on one thread and a few shared sockets. Each client runs the full protocol: registration, beats, acks and failover. Replies are routed by session, or by nonce during registration. <p>Thread-safe; the shared listener runs on the fleet's thread. A client takes about 800 bytes here.
  */
 final class UdpFleet implements AutoCloseable {
-  /** The most clients of one fleet. */
+  /**
+   * The maximum number of clients per fleet.
+   */
   static final int CLIENTS_MAX = 1_000_000;
 
   private static final int BUFFER_BYTES = 4 << 20;
@@ -43,9 +40,9 @@ final class UdpFleet implements AutoCloseable {
   private static final int WAKES_MAX = 1_024;
   private static final int NONCE_AT = 8;
   private static final long COUNT_NANOS = 100_000_000L;
-  // Counting looks at every client: it must not make the beats of a million late.
+  // Counting visits every client. Limit its share of the time so that it does not delay beats.
   private static final long COUNT_SHARE = 50;
-  // One count that the machine held up must not be the last for half a minute.
+  // One slow count must not postpone the next by half a minute.
   private static final long COUNT_PAUSE_NANOS_MAX = 2_000_000_000L;
 
   private final Options options;
@@ -71,16 +68,15 @@ final class UdpFleet implements AutoCloseable {
   private volatile Totals totals = new Totals(0, 0, 0, 0, 0, 0);
 
   /**
-   * What a fleet is.
-   *
-   * @param nodes where to beat; clients begin at them in turn
+   * Options of a fleet.
+   * @param nodes assigned to clients round-robin
    * @param clients 1 to {@value UdpFleet#CLIENTS_MAX}
-   * @param idPrefix ids are this and a number from 0
+   * @param idPrefix followed by a number from 0 to form each id
    * @param interval between beats
-   * @param jitterNanos each beat is late by an even draw from zero to this
+   * @param jitterNanos maximum of the uniform random delay per beat
    * @param sockets 1 to 256
    * @param startsPerSecond how quickly clients begin to register
-   * @param incarnation of every client; grows when it comes back
+   * @param incarnation the initial incarnation of every client
    * @param seed of phases, jitter, loss and churn
    */
   record Options(
@@ -111,11 +107,10 @@ final class UdpFleet implements AutoCloseable {
   }
 
   /**
-   * How it stands.
-   *
+   * Counters across all clients.
    * @param started clients that began to register
    * @param registered clients that have a session now
-   * @param beats sent, repeats left out
+   * @param beats beats sent, excluding retries
    * @param acknowledged beats
    * @param registrations that succeeded
    * @param sendsFailed datagrams that the socket did not take
@@ -128,7 +123,9 @@ final class UdpFleet implements AutoCloseable {
       long registrations,
       long sendsFailed) {}
 
-  /** One client with its place. */
+  /**
+   * One client and its socket.
+   */
   private final class Client extends ClientTimingWheel.Sleeper<Client>
       implements DrivenClient.Network {
     final DatagramChannel socket;
@@ -169,7 +166,9 @@ final class UdpFleet implements AutoCloseable {
       }
     }
 
-    /** It has said goodbye, and comes back as if its program had been started again. */
+    /**
+     * Restarts the client with a new incarnation after its goodbye.
+     */
     private void comeBack(long nowNanos) {
       ConnectionStatus last = protocol.status();
       pastBeats += last.beats();
@@ -200,7 +199,7 @@ final class UdpFleet implements AutoCloseable {
           sendsFailed++;
         }
       } catch (IOException e) {
-        // A refused port shows here: the missing ack says the same.
+        // A closed port ends up here. The client notices through the missing ack.
         sendsFailed++;
       }
     }
@@ -219,24 +218,25 @@ final class UdpFleet implements AutoCloseable {
   }
 
   private long sendsFailed;
-  // Clients that came back, and what they did in the lives before.
+  // The number of restarts, and the totals of earlier incarnations.
   private long returns;
   private long pastBeats;
   private long pastAcknowledged;
   private long pastRegistrations;
 
   /**
-   * Opens the sockets and starts.
-   *
-   * @param listener hears of all clients
-   * @param lateNanos told how late each wake-up of a client came, in nanoseconds
+   * Opens the sockets without starting the clients.
+   * @param listener receives the callbacks of all clients
+   * @param lateNanos receives the delay of each wake-up, in nanoseconds
    * @throws UncheckedIOException when a socket cannot be opened
    */
   UdpFleet(Options options, ConnectionStatusListener listener, LongConsumer lateNanos) {
     this(options, UdpFaultOptions.NONE, listener, lateNanos);
   }
 
-  /** The same with loss, churn or payloads. */
+  /**
+   * Creates a fleet with loss, churn or payloads.
+   */
   UdpFleet(
       Options options,
       UdpFaultOptions faultOptions,
@@ -276,7 +276,9 @@ final class UdpFleet implements AutoCloseable {
     thread.start();
   }
 
-  /** The clients from one number up to another stop without a word, as if killed. */
+  /**
+   * Stops the clients in this range without a goodbye, as if they were killed.
+   */
   void abandon(int from, int until) {
     commands.add(
         () -> {
@@ -294,10 +296,8 @@ final class UdpFleet implements AutoCloseable {
   }
 
   /**
-   * All clients register anew at once, as after an outage of the network.
-   *
-   * @param lost the number of a node that is gone, whose clients go evenly to the others; -1 for
-   *     none
+   * Re-registers all clients simultaneously, as after a network outage.
+   * @param lost the number of a node that is gone, whose clients go evenly to the others; -1 for none
    */
   void rejoin(int lost) {
     commands.add(
@@ -320,7 +320,9 @@ final class UdpFleet implements AutoCloseable {
     return stays ? node : (node + 1 + number / nodes.size() % (nodes.size() - 1)) % nodes.size();
   }
 
-  /** How it stands, as of the last turn. */
+  /**
+   * Returns the latest totals.
+   */
   Totals totals() {
     return totals;
   }
@@ -452,7 +454,9 @@ final class UdpFleet implements AutoCloseable {
     totals = new Totals(started, registered, beats, acknowledged, registrations, sendsFailed);
   }
 
-  /** Stops all clients without a word and closes the sockets. */
+  /**
+   * Stops all clients without a goodbye and closes the sockets.
+   */
   @Override
   public void close() {
     closed = true;

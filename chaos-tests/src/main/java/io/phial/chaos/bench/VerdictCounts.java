@@ -16,8 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * Counts what a node says about the clients of a load, as its API streams it. A verdict against a
- * client that was not stopped is wrong. Thread-safe.
+ * Counts false verdicts in a node's event stream: SUSPECT or DEAD for a load-test client that was not stopped. Thread-safe.
  */
 final class VerdictCounts implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -58,7 +57,7 @@ final class VerdictCounts implements AutoCloseable {
       lines.takeWhile(line -> !closed).forEach(this::onLine);
       broken.set(!closed);
     } catch (RuntimeException e) {
-      // The node is gone or closed the stream: from here on nothing is known.
+      // The stream broke, so the counts are incomplete from here on.
       broken.set(true);
     }
   }
@@ -96,14 +95,18 @@ final class VerdictCounts implements AutoCloseable {
     }
   }
 
-  /** These clients are about to be stopped: verdicts against them are right. */
+  /**
+   * Excludes clients that are about to be stopped from the count.
+   */
   void expect(int from, int until) {
     synchronized (expected) {
       expected.set(Math.min(from, until), until);
     }
   }
 
-  /** A part of a JSON object; {@code verdictsKnown} is false when some were not heard. */
+  /**
+   * Returns JSON fields. {@code verdictsKnown} is false if events were missed.
+   */
   String json() {
     return ",\"wrongSuspect\":"
         + suspect.get()

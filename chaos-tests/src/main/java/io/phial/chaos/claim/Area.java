@@ -11,21 +11,24 @@ public interface Area {
   /** One lower-case word, as given on the command line. */
   String name();
 
-  /** What it is about, one line. */
+  /**
+   * A one-line description.
+   */
   String description();
 
-  /** Every claim of this thoroughness; each that the plan wants gets a result. */
+  /**
+   * All claims for a quick or full run. Each claim that the plan selects gets a result.
+   */
   List<Claim> claims(Plan plan);
 
-  /** After this time the measurement is interrupted and what is missing counts as unmeasured. */
+  /**
+   * The timeout for the area. Claims without a result by then count as unmeasured.
+   */
   Duration limit(Plan plan);
 
   /**
-   * Measures, enters the numbers, and leaves nothing running. A measurement that fails should be
-   * entered as such and not keep the others from being made. One that no other needs is left out
-   * when {@link Ledger#wants} none of its claims.
-   *
-   * @throws Exception when it cannot go on; whatever has not been entered counts as unmeasured
+   * Measures the claims, records the results and stops everything it started. Implementations should record a failed measurement and continue. They skip an independent measurement if {@link Ledger#wants} none of its claims.
+   * @throws Exception if the area cannot continue; the remaining claims count as unmeasured
    */
   void measure(Plan plan, Ledger ledger) throws Exception;
 }

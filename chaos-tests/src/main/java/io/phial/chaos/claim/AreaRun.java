@@ -6,7 +6,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Runs an area within its limit and gets a result for each of its claims, come what may. */
+/**
+ * Runs an area with a timeout and returns a result for each claim, even after a failure.
+ */
 public final class AreaRun {
   /** How long an interrupted area may take to clean up. */
   private static final Duration CLEAN_UP_LIMIT = Duration.ofSeconds(30);
@@ -15,8 +17,7 @@ public final class AreaRun {
 
   /**
    * Measures an area.
-   *
-   * @param progress gets lines for the person who waits
+   * @param progress receives progress messages
    * @throws InterruptedException when the caller is interrupted; the area is interrupted too
    */
   public static List<Result> of(Area area, Plan plan, Consumer<String> progress)
@@ -53,7 +54,9 @@ public final class AreaRun {
     }
   }
 
-  /** An exception as a reason. */
+  /**
+   * Formats an exception as a reason.
+   */
   public static String sentence(Throwable e) {
     String message = e.getMessage();
     String kind = e.getClass().getSimpleName();

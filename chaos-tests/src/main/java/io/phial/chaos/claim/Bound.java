@@ -3,8 +3,7 @@ package io.phial.chaos.claim;
 import java.util.Comparator;
 
 /**
- * A number that a measurement must respect.
- *
+ * The limit that a measurement must meet.
  * @param comparison in which direction
  * @param value the number, finite
  */

@@ -1,15 +1,16 @@
 package io.phial.chaos.claim;
 
 /**
- * One sentence that Phial says about itself and the number that makes it checkable.
- *
+ * A statement about Phial with a measurable bound.
  * @param area the part it belongs to
- * @param text the sentence; the bound and the unit complete it
+ * @param text the name, which must make sense alone and be unique in its area
  * @param bound what the measured number must respect
  * @param unit of the bound and of the measured number, for example {@code ms}
  */
 public record Claim(String area, String text, Bound bound, String unit) {
-  /** Checks that area and sentence are there. */
+  /**
+   * Rejects a blank area or name.
+   */
   public Claim {
     if (area.isBlank()) {
       throw new IllegalArgumentException("area must not be blank");

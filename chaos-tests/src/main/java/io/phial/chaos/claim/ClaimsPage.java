@@ -7,8 +7,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The generated page {@code docs/claims.md}: one section per area, each as it was when the area was
- * last measured, since all together take hours.
+ * Generates {@code docs/claims.md}. Each area has a section that is updated separately, because measuring all areas takes hours.
  */
 public final class ClaimsPage {
   private static final String HEAD = "## ";
@@ -24,11 +23,10 @@ public final class ClaimsPage {
   public record Section(String area, String text) {}
 
   /**
-   * Writes down what was measured of one area.
-   *
+   * Formats the results of one area.
    * @param area its name
    * @param results all of its claims
-   * @param command the command line that measures the same again, without any path of this machine
+   * @param command the command that repeats the measurement, without machine-specific paths
    * @param machine facts about the machine, without its name
    */
   public static Section section(
@@ -46,9 +44,7 @@ public final class ClaimsPage {
   }
 
   /**
-   * A section of which some claims were measured anew: their rows take the places of older ones,
-   * and those of claims that there are no more go.
-   *
+   * Replaces the rows of remeasured claims in a section and removes the rows of obsolete claims.
    * @param existing the page so far
    * @param all claims of the area, in their order
    * @throws IllegalArgumentException when the page has no such section
@@ -83,8 +79,7 @@ public final class ClaimsPage {
   }
 
   /**
-   * The page with new sections in the places of older ones, or behind them.
-   *
+   * Returns the page with the given sections replaced or appended.
    * @param existing the page so far; empty when there is none
    */
   public static String with(String existing, List<Section> measured) {

@@ -6,7 +6,9 @@ public enum Comparison {
   AT_MOST("<="),
   /** The larger the better. */
   AT_LEAST(">="),
-  /** This number and no other. */
+  /**
+   * The value must equal the bound.
+   */
   EXACTLY("=");
 
   private final String sign;

@@ -11,8 +11,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The book of one area's run: takes samples as they come and owes a result for every claim that was
- * announced, whatever happens to the measurement. Thread-safe.
+ * Collects the samples of one area. Produces a result for every selected claim, even if its measurement fails. Thread-safe.
  */
 public final class Ledger {
   private static final class Entry {
@@ -27,11 +26,10 @@ public final class Ledger {
   private boolean closed;
 
   /**
-   * Opens the book.
-   *
-   * @param claims those announced, in the order in which they are shown
-   * @param wanted which of them get a result; what is entered for others is only told
-   * @param progress gets one line for each thing entered
+   * Creates an empty ledger.
+   * @param claims all claims, in display order
+   * @param wanted selects the claims that get a result; others appear only in progress messages
+   * @param progress receives one line per entry
    */
   public Ledger(Collection<Claim> claims, Predicate<Claim> wanted, Consumer<String> progress) {
     this.wanted = wanted;
@@ -39,12 +37,16 @@ public final class Ledger {
     claims.forEach(claim -> entries.put(claim, new Entry()));
   }
 
-  /** Whether a measurement that yields these claims, and that no other needs, is to be made. */
+  /**
+   * Returns whether any of these claims is selected.
+   */
   public boolean wants(Collection<Claim> claims) {
     return claims.stream().anyMatch(wanted);
   }
 
-  /** A run measured this number. */
+  /**
+   * Records a sample.
+   */
   public synchronized void measured(Claim claim, double sample, Duration took) {
     Entry entry = entry(claim);
     if (!closed) {
@@ -64,12 +66,16 @@ public final class Ledger {
     }
   }
 
-  /** A line for the person who waits. */
+  /**
+   * Prints a progress message.
+   */
   public void note(String line) {
     progress.accept(line);
   }
 
-  /** Closes the book; claims without an entry are unmeasured for the reason given. */
+  /**
+   * Closes the ledger. Claims without an entry count as unmeasured for the given reason.
+   */
   public synchronized List<Result> close(String reasonOfTheRest) {
     closed = true;
     List<Result> results = new ArrayList<>();

@@ -4,11 +4,10 @@ import java.util.Locale;
 
 /**
  * How thoroughly to measure.
- *
- * @param quick keep every area under a minute, at the price of leaving out claims
+ * @param quick skip slow claims to keep each area under a minute
  * @param runs how often the measurements are repeated, 1 to {@value #RUNS_MAX}
  * @param seed of all randomness
- * @param only text that the sentence of a claim must contain, in whatever case; empty for all
+ * @param only text that a claim's name must contain, ignoring case; empty selects all
  */
 public record Plan(boolean quick, int runs, long seed, String only) {
   /** More would take a day. */
@@ -21,7 +20,9 @@ public record Plan(boolean quick, int runs, long seed, String only) {
     }
   }
 
-  /** A plan that wants every claim. */
+  /**
+   * Creates a plan that selects every claim.
+   */
   public Plan(boolean quick, int runs, long seed) {
     this(quick, runs, seed, "");
   }

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Results as people and programs read them. */
+/**
+ * Formats results as text or JSON.
+ */
 public final class Report {
   private static final List<String> HEADER =
       List.of("area", "claim", "bound", "median", "worst", "unit", "ok", "seconds");
@@ -36,7 +38,9 @@ public final class Report {
     return line.toString();
   }
 
-  /** All of it as a table with aligned columns, and below it what could not be measured. */
+  /**
+   * Formats an aligned table, followed by the claims that could not be measured.
+   */
   public static String table(List<Result> results) {
     List<List<String>> rows = new ArrayList<>();
     rows.add(HEADER);
@@ -68,7 +72,9 @@ public final class Report {
     return table.toString();
   }
 
-  /** How it went, one line. */
+  /**
+   * Returns a one-line summary.
+   */
   public static String summary(List<Result> results) {
     long held = results.stream().filter(r -> Boolean.TRUE.equals(r.ok())).count();
     long failed = results.stream().filter(r -> Boolean.FALSE.equals(r.ok())).count();

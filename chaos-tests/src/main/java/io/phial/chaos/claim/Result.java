@@ -5,8 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of measuring a claim. A check that could not run is neither a pass nor a failure.
- *
+ * The result of measuring a claim. A check that could not run neither passes nor fails.
  * @param claim what was claimed
  * @param samples the numbers measured, one for each run that got that far
  * @param reason why a run yielded no number; null when every run did
@@ -22,8 +21,7 @@ public record Result(Claim claim, List<Double> samples, @Nullable String reason,
   }
 
   /**
-   * Whether the claim holds: judged by the worst sample. One bad sample is enough to fail, even
-   * when other runs could not be measured; null when nothing failed but a run yielded no number.
+   * Returns whether the claim holds. One bad sample fails it, even if other runs were not measured. Returns null if no sample failed but a run was not measured.
    */
   public @Nullable Boolean ok() {
     if (samples.stream().anyMatch(sample -> !claim.bound().holds(sample))) {

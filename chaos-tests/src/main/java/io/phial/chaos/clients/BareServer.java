@@ -16,8 +16,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.net.InetSocketAddress;
 
 /**
- * What idle connections cost without Phial: a Netty server with one shared handler that answers
- * {@code ACK} to whatever comes. Prints its port.
+ * Baseline for idle connection cost: a Netty server that replies {@code ACK} to any input. Prints its port.
  */
 public final class BareServer {
   private BareServer() {}
@@ -38,7 +37,9 @@ public final class BareServer {
     channel.closeFuture().sync();
   }
 
-  /** One for all connections. */
+  /**
+   * The handler shared by all connections.
+   */
   @Sharable
   private static final class Answers extends ChannelInboundHandlerAdapter {
     @Override

@@ -9,8 +9,7 @@ import io.vertx.core.net.NetServer;
 import io.vertx.mqtt.MqttServer;
 
 /**
- * What idle connections cost at the servers that Vert.x has for a protocol, without any state of
- * ours. Prints its port.
+ * Baseline for idle connection cost: a stock Vert.x server without Phial's state. Prints its port.
  */
 public final class BareVertxServer {
   private static final String HOST = "127.0.0.1";

@@ -22,8 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a beat costs a node in processor time, all told: received, its MAC checked, recorded with
- * its client. Beside it, under the same load, programs that do nothing but receive.
+ * Measures a node's CPU time to receive, authenticate and record a beat. Compares it with programs that only receive the same load.
  */
 final class BeatCost {
   private static final String BEATS = "UDP beats that a node processes per CPU second, relative to ";
@@ -94,10 +93,9 @@ final class BeatCost {
   }
 
   /**
-   * Who is flooded.
-   *
-   * @param taken datagrams until now
-   * @param alive clients that are ALIVE: beats that count for nothing would cost less
+   * The process under load.
+   * @param taken datagrams processed so far
+   * @param alive ALIVE clients, checked because ignored beats would be cheaper
    */
   private record Receiver(int port, long pid, Callable<Double> taken, Callable<Long> alive) {}
 

@@ -22,15 +22,16 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends authentic beats of many clients, each datagram by itself as those of a fleet arrive. The
- * sessions are real, each registered at the node.
+ * Registers many clients and sends authenticated beats, one per datagram like a real fleet.
  */
 public final class BeatFlood {
   private static final int BATCH = 64;
   private static final int SOCKETS = 16;
   private static final int TRIES_MAX = 50;
 
-  /** Announced by each client when it registers: nobody is missed until all are registered. */
+  /**
+   * Each client announces this silence so that it is not suspected while the others register.
+   */
   private static final int SILENCE_MILLIS = 600_000;
 
   private final InetSocketAddress node;
@@ -39,7 +40,9 @@ public final class BeatFlood {
   private final int perSecond;
   private final boolean quiet;
 
-  /** Each flood is a new life of the same clients, whose counters begin anew. */
+  /**
+   * Each flood uses a new incarnation, because the sequence numbers restart.
+   */
   private final long incarnation = System.currentTimeMillis();
 
   private BeatFlood(InetSocketAddress node, int clients, int perSecond, boolean quiet) {
@@ -89,7 +92,7 @@ public final class BeatFlood {
         announceSilence(socket, welcome);
       }
     }
-    // Records lie in the order of registration, which no fleet keeps.
+    // Shuffle: records are stored in registration order, but real fleets do not beat in that order.
     for (int i = sessions.length - 1; i > 0; i--) {
       int other = random.nextInt(i + 1);
       int session = sessions[i];

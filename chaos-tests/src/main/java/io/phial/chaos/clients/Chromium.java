@@ -14,7 +14,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A browser without a window, and what people do to its pages, by its debugging protocol. */
+/**
+ * Controls headless Chromium through its debugging protocol.
+ */
 final class Chromium {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final HttpClient HTTP =
@@ -40,7 +42,9 @@ final class Chromium {
         url);
   }
 
-  /** Freezes the first page, as browsers do to hidden tabs; returns when. */
+  /**
+   * Freezes the first page like a hidden tab and returns the timestamp.
+   */
   long freeze() throws Exception {
     String address = page("").path("webSocketDebuggerUrl").asText();
     WebSocket socket =
@@ -63,7 +67,9 @@ final class Chromium {
             .PUT(HttpRequest.BodyPublishers.noBody()));
   }
 
-  /** Closes the page whose address holds this text; returns when. */
+  /**
+   * Closes the page whose URL contains this text and returns the timestamp.
+   */
   long close(String part) throws IOException, InterruptedException {
     String id = page(part).path("id").asText();
     long atMillis = System.currentTimeMillis();

@@ -11,8 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Programs that others wrote beat to three real nodes, are killed, stopped, frozen and closed, and
- * the cluster tells of it. A program that is missing leaves its claims unmeasured.
+ * Runs third-party clients against three real nodes, then kills, stops, freezes or closes them. If a program is not installed, its claims stay unmeasured.
  */
 public final class ClientsArea implements Area {
   private static final Duration RUN_LIMIT = Duration.ofMinutes(5);

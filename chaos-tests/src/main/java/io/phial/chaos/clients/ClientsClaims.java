@@ -5,7 +5,9 @@ import io.phial.chaos.claim.Claim;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What Phial claims about clients that others wrote, unchanged. */
+/**
+ * Claims about unmodified third-party clients.
+ */
 final class ClientsClaims {
   static final String AREA = "clients";
 
@@ -43,7 +45,9 @@ final class ClientsClaims {
 
   private ClientsClaims() {}
 
-  /** All of them, in the order in which they are shown. */
+  /**
+   * All claims, in display order.
+   */
   static List<Claim> all() {
     List<Claim> all = new ArrayList<>(MqttClaims.all());
     all.addAll(FuzzedPorts.claims());

@@ -20,17 +20,18 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** One cluster's life with clients that others wrote; those of MQTT are in {@link MqttScript}. */
+/**
+ * Tests third-party clients against one cluster. See {@link MqttScript} for MQTT.
+ */
 final class ClientsScript {
   private final Stage stage;
   private final Duration fuzzed;
   private final long seed;
 
   /**
-   * Describes it.
-   *
-   * @param fuzzed how long wrong conversations are held
-   * @param seed of these
+   * Creates the scenario.
+   * @param fuzzed how long to fuzz the ports
+   * @param seed the fuzzing seed
    */
   ClientsScript(Stage stage, Duration fuzzed, long seed) {
     this.stage = stage;
@@ -50,12 +51,14 @@ final class ClientsScript {
     stage.step(List.of(ClientsClaims.WEBSOCKET_DEAD, ClientsClaims.GRPC), this::webSocket);
     stage.step(List.of(ClientsClaims.CURL_WRONG), this::curl);
     stage.step(List.of(ClientsClaims.PAGE_FROZEN, ClientsClaims.PAGE_CLOSED), this::chromium);
-    // Late: whoever comes to life in wrong conversations has verdicts of its own for a while.
+    // Run late: clients that fuzzing registers by chance keep producing verdicts for a while.
     stage.step(FuzzedPorts.claims(), new FuzzedPorts(stage, fuzzed, seed)::measure);
     stage.step(List.of(ClientsClaims.REDIRECTED, ClientsClaims.PROBED_DEAD), this::leave);
   }
 
-  /** The oldest client there is: it sends nine bytes and takes nothing but three. */
+  /**
+   * Tests the original client, which sends HEARTBEAT and accepts only ACK.
+   */
   private void socket() throws Exception {
     RealProgram client =
         stage.python(
@@ -72,7 +75,7 @@ final class ClientsScript {
     Stage.await("the program's port", () -> client.output().endsWith("\n"));
     String id = "tcp:127.0.0.1:" + client.output().strip().substring("port ".length());
     stage.awaitAll(id, "ALIVE", 0);
-    // Some beats more: a wrong answer would end it, and it would be DEAD by itself.
+    // Allow a few more beats. A wrong reply would crash the client before we kill it.
     Thread.sleep(2_000);
     if (!client.isAlive()) {
       throw new DemoException("the program ended: " + client.output());
@@ -111,7 +114,7 @@ final class ClientsScript {
       }
       long killed = client.signal("KILL");
       while (watch.next().getStatus() != ServingStatus.NOT_SERVING) {
-        // Only the last word counts.
+        // Skip intermediate statuses.
       }
       stage.put(ClientsClaims.GRPC, System.currentTimeMillis() - killed);
       stage.put(ClientsClaims.WEBSOCKET_DEAD, stage.awaitAll("python-ws", "DEAD", killed) - killed);
@@ -189,8 +192,7 @@ final class ClientsScript {
     told += mqtt.output().matches("(?s).*told 156 127\\.0\\.0\\.1:\\d+.*") ? 1 : 0;
     told += socket.output().matches("(?s).*told 1001 use 127\\.0\\.0\\.1:\\d+.*") ? 1 : 0;
     stage.put(ClientsClaims.REDIRECTED, told);
-    // A takeover of a living client is no event, so only the API shows the new node's first
-    // success.
+    // The takeover of a healthy client emits no event, so poll the API for the first probe.
     for (DemoNode node : stage.cluster().nodesUp()) {
       Stage.await(
           "a successful probe by another node",

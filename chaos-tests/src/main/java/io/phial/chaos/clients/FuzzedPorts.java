@@ -32,8 +32,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Conversations that go wrong somewhere, on every port for clients of every node, for a while; and
- * clients over each protocol that beat meanwhile and must not notice.
+ * Fuzzes every client port of every node and checks that healthy clients are unaffected.
  */
 final class FuzzedPorts {
   private static final String AFTER =
@@ -76,7 +75,7 @@ final class FuzzedPorts {
   }
 
   void measure() throws Exception {
-    // Nothing else is lost on the way meanwhile, so any verdict is the conversations' doing.
+    // Disable packet loss, so that only fuzzing can cause a verdict.
     cluster.nodes().forEach(node -> cluster.link(node, Link.PERFECT));
     List<String> good = good();
     for (String id : good) {
@@ -161,7 +160,9 @@ final class FuzzedPorts {
     return ids;
   }
 
-  /** How many conversations were held. */
+  /**
+   * Returns the number of fuzzed conversations.
+   */
   private int fuzz() throws Exception {
     int held = 0;
     ExecutorService threads = Executors.newCachedThreadPool();
@@ -183,7 +184,9 @@ final class FuzzedPorts {
     return held;
   }
 
-  /** Something that is done to one node after the other. */
+  /**
+   * An action applied to each node in turn.
+   */
   @FunctionalInterface
   private interface Turn {
     void at(int node) throws IOException, InterruptedException;

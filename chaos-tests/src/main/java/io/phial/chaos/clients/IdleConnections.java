@@ -28,22 +28,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What an idle connection costs a node, beside bare servers of Netty and Vert.x and Mosquitto in
- * the same run: living objects after a full collection, and all memory that the process grows by.
- * The heaps of Java are in the machine's memory from the start on, so that what the process grows
- * by lies outside of them.
+ * Compares the memory per idle connection of a node, bare Netty, bare Vert.x and Mosquitto. The cost is live heap after a full GC plus growth in resident memory. Heaps are pre-touched, so that growth is all off-heap.
  */
 final class IdleConnections {
   private static final int CONNECTIONS = 18_000;
 
-  /** They bring what comes once only: compiled code, pools of buffers. */
+  /**
+   * Warm-up connections absorb one-time costs such as compiled code and buffer pools.
+   */
   private static final int FIRST = 1_000;
 
   private static final Duration COME_LIMIT = Duration.ofMinutes(2);
   private static final Pattern PORT = Pattern.compile("port (\\d+)");
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** Without the second compiler, which takes some 15 MB for a while, and may do so in between. */
+  /**
+   * Disables the C2 compiler, which can take about 15 MB in the middle of a measurement.
+   */
   private static final List<String> JVM =
       List.of(
           "-Xms512m",
@@ -54,7 +55,9 @@ final class IdleConnections {
 
   private static final String MOSQUITTO_PROGRAM = "/usr/sbin/mosquitto";
 
-  /** A node alone that keeps no events: those of so many clients would count as theirs. */
+  /**
+   * A single node with a minimal event log, so that events do not count as connection memory.
+   */
   private static final List<String> SETTINGS =
       List.of("cluster.view=embedded", "events.print=false", "events.capacity=16");
 
@@ -67,7 +70,9 @@ final class IdleConnections {
 
   private final long seed;
 
-  /** Bytes for one connection; {@code all} has the heap in it. */
+  /**
+   * Bytes per connection; {@code all} includes the heap.
+   */
   private record Cost(double heap, double all) {}
 
   IdleConnections(long seed) {
@@ -175,9 +180,8 @@ final class IdleConnections {
   }
 
   /**
-   * Opens the connections and looks at the memory before and after.
-   *
-   * @param what the protocol first, then at whom
+   * Opens the connections and compares memory before and after.
+   * @param what the protocol, followed by the server's name
    */
   private static Cost perConnection(
       Sheet sheet, DemoCluster cluster, String what, int port, Callable<Memory> memory)

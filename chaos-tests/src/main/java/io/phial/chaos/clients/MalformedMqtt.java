@@ -11,7 +11,9 @@ import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Packets that are no MQTT, one connection each, at a node where a paho client lives. */
+/**
+ * Sends malformed MQTT packets, one per connection, to a node that also serves a paho client.
+ */
 final class MalformedMqtt {
   private static final int CLOSED_MILLIS_MAX = 5_000;
   private static final Pattern COUNTERS =
@@ -46,7 +48,7 @@ final class MalformedMqtt {
     for (MqttInput.Case packet : cases) {
       double before = Scrape.of(node.ports().url()).sum(COUNTERS);
       boolean ended = isEnded(stage.ports(0).mqtt(), packet);
-      // Who is cut off in the middle of a packet has broken no rule, so nothing counts that.
+      // Disconnecting mid-packet is not a protocol violation, so no metric counts it.
       boolean counted = packet.cut() || Scrape.of(node.ports().url()).sum(COUNTERS) - before > 0;
       borne += ended ? 0 : 1;
       uncounted += counted ? 0 : 1;
@@ -63,7 +65,9 @@ final class MalformedMqtt {
     stage.put(MqttClaims.MALFORMED_OTHERS, others.size() + (lost ? 1 : 0));
   }
 
-  /** Whether the node ends the connection, with or without a word. */
+  /**
+   * Returns whether the node closes the connection, with or without a reply.
+   */
   private static boolean isEnded(int port, MqttInput.Case packet) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(CLOSED_MILLIS_MAX);
@@ -77,7 +81,7 @@ final class MalformedMqtt {
       } catch (SocketTimeoutException e) {
         return false;
       } catch (IOException e) {
-        // A reset: it ended it with words of ours unread.
+        // Connection reset: the node closed it with input still unread.
         return true;
       }
     }

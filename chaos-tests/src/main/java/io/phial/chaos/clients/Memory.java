@@ -9,10 +9,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Bytes of a Java process at one moment.
- *
- * @param heap of living objects, after a full collection
- * @param resident in the machine's memory
+ * A snapshot of a JVM's memory, in bytes.
+ * @param heap live objects after a full GC
+ * @param resident the resident set size
  */
 record Memory(long heap, long resident) {
   private static final Pattern TOTAL = Pattern.compile("(?m)^Total +\\d+ +(\\d+)");
@@ -29,7 +28,9 @@ record Memory(long heap, long resident) {
     return new Memory(number(TOTAL, histogram), resident(pid));
   }
 
-  /** Bytes of any process in the machine's memory. */
+  /**
+   * Returns the resident set size of any process, in bytes.
+   */
   static long resident(long pid) throws IOException {
     return number(RESIDENT, Files.readString(Path.of("/proc/" + pid + "/status"))) * 1024;
   }

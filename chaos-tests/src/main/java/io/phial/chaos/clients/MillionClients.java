@@ -25,7 +25,9 @@ final class MillionClients {
 
   static final Claim DEAD = claim("healthy clients declared DEAD in 10 minutes" + LOAD, 0, "clients");
 
-  /** Phi 4 means one in 10,000; beats that the load itself sends late add to that. */
+  /**
+   * Phi 4 means one false suspicion in 10,000. Delays in the load generator add more.
+   */
   static final Claim SUSPECT =
       new Claim(
           ClientsClaims.AREA,
@@ -44,13 +46,15 @@ final class MillionClients {
   private static final Duration WATCHED = Duration.ofMinutes(10);
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** A node alone; each client's every change would be a line to read here. */
+  /**
+   * A single node that prints no events, because the harness would have to read them all.
+   */
   private static final List<String> SETTINGS =
       List.of(
           "cluster.view=embedded",
           "events.print=false",
           "log.level=warn",
-          // Slots do not fall evenly on event loops, and each has its share of the most.
+          // Leave headroom: event loops split the limit evenly, but not the slots.
           "clients.max=1100000",
           "clients.registrations-per-second-max=20000");
 
@@ -130,7 +134,7 @@ final class MillionClients {
     try {
       status.set(JSON.readTree(line));
     } catch (JsonProcessingException e) {
-      // A half line at its end.
+      // The process exited in the middle of a line.
     }
   }
 }

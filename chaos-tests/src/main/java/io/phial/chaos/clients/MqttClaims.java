@@ -4,7 +4,9 @@ import io.phial.chaos.claim.Bound;
 import io.phial.chaos.claim.Claim;
 import java.util.List;
 
-/** What Phial claims about MQTT clients that others wrote, and about what is no MQTT. */
+/**
+ * Claims about third-party MQTT clients and malformed packets.
+ */
 final class MqttClaims {
   static final Claim MOSQUITTO_DEAD =
       claim("killed mosquitto_sub declared DEAD on all nodes", Bound.atMost(6_000), "ms");
@@ -50,7 +52,9 @@ final class MqttClaims {
 
   private MqttClaims() {}
 
-  /** All of them, in the order in which they are shown. */
+  /**
+   * All claims, in display order.
+   */
   static List<Claim> all() {
     return List.of(
         MOSQUITTO_DEAD,

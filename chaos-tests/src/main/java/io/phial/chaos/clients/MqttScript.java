@@ -7,7 +7,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The part of {@link ClientsScript} that mosquitto and paho play. */
+/**
+ * The mosquitto and paho steps of {@link ClientsScript}.
+ */
 final class MqttScript {
   private static final Duration SOON = Duration.ofSeconds(3);
   private static final int PUBLISHED_MIN = 5;
@@ -19,7 +21,7 @@ final class MqttScript {
   }
 
   void play() throws InterruptedException {
-    // First, while nothing else changes: whatever happens to others is the packets' doing.
+    // Run first, while only the malformed packets can affect other clients.
     stage.step(
         List.of(
             MqttClaims.MALFORMED_BORNE,
@@ -118,8 +120,7 @@ final class MqttScript {
   }
 
   /**
-   * Its keep alive is a minute, so that within this step nothing but its publications can count as
-   * beats; the first one counted is its CONNECT.
+   * The keep-alive is one minute, so only CONNECT and publications count as beats in this step.
    */
   private void published() throws Exception {
     stage.run(
@@ -160,7 +161,9 @@ final class MqttScript {
     stage.put(MqttClaims.UNRETAINED, unretained);
   }
 
-  /** Whether who subscribes after the last change is told it, with the flag that says so. */
+  /**
+   * Returns whether a late subscriber receives the latest status with the retain flag.
+   */
   private boolean isRetained(int node) throws Exception {
     String topic = "phial/clients/publisher/status";
     RealProgram late =

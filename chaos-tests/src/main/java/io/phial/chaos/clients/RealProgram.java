@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A program that others wrote, in a process group of its own with all that it starts. */
+/**
+ * A third-party program that runs with its children in a separate process group.
+ */
 final class RealProgram implements AutoCloseable {
   /** Debian's own Python, which has Debian's modules. */
   static final String PYTHON = "/usr/bin/python3";
@@ -86,7 +88,9 @@ final class RealProgram implements AutoCloseable {
     }
   }
 
-  /** Sends a signal to the whole group; returns when, in the host's milliseconds. */
+  /**
+   * Signals the process group and returns the wall-clock time in milliseconds.
+   */
   long signal(String name) throws InterruptedException {
     try {
       long atMillis = System.currentTimeMillis();

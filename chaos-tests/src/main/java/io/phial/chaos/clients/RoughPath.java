@@ -19,8 +19,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Clients of the SDK behind a path that loses three datagrams in ten each way and now and then
- * changes their source ports, while they go to the background and back.
+ * Tests SDK clients with 30 % loss each way and changing source ports while they switch to and from background mode.
  */
 final class RoughPath {
   private static final String PATH =
@@ -98,7 +97,7 @@ final class RoughPath {
         clients.get(i).background(turn % 8 < 4);
       }
     }
-    // Without further changes the losses alone decide.
+    // From here on, only packet loss affects the interval.
     clients.forEach(client -> client.background(false));
     Thread.sleep(CALM.toMillis());
     int told = 0;
@@ -123,7 +122,7 @@ final class RoughPath {
     sheet.put(DEAD, count(events, "DEAD"));
   }
 
-  // Some register again at any moment, because several answers in a row got lost.
+  // Use the total: at any moment some clients are re-registering after several lost acks.
   private boolean allRegistered() {
     return clients.stream().allMatch(client -> client.status().registrations() > 0);
   }

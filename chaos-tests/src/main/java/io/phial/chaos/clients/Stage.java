@@ -25,7 +25,9 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A cluster that speaks every protocol, and the programs that others wrote beside it. */
+/**
+ * A cluster with all protocols enabled, and the third-party programs that use it.
+ */
 final class Stage implements AutoCloseable {
   static final Duration LIMIT = Duration.ofSeconds(20);
   private static final Pattern PORTS =
@@ -52,7 +54,9 @@ final class Stage implements AutoCloseable {
     this.cluster = cluster;
   }
 
-  /** Starts three nodes that also probe something which accepts connections and says nothing. */
+  /**
+   * Starts three nodes and a TCP target for them to probe.
+   */
   static Stage start(Ledger ledger, long seed) throws IOException, InterruptedException {
     int target = ClientsScript.freePort();
     ClusterSpec spec =
@@ -87,7 +91,9 @@ final class Stage implements AutoCloseable {
     return cluster;
   }
 
-  /** Verdicts of this kind about a client, each once for each node that told it. */
+  /**
+   * Returns the matching verdicts for a client, one per reporting node.
+   */
   List<VerdictEvent> events(String id, String to, long since) {
     return cluster
         .verdicts()
@@ -118,7 +124,9 @@ final class Stage implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** What a node says about a client, as JSON. */
+  /**
+   * Returns a client's status on a node, as JSON.
+   */
   static String row(DemoNode node, String id) throws IOException, InterruptedException {
     URI uri = URI.create(node.ports().url() + "/v1/clients/" + id);
     return HTTP.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
@@ -168,7 +176,9 @@ final class Stage implements AutoCloseable {
     numbers.put(claim, (double) number);
   }
 
-  /** Makes a step unless none of its claims is wanted; its failure does not end the others. */
+  /**
+   * Runs a step if any of its claims is selected. A failure does not stop later steps.
+   */
   void step(List<Claim> claims, Body body) throws InterruptedException {
     if (!ledger.wants(claims)) {
       return;

@@ -23,15 +23,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Three node processes and two fleets in processes of their own. One node is killed, and at the
- * same moment every client of both fleets loses its connection or session and registers anew.
+ * Tests a reconnect storm with three nodes and two fleets. Kills one node and simultaneously forces every client of both fleets to register again.
  */
 final class Storm {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration COME_LIMIT = Duration.ofMinutes(3);
   private static final Duration BACK_LIMIT = Duration.ofMinutes(2);
 
-  /** Whoever is lost is DEAD after some 40 s of silence, for all beat every 10 s. */
+  /**
+   * With a 10 s interval, a lost client is DEAD after about 40 s.
+   */
   private static final Duration AFTERWARDS = Duration.ofSeconds(90);
 
   private static final int OTHERS = 200;
@@ -46,7 +47,9 @@ final class Storm {
   private static final Pattern LOGGED_DEAD =
       Pattern.compile(".*\"message\":\"client verdict\".*\"to\":\"DEAD\".*");
 
-  /** Some 200,000 verdicts; whoever reads them all takes processor time from the nodes. */
+  /**
+   * Reading about 200,000 printed verdicts would take CPU time from the nodes.
+   */
   private static final String QUIET = "events.print=false";
 
   private final ClusterSpec spec;
@@ -56,7 +59,9 @@ final class Storm {
         ClusterSpec.defaults().withSeed(seed).withJvmArgs("-Xmx512m").withSettings(List.of(QUIET));
   }
 
-  /** A fleet and what it last said. */
+  /**
+   * A fleet and its latest status.
+   */
   private static final class Load {
     private final int clients;
     private final ChildProcess process;
@@ -98,7 +103,7 @@ final class Storm {
           status = read;
         }
       } catch (JsonProcessingException e) {
-        // A half line at its end.
+        // The process exited in the middle of a line.
       }
     }
 
@@ -110,7 +115,9 @@ final class Storm {
       return status.path("registrations").asLong();
     }
 
-    /** How it stands now: what was said last is up to a second old. */
+    /**
+     * Waits for a fresh status, because the latest one is up to a second old.
+     */
     JsonNode next() throws InterruptedException {
       JsonNode last = status;
       await("status of the load generator", COME_LIMIT, () -> !status.equals(last));
@@ -163,7 +170,7 @@ final class Storm {
     sheet.note("others: " + othersAfter);
     sheet.put(StormClaims.OTHERS, othersAfter.path("roundTripMs").path("p99").asDouble());
     Thread.sleep(AFTERWARDS.toMillis());
-    // Only now is no ack on its way that was asked for meanwhile.
+    // By now, no ack for a beat sent during the storm is still in flight.
     long lost = Math.max(0, unanswered(others.next()) - unanswered(othersBefore));
     double beats = othersAfter.path("beats").asDouble() - othersBefore.path("beats").asDouble();
     sheet.put(StormClaims.ANSWERED, 100 * (1 - lost / beats));
@@ -182,7 +189,9 @@ final class Storm {
     return status.path("beats").asLong() - status.path("acknowledged").asLong();
   }
 
-  /** Some of them, as far as the nodes logged them one by one. */
+  /**
+   * Prints a sample of the DEAD verdicts in the node logs.
+   */
   private static void noteDead(Sheet sheet, DemoCluster cluster) throws IOException {
     for (DemoNode node : cluster.nodes().subList(0, LOST)) {
       try (Stream<String> lines = Files.lines(cluster.logs().resolve(node.id() + ".log"))) {
@@ -209,7 +218,9 @@ final class Storm {
     return sum;
   }
 
-  /** Datagrams that found no room in the nodes' sockets. */
+  /**
+   * Counts datagrams dropped because a node's socket buffer was full.
+   */
   private static long unread(DemoCluster cluster) throws IOException {
     List<String> ports =
         cluster.nodes().subList(0, LOST).stream()

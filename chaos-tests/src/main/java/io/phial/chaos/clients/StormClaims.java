@@ -4,7 +4,9 @@ import io.phial.chaos.claim.Bound;
 import io.phial.chaos.claim.Claim;
 import java.util.List;
 
-/** What Phial claims about a whole fleet that comes back at once. */
+/**
+ * Claims about a reconnect storm.
+ */
 final class StormClaims {
   static final int UDP_CLIENTS = 50_000;
   static final int TCP_CLIENTS = 15_000;
@@ -31,7 +33,9 @@ final class StormClaims {
 
   private StormClaims() {}
 
-  /** All of them, in the order in which they are shown. */
+  /**
+   * All claims, in display order.
+   */
   static List<Claim> all() {
     return List.of(DEAD, LOST, BACK, OVERFLOWED, OTHERS, ANSWERED);
   }

@@ -15,7 +15,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.LongStream;
 
-/** The SDK and the judge against each other in virtual time, under hardship, with many seeds. */
+/**
+ * Tests the SDK and a shard over a bad network, in virtual time with many seeds.
+ */
 final class VirtualClients {
   private static final String HARDSHIP =
       " with 30 % loss each way, reordering, duplicates, changing source ports," + " pauses and background mode";
@@ -23,7 +25,9 @@ final class VirtualClients {
   static final Claim DEAD =
       claim("simulated: healthy registered clients (except the game profile) declared DEAD" + HARDSHIP, Bound.exactly(0), "clients");
 
-  /** It waits for three beats only, so a loss rate that is estimated too low shows here first. */
+  /**
+   * The game profile waits for only three beats, so an underestimated loss rate shows here first.
+   */
   static final Claim GAME_DEAD =
       claim(
           "simulated: healthy clients with the fast game profile declared DEAD per" + " million beats, at 30 % loss each way",
@@ -54,7 +58,9 @@ final class VirtualClients {
     this.seeds = quick ? SEEDS_QUICK : SEEDS;
   }
 
-  /** A quick run has too few beats for what is counted by the million. */
+  /**
+   * A quick run has too few beats to measure a rate per million.
+   */
   static List<Claim> claims(boolean quick) {
     return quick
         ? List.of(DEAD, SUSPECT, DETECTED, UNREPEATED)

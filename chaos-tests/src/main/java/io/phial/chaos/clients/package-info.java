@@ -1,3 +1,5 @@
-/** What is claimed about clients that others wrote, measured with their real programs. */
+/**
+ * Measures claims about clients, using real third-party programs.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.chaos.clients;

@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.StringJoiner;
 import java.util.function.BooleanSupplier;
 
-/** Questions to nodes over HTTP; no answer is an empty one. */
+/**
+ * Queries nodes over HTTP. Failed requests return an empty result.
+ */
 final class Ask {
   private static final Duration LIMIT = Duration.ofMillis(1500);
   private static final HttpClient HTTP = HttpClient.newBuilder().connectTimeout(LIMIT).build();
@@ -59,7 +61,9 @@ final class Ask {
     }
   }
 
-  /** The status of an answer; 0 without one in time. */
+  /**
+   * Returns the response status, or 0 if no response arrives in time.
+   */
   static int status(String url, Duration limit) {
     try {
       return get(url, limit).statusCode();
@@ -68,7 +72,9 @@ final class Ask {
     }
   }
 
-  /** The lines of an answer; none without one. */
+  /**
+   * Returns the response lines, or an empty list on failure.
+   */
   static List<String> lines(String url) {
     try {
       HttpResponse<String> answer = get(url, LIMIT);
@@ -112,7 +118,9 @@ final class Ask {
     return client(api, id).path("verdict").asText("");
   }
 
-  /** All that a node says of a client; empty without an answer. */
+  /**
+   * Returns a client's status, or an empty object on failure.
+   */
   static JsonNode client(String api, String id) {
     return json(api + "/v1/clients/" + URLEncoder.encode(id, StandardCharsets.UTF_8));
   }

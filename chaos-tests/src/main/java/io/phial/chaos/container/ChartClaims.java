@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What Phial claims about the chart of its nodes, asked of a real Helm; no cluster is needed. */
+/**
+ * Checks the node chart with a real Helm. Needs no cluster.
+ */
 final class ChartClaims {
   static final Claim SETS =
       claim("chart value sets that Helm lints and renders, including the defaults", Bound.atLeast(9));
@@ -58,7 +60,9 @@ final class ChartClaims {
     }
   }
 
-  /** No values at all, and each file of values that the chart brings. */
+  /**
+   * Returns the defaults and each values file that ships with the chart.
+   */
   static List<Path[]> sets(Charts charts) throws IOException {
     List<Path[]> sets = new ArrayList<>();
     sets.add(new Path[0]);
@@ -66,7 +70,9 @@ final class ChartClaims {
     return sets;
   }
 
-  /** Mistypes every key of the defaults, one after the other; those that Helm does not name. */
+  /**
+   * Misspells each default key in turn and returns those that Helm does not reject by name.
+   */
   static List<String> typos(Charts charts) throws IOException {
     Map<String, String> tries = new TreeMap<>();
     mistype(
@@ -86,7 +92,9 @@ final class ChartClaims {
     return taken;
   }
 
-  /** Collects, by the path of each wrong key, values that hold nothing but it. */
+  /**
+   * Maps the path of each misspelled key to a values document with only that key.
+   */
   private static void mistype(
       Map<String, Object> values, String path, String open, Map<String, String> into) {
     values.forEach(

@@ -13,9 +13,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Whether the objects that the nodes' chart renders hang together: an API server takes each of them
- * by itself, also when a selector finds nobody, a port is nobody's or a volume is not there. Each
- * problem is a sentence.
+ * Cross-checks the rendered objects of the node chart. An API server validates objects separately, so it can miss unmatched selectors, ports and volumes.
  */
 final class ChartReview {
   private static final int PORT_NAME_MAX = 15;
@@ -41,7 +39,9 @@ final class ChartReview {
     this.node = Manifests.list(pod.get("containers")).get(0);
   }
 
-  /** What does not fit; empty when all does. */
+  /**
+   * Returns one message per problem.
+   */
   static List<String> of(Manifests manifests) throws IOException {
     ChartReview review = new ChartReview(manifests);
     review.readStrictly();
@@ -146,7 +146,9 @@ final class ChartReview {
     expect(governed, "no headless service " + set.get("serviceName") + " that publishes not-ready addresses");
   }
 
-  /** Every port is open to somebody; the nodes' own to nodes only, and the API to them, too. */
+  /**
+   * Checks that every port has a rule, internal ports admit only nodes, and nodes reach the API.
+   */
   private void fence() {
     for (Map<String, Object> policy : manifests.every("NetworkPolicy")) {
       Map<String, Object> own = map(map(spec(policy), "podSelector"), "matchLabels");
@@ -165,7 +167,7 @@ final class ChartReview {
           open.add(name);
           expect(port.get("protocol").equals(ports.get(name)), "policy opens unknown port " + port);
           expect(nodesOnly || !INNER_PORTS.contains(name), name + " is not restricted to nodes");
-          // They pass on beats over HTTP to the one that judges the client.
+          // Nodes forward HTTP beats to the client's owner.
           expect(nodesToo || !name.equals("http"), "nodes do not reach each other's API");
         }
       }
@@ -190,7 +192,7 @@ final class ChartReview {
     expect(mounted.equals(there), "the container mounts " + mounted + " of " + there);
   }
 
-  // What the restricted Pod Security Standard asks for, and no token.
+  // Checks the restricted Pod Security Standard, and that no token is mounted.
   private void security() {
     Map<String, Object> own = map(node, "securityContext");
     Map<String, Object> all = map(pod, "securityContext");
@@ -205,14 +207,15 @@ final class ChartReview {
     }
   }
 
-  /** The file that a node reads is one that it takes, and its ports are the container's. */
+  /**
+   * Checks that a node accepts the rendered settings and that their ports match the container's.
+   */
   private void config() throws IOException {
     String text = String.valueOf(map(manifests.only("ConfigMap"), "data").get("phial.yaml"));
     Path file = Files.createTempFile("phial", ".yaml");
     try {
       Files.writeString(file, text);
-      // The pods get their keys as a file of a secret; here they come as the environment gives
-      // them.
+      // Pods read their keys from a Secret. This check passes them in the environment.
       ConfigLoader.load(
           file,
           Map.of(

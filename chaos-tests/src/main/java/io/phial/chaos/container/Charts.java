@@ -21,8 +21,7 @@ import java.util.stream.Stream;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * The project's charts, as they lie beside this class, in a directory for a real Helm to read. Its
- * library is there for Linux on x86-64 only.
+ * Extracts the bundled charts for Helm. The Helm library supports only Linux on x86-64.
  */
 final class Charts implements AutoCloseable {
   private static final String KUBERNETES = "1.33.0";
@@ -30,7 +29,9 @@ final class Charts implements AutoCloseable {
   private final Path dir;
   private int copies;
 
-  /** Lays the charts out in a directory that {@link #close} removes. */
+  /**
+   * Copies the charts to a directory that {@link #close} removes.
+   */
   Charts() throws IOException {
     dir = Files.createTempDirectory("phial-charts");
     URL listed = Charts.class.getResource("helm/README.md");
@@ -56,7 +57,9 @@ final class Charts implements AutoCloseable {
     }
   }
 
-  /** Why there is no Helm here; empty when there is one. */
+  /**
+   * Returns why Helm is unavailable, or empty if it is available.
+   */
   static Optional<String> missing() {
     boolean fits =
         System.getProperty("os.arch").equals("amd64")
@@ -78,7 +81,9 @@ final class Charts implements AutoCloseable {
     return dir.resolve("examples/web");
   }
 
-  /** The values that the chart of the nodes is tried with, besides its defaults. */
+  /**
+   * Returns the test values files of the node chart.
+   */
   List<Path> valueSets() throws IOException {
     try (Stream<Path> files = Files.list(nodes().resolve("ci"))) {
       return files.sorted().toList();
@@ -90,7 +95,9 @@ final class Charts implements AutoCloseable {
     return Files.writeString(dir.resolve("values-" + copies++ + ".yaml"), text);
   }
 
-  /** Renders what the container runs start, with values that lie beside this class. */
+  /**
+   * Renders the pods for container tests, with values from a class path resource.
+   */
   Manifests pods(Path chart, String release, String namespace, String resource, Path... more)
       throws IOException {
     try (InputStream in = Charts.class.getResourceAsStream(resource)) {
@@ -106,8 +113,7 @@ final class Charts implements AutoCloseable {
 
   /**
    * Renders a chart.
-   *
-   * @throws RuntimeException with Helm's own words when it refuses the values
+   * @throws RuntimeException with Helm's message if it rejects the values
    */
   String render(Path chart, String release, String namespace, Path... values) {
     var template = new Helm(chart).template().withName(release).withNamespace(namespace);
@@ -117,7 +123,9 @@ final class Charts implements AutoCloseable {
     return template.withKubeVersion(KUBERNETES).call();
   }
 
-  /** Whether Helm finds nothing to complain of; lint takes no values, so they become defaults. */
+  /**
+   * Returns whether lint passes. Lint takes no values, so they are merged into the defaults.
+   */
   boolean lints(Path chart, Path... values) throws IOException {
     Path copy = dir.resolve("lint-" + copies++).resolve(chart.getFileName().toString());
     copy(chart, copy);

@@ -6,19 +6,19 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Looks, by the engine's own command and within seconds, whether containers can be run here. */
+/**
+ * Uses the docker command to check quickly whether containers can run.
+ */
 final class Cli {
   private static final int LIMIT_SECONDS = 15;
 
   private Cli() {}
 
   /**
-   * Why containers cannot be run.
-   *
+   * Returns why containers cannot run, or empty if they can.
    * @param image of node and agent
-   * @param tools for faults
-   * @param cleanerDisabled what the environment says of Testcontainers' own cleaner: {@code true}
-   *     for do without
+   * @param tools the image for fault injection
+   * @param cleanerDisabled the value of {@code TESTCONTAINERS_RYUK_DISABLED}
    */
   static Optional<String> missing(String image, String tools, @Nullable String cleanerDisabled) {
     if (!isDone("docker", "version", "--format", "{{.Server.Version}}")) {

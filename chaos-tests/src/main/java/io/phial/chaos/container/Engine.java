@@ -5,14 +5,15 @@ import java.util.Map;
 import java.util.Optional;
 import org.testcontainers.DockerClientFactory;
 
-/** The container engine of this machine, if there is one, and the images that must be there. */
+/**
+ * The local container engine and the required images.
+ */
 final class Engine {
   /** The image of node and agent; image/build makes it. */
   static final String IMAGE = "phial:dev";
 
   /**
-   * The same with Java 25, where somebody built it: {@code JAVA_HOME=… image/build --local
-   * phial:jdk25}.
+   * The optional Java 25 image: {@code JAVA_HOME=… image/build --local phial:jdk25}.
    */
   static final String IMAGE_25 = "phial:jdk25";
 
@@ -20,7 +21,7 @@ final class Engine {
   static final String TOOLS = "phial-base/tools";
 
   /**
-   * On every container and network of a run, so that whoever cleans up after a crash finds them.
+   * Marks every container and network of a run for cleanup after a crash.
    */
   static final Map<String, String> LABELS = Map.of("io.phial.test", "pods");
 
@@ -31,8 +32,7 @@ final class Engine {
   }
 
   /**
-   * Why nothing can be run here; empty when it can. Asks by the command {@code docker} first:
-   * Testcontainers tries for minutes to fetch what is not there before it gives up.
+   * Returns why containers cannot run, or empty if they can. Checks with {@code docker} first, because Testcontainers spends minutes trying to pull a missing image.
    */
   static Optional<String> missing() {
     Optional<String> why = Cli.missing(IMAGE, TOOLS, System.getenv("TESTCONTAINERS_RYUK_DISABLED"));

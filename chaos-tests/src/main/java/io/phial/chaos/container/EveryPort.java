@@ -22,19 +22,22 @@ import javax.net.ssl.TrustManagerFactory;
 import org.testcontainers.containers.GenericContainer;
 
 /**
- * One node as the chart renders it with every protocol open, inside TLS, too, and its certificate
- * from a secret: does each port answer, and does the API answer where port-forward asks for it?
+ * Runs one node from the chart with all protocols and TLS enabled. Checks that each port responds and that the API listens on loopback for port-forward.
  */
 final class EveryPort {
   private static final Duration START_LIMIT = Duration.ofMinutes(2);
   private static final int CONNECT_MILLIS = 5000;
 
-  /** Hazelcast's, which are not on every address. */
+  /**
+   * Hazelcast's ports, which do not listen on every address.
+   */
   private static final Set<String> INNER = Set.of("hazelcast", "bus");
 
   private EveryPort() {}
 
-  /** The ports that do not answer, each with the reason; and no word of those that do. */
+  /**
+   * Returns the unresponsive ports, each with a reason.
+   */
   static List<String> silent() throws IOException, InterruptedException {
     Path files = Files.createTempDirectory("phial-ports");
     Map<String, byte[]> certificate = certificate(files);
@@ -108,7 +111,9 @@ final class EveryPort {
     return context;
   }
 
-  /** Named and written as cert-manager does by default: a key in the older form, PKCS #1. */
+  /**
+   * Creates a certificate with cert-manager's default file names and key format (PKCS #1).
+   */
   private static Map<String, byte[]> certificate(Path dir)
       throws IOException, InterruptedException {
     String key = Tool.run("openssl", "genrsa", "-traditional", "2048");

@@ -13,7 +13,9 @@ final class ExecResult {
 
   private ExecResult() {}
 
-  /** Runs it and fails when it does. */
+  /**
+   * Runs the command and throws if it fails.
+   */
   static void of(String id, String... command) throws InterruptedException {
     String exec = Engine.client().execCreateCmd(id).withCmd(command).exec().getId();
     try (var callback = new ResultCallback.Adapter<Frame>()) {
@@ -22,7 +24,7 @@ final class ExecResult {
     } catch (IOException e) {
       throw new DemoException("exec in " + id + ": " + e.getMessage());
     }
-    // The stream may end before the engine knows how the command did.
+    // The stream may end before the engine has the exit code.
     Ask.until(
         Duration.ofSeconds(LIMIT_SECONDS),
         String.join(" ", command) + " ended",

@@ -17,7 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.zip.ZipFile;
 
-/** Faults of containers and of their network, and how they are healed; and what they logged. */
+/**
+ * Injects and removes container and network faults, and reads container logs.
+ */
 final class Hurt {
   private static final int HELPER_SECONDS = 20;
 
@@ -60,12 +62,16 @@ final class Hurt {
         .exec();
   }
 
-  /** Drops what comes from an address: a block of one direction, silent to both sides. */
+  /**
+   * Silently drops inbound packets from an address.
+   */
   static void block(String id, String from) {
     net(id, "iptables -A INPUT -s " + from + " -j DROP");
   }
 
-  /** Drops a share of what comes from some addresses. */
+  /**
+   * Drops a share of the packets from these addresses.
+   */
   static void lose(String id, List<String> from, double share) {
     String rule = " -m statistic --mode random --probability " + share + " -j DROP";
     net(
@@ -75,7 +81,9 @@ final class Hurt {
             .collect(Collectors.joining(" && ")));
   }
 
-  /** Takes all blocks and losses away. */
+  /**
+   * Removes all drop rules.
+   */
   static void heal(String id) {
     net(id, "iptables -F INPUT");
   }
@@ -90,8 +98,7 @@ final class Hurt {
   }
 
   /**
-   * Runs a command in a container of its own that shares the other's network: that one needs no
-   * right and no tool.
+   * Runs a command in a helper container on the target's network, so that the target needs no privileges or tools.
    */
   static List<String> net(String id, String command) {
     String helper =
@@ -145,7 +152,9 @@ final class Hurt {
     return new ArrayList<>(text.toString().lines().toList());
   }
 
-  /** Classes of a package in the jars that a container's program has open: its class path. */
+  /**
+   * Counts a package's classes in the jars that the container's process has open.
+   */
   static long classes(String id, String prefix) {
     Path process = Path.of("/proc/" + pid(id));
     long found = 0;
@@ -172,7 +181,9 @@ final class Hurt {
     return pid;
   }
 
-  /** Resident memory of all processes of a container, in MiB, as the kernel counts it. */
+  /**
+   * Returns the resident memory of the container's main process, in MiB.
+   */
   static double residentMebibytes(String id) {
     try {
       for (String line : Files.readAllLines(Path.of("/proc/" + pid(id) + "/status"))) {

@@ -14,8 +14,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What Phial claims about its image, its agent and its nodes as the charts' pods, measured in
- * containers. Where no engine runs, every claim is unmeasured for that reason.
+ * Measures the image, agent and nodes by running the charts' pods as containers. Without a container engine, the pod claims stay unmeasured.
  */
 public final class KubernetesArea implements Area {
   static final String AREA = "kubernetes";

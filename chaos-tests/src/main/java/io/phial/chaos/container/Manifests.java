@@ -10,7 +10,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.Yaml;
 
-/** What a chart rendered. */
+/**
+ * The objects rendered by a chart.
+ */
 final class Manifests {
   private final List<Map<String, Object>> objects = new ArrayList<>();
 
@@ -65,17 +67,18 @@ final class Manifests {
   }
 
   /**
-   * A probe of a container by HTTP.
-   *
+   * An HTTP probe of a container.
    * @param port of the pod
-   * @param path asked for
-   * @param periodSeconds between two questions
-   * @param timeoutSeconds of one question
+   * @param path the request path
+   * @param periodSeconds time between requests
+   * @param timeoutSeconds timeout per request
    * @param failures in a row that make it fail
    */
   record Probe(int port, String path, int periodSeconds, int timeoutSeconds, int failures) {}
 
-  /** A probe as rendered, with Kubernetes' own defaults where the chart is silent. */
+  /**
+   * Returns a rendered probe, with Kubernetes defaults for unset fields.
+   */
   static Probe probe(Map<String, Object> container, String name) {
     Map<String, Object> probe = map(container.get(name));
     Map<String, Object> get = map(probe.get("httpGet"));
@@ -103,7 +106,9 @@ final class Manifests {
         .orElseThrow(() -> new IllegalStateException("no port " + name));
   }
 
-  /** What is executed in a container before it is told to end; empty for nothing. */
+  /**
+   * Returns the container's preStop command, or an empty list.
+   */
   static List<String> preStop(Map<String, Object> container) {
     Map<String, Object> exec = map(map(map(container.get("lifecycle")).get("preStop")).get("exec"));
     return exec.get("command") instanceof List<?> command

@@ -75,7 +75,9 @@ record Pod(
     return found;
   }
 
-  /** What the downward API says; no pod has labels here. */
+  /**
+   * Resolves a downward API field. Test pods have no labels.
+   */
   private String field(String path) {
     if (path.startsWith("metadata.labels")) {
       return "";

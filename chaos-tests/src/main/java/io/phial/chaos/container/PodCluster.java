@@ -20,8 +20,7 @@ import org.testcontainers.containers.Network;
 import org.testcontainers.utility.DockerImageName;
 
 /**
- * Three nodes and, when asked for, a watched program with its agent, as the charts render them, on
- * one network with the names that Kubernetes gives.
+ * Runs three nodes from the charts, and optionally a program with its agent, on one network with Kubernetes DNS names.
  */
 final class PodCluster implements AutoCloseable {
   static final int NODES = 3;
@@ -48,7 +47,9 @@ final class PodCluster implements AutoCloseable {
     this(Engine.IMAGE);
   }
 
-  /** Prepares pods that run another image than the one rendered: one with another Java. */
+  /**
+   * Prepares pods with a different image, to test another Java version.
+   */
   PodCluster(String image) throws IOException {
     this.image = image;
     try (Charts charts = new Charts()) {
@@ -104,7 +105,9 @@ final class PodCluster implements AutoCloseable {
     return changed;
   }
 
-  /** Asks as the kubelet does, as often and as long as rendered; fails as it would. */
+  /**
+   * Runs a probe like the kubelet, with the rendered period, timeout and failure threshold.
+   */
   private static void awaitProbe(Map<String, Object> spec, String name, String address)
       throws InterruptedException {
     Manifests.Probe probe = Manifests.probe(spec, name);
@@ -121,18 +124,24 @@ final class PodCluster implements AutoCloseable {
     return Ask.status(url, Duration.ofSeconds(probe.timeoutSeconds())) == 200;
   }
 
-  /** Whether a probe of a node passes now, asked once as rendered. */
+  /**
+   * Runs a node's probe once and returns whether it passes.
+   */
   boolean passes(int node, String name) {
     Manifests.Probe probe = Manifests.probe(nodeSpec, name);
     return passes(probe, "http://" + address(node) + ":" + probe.port() + probe.path());
   }
 
-  /** What the chart executes in the agent's container before the pod's program is told to end. */
+  /**
+   * Returns the agent's preStop command.
+   */
   List<String> agentPreStop() {
     return Manifests.preStop(agentSpec);
   }
 
-  /** How long the program's own preStop hook keeps it before it is told to end. */
+  /**
+   * Returns how long the program's preStop hook sleeps.
+   */
   int appPreStopSeconds() {
     return Manifests.preStopSeconds(appSpec);
   }
@@ -173,7 +182,7 @@ final class PodCluster implements AutoCloseable {
     awaitProbe(agentSpec, "livenessProbe", address(NODES));
   }
 
-  // Like the pause container of a pod: it holds the namespaces, so that no other's end takes them.
+  // Like a pod's pause container, this keeps the namespaces alive when other containers exit.
   private void startSandbox() {
     GenericContainer<?> started =
         new GenericContainer<>(DockerImageName.parse(Engine.TOOLS))
@@ -251,12 +260,16 @@ final class PodCluster implements AutoCloseable {
     return network;
   }
 
-  /** By whose thresholds the nodes judge the program. */
+  /**
+   * Returns the profile that the nodes apply to the program.
+   */
   String profile() {
     return Ask.client(api(0), ID).path("profile").asText("");
   }
 
-  /** What the first node that answers says about the program. */
+  /**
+   * Returns the program's verdict from the first node that has one.
+   */
   String verdict() {
     for (int i = 0; i < NODES; i++) {
       String verdict = Ask.verdict(api(i), ID);
@@ -267,7 +280,9 @@ final class PodCluster implements AutoCloseable {
     return "";
   }
 
-  /** Whether every node says this about the program. */
+  /**
+   * Returns whether the program has this verdict on every node.
+   */
   boolean isEverywhere(String verdict) {
     for (int i = 0; i < NODES; i++) {
       if (!Ask.verdict(api(i), ID).equals(verdict)) {

@@ -14,20 +14,28 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** What is done to the pods, and the numbers that come of it. Each leaves them whole. */
+/**
+ * Fault scenarios for the pods. Each scenario restores the pods afterwards.
+ */
 final class PodScript {
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
-  /** A refused client may stay away for half a minute before it tries again. */
+  /**
+   * A rejected client may wait half a minute before it retries.
+   */
   private static final Duration FLEET_LIMIT = Duration.ofMinutes(3);
 
-  /** What the ids of clients begin with that are let die. */
+  /**
+   * The id prefix of clients that are killed on purpose.
+   */
   private static final String CANARY = "canary-";
 
   /** The watched program. */
   private static final String WEB = "shop/web/web-0";
 
-  /** As docs/guides/kubernetes.md has it. */
+  /**
+   * The documented freshness limit for agent responses.
+   */
   private static final long FRESH_MILLIS = 250;
 
   private final PodCluster pods;
@@ -39,8 +47,7 @@ final class PodScript {
   }
 
   /**
-   * Kills the program with SIGKILL; milliseconds from just before the engine is told to, until
-   * every node says DEAD. Starts it again.
+   * Kills and restarts the program. Returns the milliseconds from just before SIGKILL until every node reports DEAD.
    */
   long killApp() throws IOException, InterruptedException {
     long begun = System.nanoTime();
@@ -57,8 +64,7 @@ final class PodScript {
   }
 
   /**
-   * A hung program, frozen and thawed. The clock starts before the engine is told to freeze it.
-   *
+   * Detection times for a hung program, measured from just before the pause request.
    * @param suspectMillis until a node says SUSPECT
    * @param deadMillis until every node says DEAD
    */
@@ -78,8 +84,7 @@ final class PodScript {
   }
 
   /**
-   * The pod told to end, as the kubelet does it: the hooks of all its containers at the same time,
-   * then the program, whether the agent's hook is done or not. True when it is LEFT and not DEAD.
+   * Stops the pod like the kubelet: starts all hooks concurrently, then stops the program without waiting for the agent's hook. Returns true if the program becomes LEFT.
    */
   boolean leave() throws IOException, InterruptedException {
     CompletableFuture<Void> announced = CompletableFuture.runAsync(this::announce);
@@ -94,8 +99,7 @@ final class PodScript {
   }
 
   /**
-   * The agent alone told to end, and started again after a while. How many DEAD verdicts the nodes
-   * told about the program, which lives on.
+   * Stops only the agent for a while. Returns the number of DEAD verdicts for its program.
    */
   long agentAway(Duration time) throws InterruptedException {
     long[] read = eventsSoFar();
@@ -132,11 +136,9 @@ final class PodScript {
   }
 
   /**
-   * All nodes away.
-   *
-   * @param unanswered questions to the agent without an answer that lists the program
-   * @param unmarked answers that are neither marked stale nor younger than {@value #FRESH_MILLIS}
-   *     ms, or say that they are younger than the nodes' absence
+   * The agent's behavior while all nodes are down.
+   * @param unanswered queries whose response did not list the program
+   * @param unmarked responses older than {@value #FRESH_MILLIS} ms but not marked stale, or that understate their age
    */
   record Away(long unanswered, long unmarked) {}
 
@@ -173,9 +175,8 @@ final class PodScript {
   }
 
   /**
-   * A rolling restart.
-   *
-   * @param dead nodes and clients that were called DEAD by anybody
+   * The result of a rolling restart.
+   * @param dead nodes and clients that any node declared DEAD
    * @param notLeft nodes whose leave was not shown as LEFT by another one
    * @param notBack clients not ALIVE afterwards
    * @param named lines of the nodes' metrics that name one of the clients
@@ -239,9 +240,8 @@ final class PodScript {
   }
 
   /**
-   * A client that dies must be among what is read, or nothing that is read proves anything.
-   *
-   * @return milliseconds from its last word to the event
+   * Kills a canary client to prove that the harness sees DEAD events.
+   * @return milliseconds from the kill to the event
    */
   private long letCanaryDie() throws InterruptedException {
     String id = CANARY + canaries++;
@@ -254,7 +254,9 @@ final class PodScript {
     return Ask.until(LIMIT, "a DEAD event for the canary", () -> isReadDead(id));
   }
 
-  /** A node that is cut off from the client's own may not know it yet. */
+  /**
+   * Checks all nodes, because one that is cut off from the owner may not know the client yet.
+   */
   private boolean isAliveSomewhere(String id) {
     for (int i = 0; i < PodCluster.NODES; i++) {
       if (Ask.verdict(pods.api(i), id).equals("ALIVE")) {
@@ -273,7 +275,7 @@ final class PodScript {
     return false;
   }
 
-  // The events that nodes print outlive a restarted container, which an event stream does not.
+  // Printed events survive a container restart, unlike an event stream.
   private Stream<JsonNode> events(int node, long from) {
     return Hurt.log(pods.nodeId(node)).stream()
         .skip(from)
@@ -282,8 +284,7 @@ final class PodScript {
   }
 
   /**
-   * What was decided since the events were last counted. A node that was cut off hears of older
-   * ones later.
+   * Returns events issued since the last count. A partitioned node may print older ones late.
    */
   private Stream<JsonNode> newEvents(int node, long from) {
     return events(node, from).filter(event -> event.path("at").asLong() >= countedMillis);
@@ -319,12 +320,14 @@ final class PodScript {
                 }
               });
     }
-    // A canary's death may be told by another node a moment later.
+    // Another node may report a canary's death slightly later.
     dead.removeIf(id -> id.startsWith(CANARY));
     return new Rolling(dead, PodCluster.NODES - left.size(), notBack, named);
   }
 
-  /** Freezes a node until it is DEAD; milliseconds until UNREACHABLE. Thaws it. */
+  /**
+   * Pauses a node until it is DEAD, then resumes it. Returns milliseconds to UNREACHABLE.
+   */
   long pauseNode(int node) throws InterruptedException {
     long begun = System.nanoTime();
     Hurt.pause(pods.nodeId(node));
@@ -338,7 +341,9 @@ final class PodScript {
     }
   }
 
-  /** Kills a node; milliseconds until DEAD. Starts it again. */
+  /**
+   * Kills and restarts a node. Returns milliseconds to DEAD.
+   */
   long killNode(int node) throws InterruptedException {
     long begun = System.nanoTime();
     Hurt.kill(pods.nodeId(node));
@@ -348,7 +353,9 @@ final class PodScript {
     return millis;
   }
 
-  /** Cuts a node off; milliseconds until DEAD at another one. Connects it again. */
+  /**
+   * Disconnects and reconnects a node. Returns milliseconds to DEAD.
+   */
   long cutNode(int node) throws InterruptedException {
     String network = pods.network().getId();
     long begun = System.nanoTime();
@@ -374,21 +381,23 @@ final class PodScript {
   }
 
   /**
-   * What came of a disturbed network.
-   *
-   * @param dead nodes that any of them called DEAD, by its log of events or when asked
-   * @param dropped packets at the node where fewest were
-   * @param canaryMillis until a client that fell silent meanwhile was called DEAD: the proof that
-   *     verdicts were made and read all the time
+   * The result of a network fault.
+   * @param dead nodes reported DEAD in any event log or API response
+   * @param dropped the lowest count of dropped packets among the affected nodes
+   * @param canaryMillis time to detect a client killed during the fault, which proves that detection kept working
    */
   record Disturbed(Set<String> dead, long dropped, long canaryMillis) {}
 
-  /** One direction between two nodes blocked, for a while. */
+  /**
+   * Temporarily blocks one direction between two nodes.
+   */
   Disturbed block(Duration time) throws InterruptedException {
     return disturb(time, List.of(0), () -> Hurt.block(pods.nodeId(0), pods.address(1)));
   }
 
-  /** A share lost of all that comes from other pods, for a while. */
+  /**
+   * Temporarily drops a share of the packets from other pods.
+   */
   Disturbed lose(double share, Duration time) throws InterruptedException {
     return disturb(
         time,

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Reads rendered objects as strictly as an API server does, by the fields that it knows. */
+/**
+ * Validates rendered objects strictly against the Kubernetes API models.
+ */
 final class StrictReader {
   private static final String MODELS = "io.kubernetes.client.openapi.models.";
   private static final Set<String> MONITOR_FIELDS = Set.of("selector", "endpoints");

@@ -1,5 +1,5 @@
 /**
- * Phial as its users run it: the charts' pods as containers, and what happens when they are hurt.
+ * Runs the charts' pods as containers and injects faults.
  */
 @org.jspecify.annotations.NullMarked
 package io.phial.chaos.container;

@@ -3,8 +3,7 @@ package io.phial.chaos.detectors;
 import io.phial.core.phi.ArrivalModel;
 
 /**
- * The calibrated model as a {@link Detector}: one client of a cohort that others share. As in a
- * shard, a beat that comes under suspicion ({@code learnPhi} reached) teaches the client nothing.
+ * Adapts the calibrated model to {@link Detector} for one client of a shared cohort. As in a shard, the client's estimate does not learn from beats that arrive after {@code learnPhi} is reached.
  */
 public final class CalibratedPhi implements Detector {
   private final ArrivalModel model;

@@ -18,20 +18,16 @@ public interface Detector {
   long SILENCE_NANOS_MAX = Long.MAX_VALUE / 4;
 
   /**
-   * Takes a beat. One whose sequence number is not above every earlier one is stale and changes
-   * nothing.
-   *
+   * Records a beat. Ignores it unless its sequence number is the highest so far.
    * @param sequence the sender's counter of beats
    * @param nowNanos when it arrived; a time before the last arrival counts as that
    */
   void onBeat(long sequence, long nowNanos);
 
   /**
-   * The sender has said that from its last beat on it keeps another interval. Detectors whose paper
-   * takes the interval as known start anew with it; the others find out by themselves.
-   *
+   * Records an announced interval change, effective from the last beat. Detectors that assume a known interval restart; the others learn it from arrivals.
    * @param intervalNanos the agreed time between beats from now on, 1 or more
-   * @param nowNanos when the word arrived
+   * @param nowNanos when the announcement arrived
    */
   void onInterval(long intervalNanos, long nowNanos);
 

@@ -4,7 +4,9 @@ import io.phial.core.phi.CalibratedModel;
 import io.phial.core.phi.CohortStatistics;
 import io.phial.core.phi.PhiOptions;
 
-/** The detectors there are, with the names and units that every output uses. */
+/**
+ * The available detectors, with their display names and units.
+ */
 public enum DetectorKind {
   /** Ours; the threshold is phi. */
   CALIBRATED_PHI("calibrated-phi", "phi"),
@@ -44,7 +46,9 @@ public enum DetectorKind {
     return unit.equals("phi");
   }
 
-  /** Makes the detectors of senders that may share what they learn. Not thread-safe. */
+  /**
+   * Creates detectors that may share statistics. Not thread-safe.
+   */
   @FunctionalInterface
   public interface Fleet {
     /**
@@ -56,10 +60,8 @@ public enum DetectorKind {
   }
 
   /**
-   * A fleet of this kind.
-   *
-   * @param suspectThreshold the threshold that will be acted on. Only the calibrated detector,
-   *     which does not learn from those it suspects, needs to know it; 0.5 to 16 for that one
+   * Creates a fleet of this kind.
+   * @param suspectThreshold 0.5 to 16; used only by the calibrated detector, which does not learn from suspected clients
    */
   public Fleet fleet(double suspectThreshold) {
     return switch (this) {

@@ -18,7 +18,9 @@ final class ExpectedArrival {
     this.intervalNanos = intervalNanos;
   }
 
-  /** A fresh beat has come; the silence knows of it. */
+  /**
+   * Records the beat that {@code silence} has just accepted.
+   */
   void heard() {
     if (offsets.size() == 0) {
       originNanos = silence.lastNanos();
@@ -27,7 +29,9 @@ final class ExpectedArrival {
     offsets.add(lastSinceOrigin() - dueSinceOrigin());
   }
 
-  /** Forgets what was learned: from the last arrival on another interval counts. */
+  /**
+   * Discards the history and applies a new interval from the last arrival.
+   */
   void restart(long newIntervalNanos) {
     intervalNanos = newIntervalNanos;
     offsets.clear();

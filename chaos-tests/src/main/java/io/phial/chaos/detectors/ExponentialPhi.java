@@ -39,7 +39,7 @@ public final class ExponentialPhi implements Detector {
 
   @Override
   public void onInterval(long intervalNanos, long nowNanos) {
-    // Its interval is a setting of the whole cluster.
+    // In Cassandra, the interval is a cluster-wide setting.
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.phial.chaos.detectors;
 
-/** What every detector keeps: the freshest beat, and where silence begins. */
+/**
+ * The sequence number and arrival time of the latest beat.
+ */
 final class LastArrival {
   private boolean heard;
   private long sequence;
@@ -15,7 +17,9 @@ final class LastArrival {
     return !heard || candidate > sequence;
   }
 
-  /** Takes a fresh beat; returns how long the silence was, 0 or more. */
+  /**
+   * Records a fresh beat and returns the preceding gap, 0 or more.
+   */
   long heard(long newSequence, long nowNanos) {
     long gap = Math.max(0, nowNanos - lastNanos);
     heard = true;

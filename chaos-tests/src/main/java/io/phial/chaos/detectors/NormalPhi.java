@@ -42,7 +42,7 @@ public final class NormalPhi implements Detector {
 
   @Override
   public void onInterval(long intervalNanos, long nowNanos) {
-    // The paper knows gaps only; the window will tell.
+    // The paper uses only gaps, so the window adapts over time.
   }
 
   @Override

@@ -1,9 +1,7 @@
 package io.phial.chaos.detectors;
 
 /**
- * The last so many samples with their mean and variance, in constant time. Sums run over
- * differences to a recent mean and are taken anew each time the ring is full, so that rounding
- * neither grows nor makes a variance negative.
+ * Tracks the mean and variance of recent samples in constant time. Sums are relative to a recent mean and are recomputed whenever the ring wraps. This keeps rounding errors from accumulating.
  */
 final class SlidingWindow {
   private final double[] samples;

@@ -1,6 +1,5 @@
 /**
- * The detectors of the literature behind one small interface, and ours beside them, for comparison.
- * One object judges one sender; nothing here is on the path of a beat.
+ * Published failure detectors and Phial's behind one interface, for comparison only. Each instance monitors one sender.
  */
 @org.jspecify.annotations.NullMarked
 package io.phial.chaos.detectors;

@@ -15,8 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Brings malformed input to a port and counts what came of it. Connections that are to hang stay
- * open until this is closed. Every step is bounded in time. Not thread-safe.
+ * Sends malformed input to a port and counts the outcomes. Hanging connections stay open until {@link #close}. Every step has a timeout. Not thread-safe.
  */
 public final class Attack implements AutoCloseable {
   private static final int CONNECT_MILLIS_MAX = 2_000;
@@ -27,7 +26,9 @@ public final class Attack implements AutoCloseable {
   private final Map<String, Integer> counts = new TreeMap<>();
   private final ByteBuffer answer = ByteBuffer.allocate(65_536);
 
-  /** Sends datagrams, with a breath between them so that the receiver's buffer is not the test. */
+  /**
+   * Sends datagrams with short pauses to avoid overflowing the receive buffer.
+   */
   public void datagrams(InetSocketAddress to, List<byte[]> datagrams)
       throws IOException, InterruptedException {
     try (DatagramChannel channel = DatagramChannel.open()) {
@@ -61,7 +62,7 @@ public final class Attack implements AutoCloseable {
       }
       kept = end(channel, stream.ending());
     } catch (IOException e) {
-      // The node may well reset or refuse: that is one of the right answers.
+      // Resetting or refusing the connection is a valid response.
       count("cut off by the node");
     } finally {
       if (kept) {
@@ -82,7 +83,9 @@ public final class Attack implements AutoCloseable {
     return stays && hanging.size() < HANGING_MAX;
   }
 
-  /** Writes as much as the node takes in the time for one step; reads what it answers meanwhile. */
+  /**
+   * Writes until done or until the step times out, discarding replies.
+   */
   private void write(SocketChannel channel, ByteBuffer bytes) throws IOException {
     long startNanos = System.nanoTime();
     try (Selector selector = Selector.open()) {

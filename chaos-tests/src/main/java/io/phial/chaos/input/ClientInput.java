@@ -8,7 +8,9 @@ import java.util.List;
 
 /** Malformed input for the ports of clients. The formats are in {@code docs/reference/protocol.md}. */
 public final class ClientInput {
-  /** Larger than any datagram that loopback carries whole would be refused by the kernel. */
+  /**
+   * The kernel rejects datagrams much larger than this.
+   */
   private static final int DATAGRAM_BYTES_MAX = 60_000;
 
   private static final int BEAT_BYTES = 10;
@@ -34,7 +36,9 @@ public final class ClientInput {
     return datagrams;
   }
 
-  /** A well-formed hello of a client that is never heard of again, with a made-up cookie. */
+  /**
+   * Builds a well-formed hello with a fake cookie.
+   */
   private static byte[] hello(Malformed source) {
     byte[] hello = new byte[64];
     byte[] head = {0, 0, 0, 0, 'P', 'H', 1, 1};
@@ -47,7 +51,9 @@ public final class ClientInput {
     return hello;
   }
 
-  /** Connections on which no complete heartbeat is ever said. */
+  /**
+   * Generates streams that contain no complete heartbeat.
+   */
   public static List<MalformedStream> streams(Malformed source, int count) {
     byte[] line = ascii("HEARTBEAT stranger interval=1s incarnation=7\n");
     List<MalformedStream> streams = new ArrayList<>();
@@ -80,7 +86,9 @@ public final class ClientInput {
     return ascii("HEARTBEAT");
   }
 
-  /** The nine letters alone would be a valid beat, so the cut comes behind the blank. */
+  /**
+   * Truncates after the space, because HEARTBEAT alone is a valid beat.
+   */
   private static byte[] cutBehindWord(Malformed source, byte[] line) {
     int length = 11 + source.below(line.length - 12);
     return java.util.Arrays.copyOf(line, length);

@@ -8,8 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Malformed input for the port on which nodes talk to each other, as datagrams and as connections.
- * It is made from well-formed frames, so that the deeper checks are reached too.
+ * Generates malformed gossip datagrams and streams. Mutates valid frames to reach the deeper checks.
  */
 public final class GossipInput {
   private static final int FRAME_BYTES_MAX = 1_400;
@@ -17,9 +16,8 @@ public final class GossipInput {
   private GossipInput() {}
 
   /**
-   * Datagrams that are no frames.
-   *
-   * @param frames well-formed frames; each is cut, damaged or prolonged before it is used
+   * Generates invalid datagrams.
+   * @param frames valid frames to truncate, corrupt or extend
    */
   public static List<byte[]> datagrams(Malformed source, List<byte[]> frames, int count) {
     List<byte[]> datagrams = new ArrayList<>();
@@ -38,7 +36,9 @@ public final class GossipInput {
     return datagrams;
   }
 
-  /** Connections that carry no frame: nothing, garbage, or a length that lies. */
+  /**
+   * Generates streams that are empty, contain garbage or declare a wrong length.
+   */
   public static List<MalformedStream> streams(Malformed source, List<byte[]> frames, int count) {
     List<MalformedStream> streams = new ArrayList<>();
     for (int i = 0; i < count; i++) {

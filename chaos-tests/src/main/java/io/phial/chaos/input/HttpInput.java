@@ -35,7 +35,9 @@ public final class HttpInput {
 
   private HttpInput() {}
 
-  /** Connections that say nothing useful. */
+  /**
+   * Generates streams with invalid requests.
+   */
   public static List<MalformedStream> streams(Malformed source, int count) {
     List<MalformedStream> streams = new ArrayList<>();
     byte[] request = ascii("GET /v1/clients HTTP/1.1\r\n" + HOST + "\r\n");

@@ -22,7 +22,9 @@ public final class Malformed {
     this.random = random;
   }
 
-  /** The seed that everything follows from. */
+  /**
+   * Returns the initial seed.
+   */
   public long seed() {
     return seed;
   }
@@ -32,21 +34,27 @@ public final class Malformed {
     return new Malformed(seed, random.split());
   }
 
-  /** Random bytes, from 1 to so many. */
+  /**
+   * Returns 1 to {@code bytesMax} random bytes.
+   */
   public byte[] random(int bytesMax) {
     byte[] bytes = new byte[random.nextInt(1, bytesMax + 1)];
     random.nextBytes(bytes);
     return bytes;
   }
 
-  /** Exactly so many random bytes. */
+  /**
+   * Returns {@code count} random bytes.
+   */
   public byte[] randomExactly(int count) {
     byte[] bytes = new byte[count];
     random.nextBytes(bytes);
     return bytes;
   }
 
-  /** Printable characters without any line end, exactly so many. */
+  /**
+   * Returns {@code count} printable characters without a line break.
+   */
   public byte[] endlessLine(int count) {
     byte[] bytes = new byte[count];
     for (int i = 0; i < count; i++) {
@@ -80,7 +88,9 @@ public final class Malformed {
     return bytes;
   }
 
-  /** One of these. */
+  /**
+   * Picks a random element.
+   */
   @SafeVarargs
   public final <T> T oneOf(T... choices) {
     return choices[random.nextInt(choices.length)];

@@ -3,8 +3,7 @@ package io.phial.chaos.input;
 import java.util.List;
 
 /**
- * What one bad connection does.
- *
+ * The script for one misbehaving connection.
  * @param what a few words for a report
  * @param chunks written one after another, each in one write
  * @param ending how the connection ends
@@ -12,7 +11,9 @@ import java.util.List;
 public record MalformedStream(String what, List<byte[]> chunks, Ending ending) {
   /** How a bad connection ends. */
   public enum Ending {
-    /** Both directions are closed in order. */
+    /**
+     * Both directions close normally.
+     */
     CLOSE,
     /** A reset. */
     RESET,
@@ -22,7 +23,9 @@ public record MalformedStream(String what, List<byte[]> chunks, Ending ending) {
     HANG
   }
 
-  /** Copies the list; the bytes belong to this from now on. */
+  /**
+   * Copies the list and takes ownership of the arrays.
+   */
   public MalformedStream {
     chunks = List.copyOf(chunks);
   }

@@ -19,24 +19,22 @@ import java.util.List;
 public final class MqttInput {
   private static final byte[] TOPIC = string("a/b");
 
-  // As long as four bytes can say, and a fifth byte that there may not be (section 2.1.4).
+  // The largest four-byte length, and an illegal five-byte length (section 2.1.4).
   private static final byte[] LONGEST = {-1, -1, -1, 127};
   private static final byte[] TOO_LONG = {-1, -1, -1, -1, 127};
 
   private MqttInput() {}
 
   /**
-   * What is said on one connection.
-   *
+   * The input for one connection.
    * @param what the broken rule in a few words
-   * @param bytes all of it, a valid CONNECT before the packet where it needs one
-   * @param cut the client ends its sending direction within the packet
+   * @param bytes the packet, preceded by a valid CONNECT if needed
+   * @param cut whether the client half-closes in the middle of the packet
    */
   public record Case(String what, byte[] bytes, boolean cut) {}
 
   /**
-   * Packets without a CONNECT before, then those after one of each version, which names nobody:
-   * many clients that end together would say something about their network.
+   * Returns cases without a CONNECT, then cases after a CONNECT of each version. The clients are anonymous, because many named clients disconnecting together would look like a network fault.
    */
   public static List<Case> cases() {
     List<Case> cases = new ArrayList<>(strangers("stranger"));
@@ -76,7 +74,7 @@ public final class MqttInput {
     byte[] none = Mqtt.properties(version);
     byte[] number = joined(Mqtt.number(7), none);
     byte[] filter = joined(number, TOPIC, new byte[1]);
-    // What a client goes on to say; a decoder must not take it for the rest of the packet.
+    // Subsequent traffic, which the decoder must not read as part of the packet.
     byte[] pings = new byte[600];
     for (int i = 0; i < pings.length; i += 2) {
       pings[i] = (byte) 0xC0;

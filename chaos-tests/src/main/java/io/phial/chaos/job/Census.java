@@ -14,15 +14,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What every node says about every node and client at one moment.
- *
+ * A snapshot of every node's verdicts for all nodes and clients.
  * @param entries by observer and subject, the state or verdict; for nodes with the incarnation
  */
 record Census(Map<String, String> entries) {
   /**
-   * Asks every node that is up.
-   *
-   * @throws DemoException when one gives no whole answer
+   * Queries every running node.
+   * @throws DemoException if a response is missing or partial
    */
   static Census take(DemoCluster cluster) throws InterruptedException {
     Map<String, String> entries = new TreeMap<>();

@@ -11,7 +11,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/** What clients suffer: a pause within their grace, and a kill. */
+/**
+ * Client faults: a pause within the grace period, and a kill.
+ */
 final class ClientFaults {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -37,7 +39,9 @@ final class ClientFaults {
     this.seedKilled = cluster.startSeedClient(seedNode, INTERVAL);
   }
 
-  /** Starts the clients; they need some beats before they are hurt. */
+  /**
+   * Starts the clients. They need a few beats before the first fault.
+   */
   static ClientFaults start(DemoCluster cluster, DemoNode seedNode) throws IOException {
     return new ClientFaults(cluster, seedNode);
   }
@@ -48,8 +52,7 @@ final class ClientFaults {
   }
 
   /**
-   * Two are killed and two are paused. The one with a connection is known to be dead at once, the
-   * other by its silence, and meanwhile the paused ones must not be taken for dead.
+   * Kills two clients and pauses two. Nodes detect the killed TCP client immediately and the UDP client by its silence. The paused clients must not become DEAD.
    */
   void hurt(Sheet sheet) throws InterruptedException {
     Set<String> missing = verdicts.notAlive(ids(), LIMIT);

@@ -11,11 +11,12 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The main job, end to end on real processes: three nodes, clients over real sockets, clients and
- * nodes dying, and what the survivors say. Every run has a cluster of its own.
+ * Tests failure detection end to end with three node processes and real sockets. Each run uses a new cluster.
  */
 public final class JobArea implements Area {
-  /** How often the script is played under load, whatever the number of runs. */
+  /**
+   * The fixed number of runs under CPU load.
+   */
   private static final int BUSY_RUNS = 2;
 
   private static final int FLEET_HALF = 60;

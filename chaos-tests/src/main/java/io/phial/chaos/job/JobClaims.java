@@ -6,15 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What Phial claims about its main job.
- *
+ * Claims about end-to-end failure detection.
  * @param stopUnreachable time until a hung node is routed around
- * @param stopDead time until a hung node is given up
- * @param killDead time until the death of a node's process is known
+ * @param stopDead time until a hung node is DEAD
+ * @param killDead time until a killed node is DEAD
  * @param pauseDead DEAD verdicts about a node that paused for 4 s
  * @param clientsOther verdicts about clients of a killed node other than ALIVE and UNKNOWN
- * @param clientsLost clients not ALIVE on every survivor after all of it
- * @param falseDead DEAD verdicts about anybody healthy
+ * @param clientsLost clients not ALIVE on every survivor at the end
+ * @param falseDead DEAD verdicts for healthy nodes or clients
  */
 record JobClaims(
     Claim stopUnreachable,
@@ -26,10 +25,14 @@ record JobClaims(
     Claim falseDead) {
   static final String AREA = "job";
 
-  /** These hold on a calm machine. */
+  /**
+   * The claims for an idle machine.
+   */
   static final JobClaims CALM = of("");
 
-  /** The very same must hold while another process keeps every core busy. */
+  /**
+   * The same claims under full CPU load.
+   */
   static final JobClaims BUSY = of(", under full CPU load");
 
   static final Claim SEED_WRONG =
@@ -65,13 +68,17 @@ record JobClaims(
         exactlyZero("DEAD verdicts for healthy nodes or clients" + condition, "verdicts"));
   }
 
-  /** Those about nodes, in the order in which they are shown. */
+  /**
+   * The claims about node faults, in display order.
+   */
   List<Claim> all() {
     return List.of(
         stopUnreachable, stopDead, killDead, pauseDead, clientsOther, clientsLost, falseDead);
   }
 
-  /** Every claim of the area; those under load only when there is time for them. */
+  /**
+   * All claims of the area. A quick run omits those under CPU load.
+   */
   static List<Claim> announced(boolean quick) {
     List<Claim> claims = new ArrayList<>(CALM.all());
     claims.addAll(List.of(SEED_DEAD, UDP_DEAD, CLIENT_PAUSE, SEED_WRONG));

@@ -17,11 +17,15 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
-/** One cluster's life: it starts, is hurt in one way after another, and is judged. */
+/**
+ * Starts a cluster, injects a series of faults and checks the verdicts.
+ */
 final class JobScript {
   private static final Duration FLEET_LIMIT = Duration.ofSeconds(30);
 
-  /** Enough beats for the fleet's estimates to be primed before anything is hurt. */
+  /**
+   * Lets the fleet's estimates warm up before the first fault.
+   */
   private static final long WARM_UP_MILLIS = 3_000;
 
   private static final int WRONG_SHOWN_MAX = 5;
@@ -32,11 +36,10 @@ final class JobScript {
   private final long seed;
 
   /**
-   * Describes it.
-   *
+   * Creates the scenario.
    * @param claims those about nodes that this script measures
    * @param fleetHalf how many clients beat over UDP, and how many over TCP
-   * @param seed of the cluster's loss and delay, of who is hurt, and of the malformed input
+   * @param seed determines loss, delay, victims and malformed input
    */
   JobScript(Ledger ledger, JobClaims claims, int fleetHalf, long seed) {
     this.ledger = ledger;
@@ -46,8 +49,7 @@ final class JobScript {
   }
 
   /**
-   * Plays it. A cluster that does not come up is this run's misfortune, not the end of the others.
-   *
+   * Runs the scenario. If the cluster fails to start, only this run is lost.
    * @param withClients also measures what is claimed about single clients and malformed input
    * @throws InterruptedException when the area's time is over
    */
@@ -77,7 +79,7 @@ final class JobScript {
         throw new DemoException(missing.size() + " clients were never ALIVE on all nodes");
       }
       if (clients == null) {
-        // Otherwise the malformed input, which hurts nobody, gives them the time.
+        // In other runs, the malformed-input step doubles as the warm-up.
         Thread.sleep(WARM_UP_MILLIS);
       }
       ledger.note("  cluster up after " + (System.nanoTime() - startNanos) / 1_000_000 + " ms");
@@ -91,7 +93,9 @@ final class JobScript {
     }
   }
 
-  /** Nothing is lost on the way meanwhile, so any verdict would be the input's doing. */
+  /**
+   * Disables packet loss while sending malformed input, so that only the input can cause a verdict.
+   */
   private void single(Steps steps, DemoCluster cluster, ClientFaults clients, DemoNode seedNode)
       throws InterruptedException {
     cluster.nodes().forEach(node -> cluster.link(node, Link.PERFECT));
@@ -121,7 +125,9 @@ final class JobScript {
         watched(cluster, "the kill", sheet -> faults.kill(sheet, nodes.get(0), fleet)));
   }
 
-  /** Shows which step it is that healthy ones are declared dead in. */
+  /**
+   * Wraps a step to report the false DEAD verdicts that occur during it.
+   */
   private static Steps.Body watched(DemoCluster cluster, String step, Steps.Body body) {
     return sheet -> {
       long position = cluster.verdicts().position();

@@ -24,18 +24,16 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Malformed input on every port of every node, and a comparison of what everybody says before and
- * after.
- *
- * <p>Hazelcast's port is left out: what listens there is Hazelcast's own protocol, not Phial's, and
- * the documents say that it must be reachable for the nodes only.
+ * Sends malformed input to every node's ports and compares the verdicts before and after. <p>Skips Hazelcast's port, which uses Hazelcast's own protocol and must be reachable only by nodes.
  */
 final class MalformedPorts {
   private static final int DATAGRAMS = 350;
   private static final int CONNECTIONS = 36;
   private static final long SETTLE_MILLIS = 2_500;
 
-  /** A kind of port: how to attack it, and the counters of which one must move. */
+  /**
+   * A port type, its attack, and the counters that must register the attack.
+   */
   private record Kind(String name, Pattern counters, Attacker attacker) {}
 
   @FunctionalInterface
@@ -54,7 +52,9 @@ final class MalformedPorts {
     this.frames = frames(clusterLabel, cluster.gossipKeys(), seed);
   }
 
-  /** Attacks all ports of all nodes and enters what came of it. */
+  /**
+   * Attacks the ports of all nodes and records the results.
+   */
   void measure(Sheet sheet) throws IOException, InterruptedException {
     sheet.note(source.toString());
     Census before = Census.take(cluster);
@@ -70,7 +70,7 @@ final class MalformedPorts {
         sheet.note(kind.name() + ": counters increased by " + (long) moved);
         uncounted += moved > 0 ? 0 : 1;
       }
-      // The half-open connections are still there: the nodes must serve beside them.
+      // The nodes must keep serving while the half-open connections remain.
       Thread.sleep(SETTLE_MILLIS);
       sheet.note("sent " + attack.counts() + ", " + attack.hangingConnections() + " hanging");
       judge(sheet, before, position);
@@ -144,7 +144,9 @@ final class MalformedPorts {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }
 
-  /** Frames of this very cluster, from a node that nobody knows. Only damaged ones are sent. */
+  /**
+   * Builds valid frames for this cluster from an unknown node. Only corrupted copies are sent.
+   */
   private static List<byte[]> frames(String clusterLabel, KeyRing keys, long salt) {
     FrameCodec codec =
         new FrameCodec(

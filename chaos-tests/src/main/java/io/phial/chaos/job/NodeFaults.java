@@ -12,9 +12,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What nodes suffer: a pause, a hang, a kill. Each leaves the others fit for the next. */
+/**
+ * Node faults: pause, hang and kill. Each leaves the cluster ready for the next.
+ */
 final class NodeFaults {
-  /** Beyond any bound claimed, so that a late verdict still gets its true number. */
+  /**
+   * Exceeds every claimed bound, so that late verdicts are still timed accurately.
+   */
   static final Duration VERDICT_LIMIT = Duration.ofSeconds(20);
 
   private static final Duration HEAL_LIMIT = Duration.ofSeconds(30);
@@ -33,7 +37,9 @@ final class NodeFaults {
     this.claims = claims;
   }
 
-  /** SIGSTOP for four seconds, which must cost nobody a membership. */
+  /**
+   * Pauses a node for four seconds, which must not evict any node.
+   */
   void pause(Sheet sheet, DemoNode node) throws InterruptedException {
     long position = cluster.verdicts().position();
     cluster.pause(node);
@@ -44,7 +50,7 @@ final class NodeFaults {
     }
     boolean healed = verdicts.allNodesAlive(HEAL_LIMIT);
     Thread.sleep(TAIL_MILLIS);
-    // Whoever says it: the paused one must not declare its healthy peers dead either.
+    // Count all observers: the paused node must not declare its peers DEAD either.
     int dead = verdicts.count(sheet, position, e -> e.kind().equals(NODE) && e.to().equals("DEAD"));
     sheet.put(claims.pauseDead(), dead);
     if (!healed) {
@@ -52,7 +58,9 @@ final class NodeFaults {
     }
   }
 
-  /** SIGSTOP until it is given up, then SIGCONT until it is back. */
+  /**
+   * Pauses a node until it is DEAD, then resumes it and waits for it to rejoin.
+   */
   void stop(Sheet sheet, DemoNode node) throws InterruptedException {
     try {
       long at = cluster.pause(node);
@@ -68,9 +76,11 @@ final class NodeFaults {
     }
   }
 
-  /** SIGKILL; what becomes of the node's clients is part of it. */
+  /**
+   * Kills a node and checks the takeover of its clients.
+   */
   void kill(Sheet sheet, DemoNode node, List<String> named) throws InterruptedException {
-    // What was done to the nodes before must be over, or its traces would be taken for this one's.
+    // Wait for recovery, so that effects of earlier faults are not attributed to this one.
     Set<String> ill = verdicts.notAlive(named, HEAL_LIMIT);
     if (!ill.isEmpty()) {
       throw new DemoException(ill.size() + " clients were not ALIVE on all nodes before the kill");

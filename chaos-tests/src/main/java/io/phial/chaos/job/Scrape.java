@@ -13,8 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The numbers of one node's {@code /metrics} at one moment.
- *
+ * A snapshot of one node's {@code /metrics}.
  * @param samples by name with labels, exactly as printed
  */
 public record Scrape(Map<String, Double> samples) {
@@ -24,7 +23,9 @@ public record Scrape(Map<String, Double> samples) {
   private static final Pattern SAMPLE =
       Pattern.compile("([a-zA-Z_:][\\w:]*(?:\\{.*\\})?) ([-+\\w.]+)(?: \\d+)?");
 
-  /** Asks a node. */
+  /**
+   * Scrapes a node.
+   */
   public static Scrape of(String url) throws IOException, InterruptedException {
     HttpClient client = HttpClient.newBuilder().connectTimeout(LIMIT).build();
     HttpRequest request =
@@ -56,7 +57,9 @@ public record Scrape(Map<String, Double> samples) {
     };
   }
 
-  /** The sum of all samples whose name with labels the pattern is found in. */
+  /**
+   * Sums the samples whose name and labels contain a match for the pattern.
+   */
   public double sum(Pattern names) {
     return samples.entrySet().stream()
         .filter(sample -> names.matcher(sample.getKey()).find())

@@ -14,8 +14,7 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Talks as the plain socket program does: nine bytes {@code HEARTBEAT}, then exactly {@code ACK}
- * and not a byte more. Counts the answers that were anything else.
+ * A plain socket client that sends {@code HEARTBEAT} and counts replies other than exactly {@code ACK}.
  */
 public final class SeedTalk implements AutoCloseable {
   private static final byte[] BEAT = "HEARTBEAT".getBytes(StandardCharsets.US_ASCII);
@@ -35,7 +34,9 @@ public final class SeedTalk implements AutoCloseable {
     out = socket.getOutputStream();
   }
 
-  /** Whole, then cut at every place, then two to five in one write; returns the wrong answers. */
+  /**
+   * Sends beats whole, split at every offset, and two to five per write. Counts wrong replies.
+   */
   public static int wrongAnswers(DemoCluster cluster, DemoNode node)
       throws IOException, InterruptedException {
     int wrong = 0;
@@ -49,13 +50,15 @@ public final class SeedTalk implements AutoCloseable {
         wrong += talk.beats(count);
       }
       wrong += talk.coalescedAcrossACut();
-      // The end of an anonymous connection is rightly the end of its client.
+      // Closing an anonymous connection correctly makes its client DEAD.
       cluster.health().ill(VerdictEvent.CLIENT, talk.id(), System.currentTimeMillis());
     }
     return wrong;
   }
 
-  /** What the node calls this connection. */
+  /**
+   * Returns the client id that the node assigns to this connection.
+   */
   private String id() {
     return "tcp:" + new Endpoint(NodePorts.HOST, socket.getLocalPort());
   }
@@ -84,7 +87,9 @@ public final class SeedTalk implements AutoCloseable {
     return wrong(1);
   }
 
-  /** One and a half, then the other half. */
+  /**
+   * Sends one and a half beats, then the remaining half.
+   */
   private int coalescedAcrossACut() throws IOException, InterruptedException {
     out.write("HEARTBEATHEAR".getBytes(StandardCharsets.US_ASCII));
     Thread.sleep(GAP_MILLIS);
@@ -92,7 +97,9 @@ public final class SeedTalk implements AutoCloseable {
     return wrong(2);
   }
 
-  /** Reads what these beats should be answered by and listens for anything beyond. */
+  /**
+   * Reads the expected acks and checks for extra bytes.
+   */
   private int wrong(int beats) throws IOException {
     socket.setSoTimeout(ANSWER_MILLIS_MAX);
     byte[] answer;

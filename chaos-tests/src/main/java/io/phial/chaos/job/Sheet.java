@@ -6,7 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What one step measures: its claims' numbers, and notes for the person who waits. */
+/**
+ * Collects the measurements and progress messages of one step.
+ */
 public final class Sheet {
   private final Map<Claim, Double> numbers = new HashMap<>();
   private final Ledger ledger;
@@ -15,12 +17,16 @@ public final class Sheet {
     this.ledger = ledger;
   }
 
-  /** A claim's number. */
+  /**
+   * Records a claim's measured value.
+   */
   public void put(Claim claim, long number) {
     numbers.put(claim, (double) number);
   }
 
-  /** A claim's number. */
+  /**
+   * Records a claim's measured value.
+   */
   public void put(Claim claim, double number) {
     numbers.put(claim, number);
   }
@@ -30,7 +36,9 @@ public final class Sheet {
     return numbers.get(claim);
   }
 
-  /** A line for the person who waits. */
+  /**
+   * Prints a progress message.
+   */
   public void note(String line) {
     ledger.note("  " + line);
   }

@@ -12,8 +12,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The steps of one run. Whatever happens in them, each claim of the run is entered into the ledger
- * once: with its number, or with the reason why there is none.
+ * Runs steps and records each claim once, with either its value or the reason it was not measured.
  */
 public final class Steps {
   /** A step's work. */
@@ -31,15 +30,16 @@ public final class Steps {
   private final Ledger ledger;
   private final Set<Claim> owed;
 
-  /** Begins a run that owes a result for these claims. */
+  /**
+   * Starts a run that must report on these claims.
+   */
   public Steps(Ledger ledger, Collection<Claim> owed) {
     this.ledger = ledger;
     this.owed = new LinkedHashSet<>(owed);
   }
 
   /**
-   * Makes the runs of a plan, each with a seed of its own.
-   *
+   * Executes each run of a plan with its own seed.
    * @throws InterruptedException when the area's time is over
    */
   public static void runs(Area area, Plan plan, Ledger ledger, Run run)
@@ -51,9 +51,7 @@ public final class Steps {
   }
 
   /**
-   * Makes a step. Its failure is entered and does not reach the caller, so that the next one is
-   * made.
-   *
+   * Runs a step. Records a failure instead of throwing, so that later steps still run.
    * @throws InterruptedException when the area's time is over
    */
   public void step(List<Claim> claims, Body body) throws InterruptedException {
@@ -81,8 +79,7 @@ public final class Steps {
   }
 
   /**
-   * Makes a step that no other needs: left out when none of its claims is wanted.
-   *
+   * Runs an independent step if any of its claims is selected.
    * @throws InterruptedException when the area's time is over
    */
   public void script(List<Claim> claims, Body body) throws InterruptedException {
@@ -91,7 +88,9 @@ public final class Steps {
     }
   }
 
-  /** Ends the run: what is still owed could not be measured for this reason. */
+  /**
+   * Ends the run and marks the remaining claims as unmeasured.
+   */
   public void giveUp(String reason) {
     owed.forEach(claim -> ledger.unmeasured(claim, reason, Duration.ZERO));
     owed.clear();

@@ -17,7 +17,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Waits for verdicts on every node that is up, and counts those that should not be. */
+/**
+ * Waits for verdicts on all running nodes and counts unexpected ones.
+ */
 final class Verdicts {
   private static final long POLL_MILLIS = 50;
 
@@ -29,9 +31,7 @@ final class Verdicts {
 
   /**
    * Time from the fault until the slowest survivor printed this state of a node.
-   *
-   * @return milliseconds; the whole limit when a survivor never said it, which fails any claim with
-   *     a bound below
+   * @return milliseconds, or the full limit if a survivor never reported the state
    */
   long nodeMillis(Sheet sheet, DemoNode subject, String state, long faultMillis, Duration limit)
       throws InterruptedException {
@@ -69,8 +69,7 @@ final class Verdicts {
   }
 
   /**
-   * Time from the fault until every node that is up has said this of a client: in a line that was
-   * read from it, or by its answer to a question.
+   * Returns the time from the fault until every running node reports this verdict, in its output or its API.
    */
   long clientMillis(Sheet sheet, String id, String verdict, long faultMillis, Duration limit)
       throws InterruptedException {
@@ -117,8 +116,7 @@ final class Verdicts {
   }
 
   /**
-   * How many were said at or after a position of the log, each once, however many nodes printed it;
-   * they are shown.
+   * Counts distinct matching events from a log position on, and prints the first few.
    */
   int count(Sheet sheet, long position, Predicate<VerdictEvent> unwanted) {
     List<VerdictEvent> found =
@@ -155,7 +153,9 @@ final class Verdicts {
     return true;
   }
 
-  /** Those that some node that is up does not list as ALIVE, after waiting for the best. */
+  /**
+   * Waits for the clients to be ALIVE on all running nodes and returns those that are not.
+   */
   Set<String> notAlive(List<String> ids, Duration limit) throws InterruptedException {
     Set<String> missing = new HashSet<>();
     poll(
@@ -183,7 +183,9 @@ final class Verdicts {
         .toList();
   }
 
-  /** A question whose asking may take a while. */
+  /**
+   * A condition whose check may block.
+   */
   private interface Question {
     boolean ask() throws InterruptedException;
   }

@@ -5,7 +5,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Another process that keeps every core busy until this is closed, or a limit at the latest. */
+/**
+ * A child process that loads every core until it is closed or times out.
+ */
 public final class BusyCores implements AutoCloseable {
   private static final Duration KILL_LIMIT = Duration.ofSeconds(10);
 
@@ -40,17 +42,23 @@ public final class BusyCores implements AutoCloseable {
             .start());
   }
 
-  /** True while it burns; false too when it could not start. */
+  /**
+   * Returns whether the load process is running.
+   */
   public boolean isBusy() {
     return process.isAlive();
   }
 
-  /** Waits for its end; false when the time passes first. */
+  /**
+   * Waits for the process to exit. Returns false on timeout.
+   */
   boolean awaitEnd(Duration time) throws InterruptedException {
     return process.waitFor(time.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Ends it, by its process id. */
+  /**
+   * Kills the process.
+   */
   @Override
   public void close() {
     process.destroyForcibly();

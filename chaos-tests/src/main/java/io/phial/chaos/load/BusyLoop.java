@@ -14,7 +14,9 @@ public final class BusyLoop {
 
   private BusyLoop() {}
 
-  /** Runs it. */
+  /**
+   * Spins the given number of threads for the given time.
+   */
   public static void main(String[] args) throws IOException, InterruptedException {
     int threads = bounded("THREADS", args[0], THREADS_MAX);
     int seconds = bounded("SECONDS", args[1], SECONDS_MAX);
@@ -35,17 +37,17 @@ public final class BusyLoop {
 
   private static void spin(long untilNanos) {
     while (untilNanos - System.nanoTime() > 0) {
-      // Reading the clock is work enough to keep the scheduler from giving the core away for free.
+      // Reading the clock is enough to keep the core busy.
     }
   }
 
   private static void endWithParent() {
     try {
       while (System.in.read() >= 0) {
-        // Whatever is said, only the end of it matters.
+        // Discard input until EOF.
       }
     } catch (IOException e) {
-      // A broken pipe is an end as well.
+      // Treat a broken pipe as EOF.
     }
     Runtime.getRuntime().halt(0);
   }

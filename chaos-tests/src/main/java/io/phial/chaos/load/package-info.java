@@ -1,3 +1,5 @@
-/** Load on purpose: processes that keep the cores busy for a bounded time. */
+/**
+ * Generates CPU load for a limited time.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.chaos.load;

@@ -7,11 +7,9 @@ import com.hazelcast.core.HazelcastInstance;
 import java.util.List;
 
 /**
- * What an idle cluster costs without Phial: a Hazelcast member as it comes, but with heartbeats as
- * often as a node's own member sends them.
+ * Baseline for idle cost: a stock Hazelcast member with the same heartbeat interval as a node's member.
  */
 public final class BareMember {
-  /** It listens here. */
   static final int PORT = 5701;
 
   private static final int POLL_MILLIS = 500;
@@ -19,8 +17,7 @@ public final class BareMember {
   private BareMember() {}
 
   /**
-   * Joins, says {@code ready} when all are there, and stays until it is killed.
-   *
+   * Joins, prints {@code ready} once all members are present, and runs until killed.
    * @param args the addresses of all members, its own one first
    */
   public static void main(String[] args) throws InterruptedException {

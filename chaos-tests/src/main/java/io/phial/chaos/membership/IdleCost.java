@@ -24,9 +24,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a cluster costs while nobody needs it: three nodes at their default settings, without
- * clients, beside three bare members of Hazelcast in the same minutes. Both are given time to
- * settle.
+ * Compares the idle cost of three default nodes with three bare Hazelcast members. Both clusters run concurrently and settle before the measurement.
  */
 final class IdleCost {
   static final Claim TRAFFIC =
@@ -46,8 +44,7 @@ final class IdleCost {
       Pattern.compile("eth0: *(\\d+)(?: +\\d+){7} +(\\d+)(?: +\\d+){7}");
 
   /**
-   * What a process has used until now.
-   *
+   * The cumulative resource usage of a process.
    * @param bytes received and sent, halved: each byte on the wire is counted once in a cluster
    */
   private record Use(double bytes, double seconds) {

@@ -19,8 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Two healthy nodes with clients. Beside them start one node with another gossip key and one with
- * the id of a healthy one: they must change nothing, and both sides must say what is wrong.
+ * Starts a node with the wrong gossip key and a node with a duplicate id next to two healthy nodes. The cluster must be unaffected, and both sides must report the problem.
  */
 final class MisconfiguredNodes {
   static final Claim VIEWS =
@@ -39,7 +38,9 @@ final class MisconfiguredNodes {
   private static final Duration VERDICT_LIMIT = Duration.ofSeconds(30);
   private static final Duration NAMED_LIMIT = Duration.ofSeconds(60);
 
-  /** Longer than a node takes that finds nobody to share the store with. */
+  /**
+   * Longer than a node spends looking for peers for the shared store.
+   */
   private static final long BESIDE_MILLIS = 30_000;
 
   private final Ledger ledger;
@@ -57,8 +58,7 @@ final class MisconfiguredNodes {
   }
 
   /**
-   * Plays it.
-   *
+   * Runs the scenario.
    * @throws InterruptedException when the area's time is over
    */
   void play() throws InterruptedException {
@@ -97,7 +97,9 @@ final class MisconfiguredNodes {
     living.kill();
   }
 
-  /** Another key under the right id of the cluster, so that Hazelcast alone would let it in. */
+  /**
+   * Returns a wrong key with the correct cluster id, which Hazelcast alone would accept.
+   */
   private static String otherKey(String keys) {
     byte[] id = HexFormat.of().parseHex(KeyRing.parse(keys).clusterId());
     return KeyRing.of(1, new byte[32]).withCluster(id).text().strip();
@@ -148,7 +150,9 @@ final class MisconfiguredNodes {
     return bench;
   }
 
-  /** How long after its end a client is DEAD at every healthy node. */
+  /**
+   * Kills a client and returns the time until it is DEAD on every healthy node.
+   */
   private static long dead(NetCluster cluster, String prefix)
       throws IOException, InterruptedException {
     ChildProcess client = client(cluster, "n1", prefix, 1);
@@ -166,11 +170,13 @@ final class MisconfiguredNodes {
     if (said.size() < HEALTHY) {
       throw new DemoException("the killed client was DEAD only at " + said.keySet());
     }
-    // Not the time in the event: what counts is when it has arrived at both.
+    // Measure arrival at both nodes, rather than the event's timestamp.
     return System.currentTimeMillis() - killed;
   }
 
-  /** The healthy ones must name both causes; each of the others its own. */
+  /**
+   * Healthy nodes must report both problems. Each misconfigured node must report its own.
+   */
   private long unnamed(NetCluster cluster, ChildProcess otherKey, ChildProcess sameId)
       throws IOException, InterruptedException {
     long unnamed = 0;

@@ -33,8 +33,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Node processes on hosts of their own in a {@link NetLab}, with sealed gossip and what they say.
- * Not thread-safe; ends every process when it is closed, and when this process dies.
+ * Runs nodes with encrypted gossip on separate {@link NetLab} hosts and collects their events. All processes stop on close or when this process dies. Not thread-safe.
  */
 public final class NetCluster implements AutoCloseable {
   private static final Duration END_LIMIT = Duration.ofSeconds(3);
@@ -74,9 +73,8 @@ public final class NetCluster implements AutoCloseable {
   }
 
   /**
-   * The same for nodes with these settings besides their ports.
-   *
-   * @param spareHosts on which nothing runs yet; all nodes are told to join these too
+   * Starts nodes with additional settings.
+   * @param spareHosts empty hosts that are also on every node's join list
    */
   static NetCluster start(int nodes, int spareHosts, boolean hazelcast, List<String> settings)
       throws IOException, InterruptedException {
@@ -108,7 +106,9 @@ public final class NetCluster implements AutoCloseable {
     return keys;
   }
 
-  /** Starts a node that does not belong there, on a spare host; it is not among the others. */
+  /**
+   * Starts a misconfigured node on a spare host, without tracking it as a member.
+   */
   ChildProcess startSpare(int number, String id, String otherKeys) throws IOException {
     Host host = lab.hosts().get(number - 1);
     ChildProcess node = startNode("spare" + number, id, host, otherKeys);
@@ -135,7 +135,7 @@ public final class NetCluster implements AutoCloseable {
   }
 
   /**
-   * Clients on the host of a node, {@code phial-chaos bench} with these arguments, that beat to it.
+   * Starts {@code phial-chaos bench} on a node's host, with that node as its target.
    */
   public ChildProcess startBench(String id, List<String> args, Consumer<String> lines)
       throws IOException {
@@ -188,17 +188,23 @@ public final class NetCluster implements AutoCloseable {
     return processes.get(id);
   }
 
-  /** The nodes, the first one first. */
+  /**
+   * Returns the node ids in start order.
+   */
   List<String> ids() {
     return List.copyOf(processes.keySet());
   }
 
-  /** All but one. */
+  /**
+   * Returns all node ids except this one.
+   */
   List<String> others(String id) {
     return ids().stream().filter(other -> !other.equals(id)).toList();
   }
 
-  /** Waits until each of these sees every one of them ALIVE and may judge. */
+  /**
+   * Waits until these nodes see each other as ALIVE and none is impaired.
+   */
   public void awaitAll(List<String> up, Duration limit) throws InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();
     for (String id : up) {
@@ -225,7 +231,9 @@ public final class NetCluster implements AutoCloseable {
     }
   }
 
-  /** What a node answers to a question. */
+  /**
+   * Queries a node's API.
+   */
   public JsonNode ask(String id, String path) throws IOException, InterruptedException {
     return JSON.readTree(lab.get(host(id), HTTP_PORT, path));
   }
@@ -250,7 +258,9 @@ public final class NetCluster implements AutoCloseable {
     return row(observer, subject).path("incarnation").asLong(-1);
   }
 
-  /** What one node holds another to be; empty when it does not know it. */
+  /**
+   * Returns the subject's state as the observer sees it, or empty if unknown.
+   */
   String state(String observer, String subject) throws IOException, InterruptedException {
     return row(observer, subject).path("state").asText();
   }
@@ -318,7 +328,9 @@ public final class NetCluster implements AutoCloseable {
     }
   }
 
-  /** The first word of this kind about a node by each of these; empty unless all said it. */
+  /**
+   * Returns when the slowest observer first reported this state, or empty if one never did.
+   */
   Optional<Long> lastToSay(
       List<String> observers, String subject, String word, long sinceMillis, Duration limit)
       throws InterruptedException {

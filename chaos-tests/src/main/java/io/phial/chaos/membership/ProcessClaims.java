@@ -67,7 +67,9 @@ final class ProcessClaims {
 
   private ProcessClaims() {}
 
-  /** Every claim; those that need long waiting or Hazelcast only when there is time for them. */
+  /**
+   * All claims. A quick run omits those that need long waits or Hazelcast.
+   */
   static List<Claim> announced(boolean quick) {
     List<Claim> claims =
         new ArrayList<>(

@@ -37,8 +37,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Five node processes in network namespaces, hurt in one way after another. Each claim of the run
- * is entered once: with its number, or with the reason why there is none.
+ * Injects a series of faults into five nodes in network namespaces. Records each claim once, with its value or the reason it was not measured.
  */
 final class ProcessScript {
   private static final int NODES = 5;
@@ -73,8 +72,7 @@ final class ProcessScript {
   }
 
   /**
-   * Plays it.
-   *
+   * Runs the scenario.
    * @throws InterruptedException when the area's time is over
    */
   void play() throws InterruptedException {
@@ -166,7 +164,9 @@ final class ProcessScript {
     return cluster;
   }
 
-  /** Not a claim of its own: shown beside what the simulator says. */
+  /**
+   * Prints the gossip traffic for comparison with the simulator. This is not a claim.
+   */
   private void bytes(NetCluster cluster) throws IOException, InterruptedException {
     String metric = "phial_gossip_bytes_out_total{transport=\"udp\"}";
     double before = cluster.metric("n1", metric);
@@ -254,7 +254,7 @@ final class ProcessScript {
       Thread.sleep(FRAIL_MILLIS);
       for (String other : cluster.others(id)) {
         String state = cluster.state(other, id);
-        // DEAD is fair too: it may have been silent for five seconds.
+        // DEAD is valid too: the node may have been silent for five seconds.
         unseen += state.equals("UNREACHABLE") || state.equals("DEAD") ? 0 : 1;
       }
     } finally {
@@ -314,7 +314,9 @@ final class ProcessScript {
     enter(dead, elapsed(cluster, others, id, "DEAD", at));
   }
 
-  /** Who has just seen so much get lost waits for more beats: slower, but not without end. */
+  /**
+   * After heavy loss, observers wait for more beats. Detection is slower but must stay bounded.
+   */
   private void stopAfterLosses(NetCluster cluster) throws IOException, InterruptedException {
     long at = cluster.process("n5").pause();
     long unreachable = elapsed(cluster, living(cluster, "n5"), "n5", "UNREACHABLE", at);

@@ -9,7 +9,9 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** What is claimed of whole clusters in virtual time. Timings here are virtual, so exact. */
+/**
+ * Claims about simulated clusters. Timings use virtual time and are exact.
+ */
 final class SimClaims {
   private static final String AREA = "membership";
   private static final String SIMULATED = "simulated: ";

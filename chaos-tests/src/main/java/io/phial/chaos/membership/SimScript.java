@@ -20,7 +20,9 @@ final class SimScript {
   private static final int NODES_MIN = 5;
   private static final int NODES_MAX = 50;
 
-  /** Enough for chance to move their number by 4 %. */
+  /**
+   * This sample size gives a statistical error of about 4 %.
+   */
   private static final int MISTAKES = 600;
 
   private final Plan plan;
@@ -42,7 +44,9 @@ final class SimScript {
     return plan.quick() ? 120 : 3_600;
   }
 
-  /** Plays everything once, from a seed. */
+  /**
+   * Runs each scenario once with the given seed.
+   */
   void play(long seed) throws InterruptedException {
     sinceNanos = System.nanoTime();
     if (wants(claims.violations, claims.falseDead)) {
@@ -129,7 +133,7 @@ final class SimScript {
     double growth = 0;
     Trials.Hang first = null;
     for (int nodes : plan.quick() ? SimClaims.HANG_NODES_QUICK : SimClaims.HANG_NODES) {
-      // A beat every half second: fewer would leave the median to chance.
+      // Beats are half a second apart, so fewer seeds would make the median noisy.
       int seeds = plan.quick() ? 61 : 41;
       Trials.Hang hang = Trials.hang(seed, nodes, seeds);
       enter(claim(claims.unreachable, nodes), hang.unreachableMillis());

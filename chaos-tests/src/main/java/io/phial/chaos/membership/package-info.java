@@ -1,2 +1,4 @@
-/** What Phial claims about nodes that watch nodes. */
+/**
+ * Claims about node failure detection.
+ */
 package io.phial.chaos.membership;

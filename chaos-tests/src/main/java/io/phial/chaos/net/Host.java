@@ -15,7 +15,9 @@ public record Host(String namespace, int number) {
     return NetLab.NETWORK + number;
   }
 
-  /** The command that runs this one on the host; the process id stays the program's own. */
+  /**
+   * Wraps a command to run on this host. The program keeps the wrapper's process id.
+   */
   public List<String> command(List<String> program) {
     List<String> command = new ArrayList<>(List.of("ip", "netns", "exec", namespace));
     command.addAll(program);

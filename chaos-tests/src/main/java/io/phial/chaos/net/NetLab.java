@@ -10,19 +10,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A small network of its own on this machine: hosts as network namespaces, joined by veth pairs to
- * a bridge that has a namespace too, so that nothing touches the machine's own network. Its links
- * can lose, block and break. Needs Linux, root, {@code ip} and {@code iptables}.
- *
- * <p>Namespaces are named after the process that made them. What a crashed process left behind is
- * removed when the next lab opens. Losses are made where frames arrive, as a drop at the sender
- * would be an error there. Not thread-safe.
+ * An isolated test network with link faults. Hosts are network namespaces, connected by veth pairs to a bridge in its own namespace. Requires Linux, root, {@code ip} and {@code iptables}. <p>Namespace names contain the creator's process id, so the next lab can clean up after a crash. Packets are dropped at the receiver, because a drop at the sender would cause a send error. Not thread-safe.
  */
 public final class NetLab implements AutoCloseable {
   /** The first three parts of every address. */
   static final String NETWORK = "10.77.0.";
 
-  /** Most hosts in a lab. */
+  /**
+   * The maximum number of hosts.
+   */
   public static final int HOSTS_MAX = 50;
 
   private static final Pattern NAME = Pattern.compile("phial-(\\d+)-\\d+-\\w+");
@@ -35,7 +31,9 @@ public final class NetLab implements AutoCloseable {
     this.label = label;
   }
 
-  /** Why there can be no lab on this machine, in one sentence; empty when there can be one. */
+  /**
+   * Returns why this machine cannot run a lab, or empty if it can.
+   */
   public static Optional<String> obstacle() throws InterruptedException {
     if (!System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("linux")) {
       return Optional.of("network namespaces need Linux");
@@ -56,10 +54,9 @@ public final class NetLab implements AutoCloseable {
   }
 
   /**
-   * Makes a network of hosts that all reach each other.
-   *
+   * Creates a fully connected network.
    * @param count 1 to {@value #HOSTS_MAX}
-   * @throws IOException when the system refuses; nothing is left then
+   * @throws IOException if setup fails, after cleaning up
    */
   public static NetLab open(int count) throws IOException, InterruptedException {
     if (count < 1 || count > HOSTS_MAX) {
@@ -102,21 +99,24 @@ public final class NetLab implements AutoCloseable {
     return label + "-hub";
   }
 
-  /** The hosts, the first one first. */
+  /**
+   * Returns the hosts in order.
+   */
   public List<Host> hosts() {
     return List.copyOf(hosts);
   }
 
   /**
-   * A share of all packets that arrive at a host is lost, each by chance, loopback excepted.
-   *
+   * Randomly drops a share of a host's inbound packets, except on loopback.
    * @param share more than 0, less than 1
    */
   public void loss(Host host, double share) throws IOException, InterruptedException {
     lose(host, share, "-i", "eth0");
   }
 
-  /** The same for what one host sends to another; the way back loses nothing. */
+  /**
+   * Randomly drops a share of the packets from one host to another, in that direction only.
+   */
   public void loss(Host from, Host to, double share) throws IOException, InterruptedException {
     lose(to, share, "-s", from.address());
   }
@@ -130,17 +130,23 @@ public final class NetLab implements AutoCloseable {
     drop(at, option, value, "-m", "statistic", "--mode", "random", "--probability", probability);
   }
 
-  /** Nothing that one host sends arrives at the other; the way back stays open. */
+  /**
+   * Blocks traffic from one host to another, in that direction only.
+   */
   public void block(Host from, Host to) throws IOException, InterruptedException {
     drop(to, "-s", from.address());
   }
 
-  /** Nothing arrives at a host any more, loopback excepted; what it sends still does elsewhere. */
+  /**
+   * Blocks a host's inbound traffic, except on loopback.
+   */
   public void deafen(Host host) throws IOException, InterruptedException {
     drop(host, "-i", "eth0");
   }
 
-  /** The host's cable is pulled, or plugged in again. */
+  /**
+   * Brings a host's link up or down.
+   */
   public void plug(Host host, boolean in) throws IOException, InterruptedException {
     Tool.run("ip", "-n", hub(), "link", "set", "v" + host.number(), in ? "up" : "down");
   }
@@ -152,14 +158,18 @@ public final class NetLab implements AutoCloseable {
     Tool.run(at.command(rule));
   }
 
-  /** Ends all loss and all blocks; pulled cables stay pulled. */
+  /**
+   * Removes all drop rules. Links that are down stay down.
+   */
   public void heal() throws IOException, InterruptedException {
     for (Host host : hosts) {
       Tool.run(host.command(List.of("iptables", "-w", "-F", "INPUT")));
     }
   }
 
-  /** Asks a server on a host by HTTP, from that host. */
+  /**
+   * Sends an HTTP GET to a server from its own host.
+   */
   public String get(Host host, int port, String path) throws IOException, InterruptedException {
     String script =
         "exec 3<>/dev/tcp/%s/%d; printf 'GET %s HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3"
@@ -172,7 +182,9 @@ public final class NetLab implements AutoCloseable {
     return answer.substring(body + 4);
   }
 
-  /** What a server on a host sends within three seconds over an answer that does not end. */
+  /**
+   * Returns the first three seconds of a streaming response.
+   */
   public String stream(Host host, int port, String path) throws IOException, InterruptedException {
     String script =
         "exec 3<>/dev/tcp/%s/%d; printf 'GET %s HTTP/1.0\\r\\n\\r\\n' >&3; timeout 3 cat <&3; true"
@@ -190,7 +202,9 @@ public final class NetLab implements AutoCloseable {
     hosts.clear();
   }
 
-  /** Removes what labs of processes that are gone left behind, and the processes on their hosts. */
+  /**
+   * Removes the namespaces of labs whose owner has exited, and kills the processes in them.
+   */
   static void sweep() throws IOException, InterruptedException {
     for (String line : Tool.run("ip", "netns", "list").split("\n", -1)) {
       Matcher name = NAME.matcher(line.split(" ", 2)[0]);
@@ -210,7 +224,7 @@ public final class NetLab implements AutoCloseable {
     try {
       Tool.run("ip", "netns", "del", namespace);
     } catch (IOException e) {
-      // It was never made, or is gone; whatever stays, the next lab removes.
+      // The namespace does not exist, or the next lab will remove it.
     } catch (InterruptedException e) {
       interrupted = true;
     } finally {

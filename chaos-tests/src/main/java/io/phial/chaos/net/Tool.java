@@ -5,7 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs the small programs of the operating system. */
+/**
+ * Runs system commands.
+ */
 public final class Tool {
   private static final String LIMIT_SECONDS = "20";
   private static final int OUTPUT_BYTES_MAX = 1 << 20;
@@ -19,7 +21,7 @@ public final class Tool {
    * @throws IOException when it cannot be started, takes longer than 20 s or fails
    */
   static String run(List<String> command) throws IOException, InterruptedException {
-    // A limit from outside: reading what a stuck program does not write would wait for ever.
+    // Use an external timeout, because reading from a stuck program would block forever.
     List<String> limited = new ArrayList<>(List.of("timeout", "-k", "1", LIMIT_SECONDS));
     limited.addAll(command);
     Process process = new ProcessBuilder(limited).redirectErrorStream(true).start();
@@ -34,7 +36,9 @@ public final class Tool {
     return text;
   }
 
-  /** The same. */
+  /**
+   * Runs a command and returns its combined output.
+   */
   public static String run(String... command) throws IOException, InterruptedException {
     return run(List.of(command));
   }

@@ -10,15 +10,16 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Two of three nodes get SIGKILL at once: the last one is no majority and hears no other node, but
- * the clients come to it. Then the two come back, and one of them is killed again.
+ * Kills two of three nodes, so that all clients fail over to a node without a majority. Then restarts both and kills one again.
  */
 final class LastNode {
   private static final int CLIENTS = 200;
   private static final int VICTIMS = 20;
   private static final String PREFIX = "last-";
 
-  /** For what comes late. */
+  /**
+   * Time to wait for late verdicts.
+   */
   private static final long AFTER_MILLIS = 10_000;
 
   private final long seed;

@@ -9,7 +9,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 
-/** What nodes answer when they are asked for clients, partial answers too. */
+/**
+ * Counts the clients that nodes list, including in partial responses.
+ */
 final class Listed {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 200;
@@ -22,9 +24,8 @@ final class Listed {
           .build();
 
   /**
-   * Waits until a node lists so many clients with that verdict.
-   *
-   * @param prefix what their ids begin with
+   * Waits until a node lists the expected number of clients with this verdict.
+   * @param prefix the client id prefix
    * @return how many are missing after a minute
    */
   long missing(DemoNode node, String prefix, String verdict, int wanted)

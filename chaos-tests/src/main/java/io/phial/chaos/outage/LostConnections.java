@@ -10,21 +10,23 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * One of three nodes gets SIGKILL together with some of the clients that hold connections. The
- * others connect to another node.
+ * Kills one of three nodes and some TCP clients. The node's surviving clients fail over.
  */
 final class LostConnections {
   private static final int CLIENTS = 300;
   private static final int VICTIMS = 30;
   private static final String PREFIX = "connected-";
 
-  /** For what comes late. */
+  /**
+   * Time to wait for late verdicts.
+   */
   private static final long AFTER_MILLIS = 10_000;
 
   private final DemoCluster cluster;
   private final Listed listed = new Listed();
 
   /**
+   * Creates the scenario.
    * @param cluster of three nodes that are all up
    */
   LostConnections(DemoCluster cluster) {

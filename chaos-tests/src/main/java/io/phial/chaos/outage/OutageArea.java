@@ -9,7 +9,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Clusters that are split and heal, and whose nodes are killed at once, all or but one. */
+/**
+ * Tests partitions and the simultaneous loss of all nodes, or all but one.
+ */
 public final class OutageArea implements Area {
   private static final Duration RUN_LIMIT = Duration.ofMinutes(12);
 

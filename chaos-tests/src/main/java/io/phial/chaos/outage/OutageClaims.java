@@ -4,17 +4,23 @@ import io.phial.chaos.claim.Bound;
 import io.phial.chaos.claim.Claim;
 import java.util.List;
 
-/** What Phial claims about clusters that fall apart or fall over. */
+/**
+ * Claims about partitions and cluster outages.
+ */
 final class OutageClaims {
   static final String AREA = "outage";
 
-  /** Three nodes go on without two. */
+  /**
+   * A majority of three nodes is split from the other two.
+   */
   static final SplitClaims UNEVEN = SplitClaims.of("a 3:2 partition");
 
   /** Two nodes and two: no side has a majority. */
   static final SplitClaims EVEN = SplitClaims.of("a 2:2 partition");
 
-  /** One node alone with its clients, and two. */
+  /**
+   * One node and its clients are split from the other two nodes.
+   */
   static final SplitClaims LONE = SplitClaims.of("a 1:2 partition");
 
   static final Claim RESTART_FORGOTTEN =

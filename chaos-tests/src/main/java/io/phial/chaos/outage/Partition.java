@@ -17,9 +17,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Nodes with Hazelcast on hosts of their own; the last two are cut off from the others together
- * with the clients on the host of one of them, and come back. Some clients die on each side
- * meanwhile. Needs root for the network namespaces.
+ * Partitions two nodes and their clients from a Hazelcast cluster, kills some clients on each side, then heals the partition. Requires root for network namespaces.
  */
 final class Partition {
   private static final int CLIENTS = 200;
@@ -31,10 +29,14 @@ final class Partition {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 300;
 
-  /** Long enough for the larger side to call the clients behind the cut DEAD. */
+  /**
+   * Long enough for the majority to declare the clients on the other side DEAD.
+   */
   private static final long SPLIT_MILLIS = 20_000;
 
-  /** After all are ALIVE again, for what comes late. */
+  /**
+   * Time to wait for late verdicts after recovery.
+   */
   private static final long AFTER_MILLIS = 10_000;
 
   private final SplitClaims claims;
@@ -45,7 +47,9 @@ final class Partition {
   /** One node of the side that is cut off. */
   private final String cut;
 
-  /** With this many nodes, 3 to 5. */
+  /**
+   * Creates the scenario for 3 to 5 nodes.
+   */
   Partition(int nodes, SplitClaims claims) {
     this.claims = claims;
     this.all = IntStream.rangeClosed(1, nodes).mapToObj(i -> "n" + i).toList();
@@ -159,7 +163,9 @@ final class Partition {
     }
   }
 
-  /** Each side sees all clients that beat to it, and finds out which of them die now. */
+  /**
+   * Checks that each side sees its own clients as ALIVE and detects those that are then killed.
+   */
   private void judgedBothSides(Sheet sheet, NetCluster cluster, List<ChildProcess> benches, long at)
       throws IOException, InterruptedException {
     long begun = System.nanoTime();
@@ -200,7 +206,7 @@ final class Partition {
     return dead;
   }
 
-  // A node learns of the healing when it hears the other side again, half a second or so later.
+  // A node notices the healing only when traffic from the other side arrives, about 0.5 s later.
   private static boolean knewBetter(NetCluster cluster, Sighting sighting, long healedAt) {
     return cluster
         .verdicts()

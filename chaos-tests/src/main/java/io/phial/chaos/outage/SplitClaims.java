@@ -5,12 +5,11 @@ import io.phial.chaos.claim.Claim;
 import java.util.List;
 
 /**
- * What Phial claims about one kind of partition.
- *
- * @param falseDead a node does not call clients DEAD that beat to its side
- * @param unjudged each side judges the clients that beat to it
- * @param sure what is said of the other side's clients is marked partial
- * @param falseAfter nobody who is well becomes DEAD from the healing on
+ * Claims about one kind of partition.
+ * @param falseDead no node declares healthy clients on its side DEAD
+ * @param unjudged each side monitors its own clients
+ * @param sure verdicts for the other side's clients are marked partial
+ * @param falseAfter no false DEAD verdicts occur after healing
  * @param healSeconds until all clients are ALIVE again
  * @param staleEvents readers of events learn that the living clients are ALIVE
  */

@@ -25,8 +25,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /**
- * Three nodes with data directories get SIGKILL at once and start again: who had said goodbye is
- * LEFT, who was dead DEAD, who lived is UNKNOWN until it beats.
+ * Kills and restarts all three nodes, which have data directories. LEFT and DEAD clients must keep their verdict. Other clients are UNKNOWN until they beat.
  */
 final class WholeRestart {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -34,12 +33,16 @@ final class WholeRestart {
   private static final long CHECKPOINT_SECONDS = 1;
   private static final int ROWS_MAX = 1_000;
 
-  /** They beat twice a second; the second half dies before the nodes do. */
+  /**
+   * These clients beat twice a second. Half are killed before the nodes.
+   */
   private static final String QUICK = "quick-";
 
   private static final int QUICK_CLIENTS = 40;
 
-  /** They beat every 30 s and die with the nodes: their grace outlasts the restart. */
+  /**
+   * These clients beat every 30 s and die with the nodes. Their grace period outlasts the restart.
+   */
   private static final String SLOW = "slow-";
 
   private static final int SLOW_CLIENTS = 200;
@@ -115,7 +118,7 @@ final class WholeRestart {
             .count());
   }
 
-  // Records are given back when the new view is there, and those that beat are ALIVE a beat later.
+  // Nodes restore the records once the new view exists. Healthy clients are ALIVE one beat later.
   private void compare(Sheet sheet, DemoNode node, Map<String, String> before) throws Exception {
     long begun = System.nanoTime();
     long forgotten;

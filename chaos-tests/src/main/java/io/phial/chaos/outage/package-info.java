@@ -1,5 +1,5 @@
 /**
- * The area {@code outage}: a cluster that is split, and one that is killed whole and comes back.
+ * The {@code outage} area: partitions and full cluster restarts.
  */
 @org.jspecify.annotations.NullMarked
 package io.phial.chaos.outage;

@@ -14,18 +14,21 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Speed and memory beside other detectors: runs the comparison of the module {@code detector/bench}
- * in a process of its own and reads its JSON. Without that module's jar nothing is measured.
+ * Compares speed and memory with other detectors. Runs the {@code detector/bench} jar in a separate process and reads its JSON output.
  */
 final class BenchClaims implements ClaimGroup {
-  /** The jar, from the root of the project. */
+  /**
+   * The jar's path, relative to the project root.
+   */
   static final Path JAR = Path.of("detector/bench/target/phial-bench.jar");
 
   private static final Duration LIMIT = Duration.ofMinutes(20);
   private static final int MANY = 100_000;
   private static final int MILLION = 1_000_000;
 
-  /** The names of what is measured: a call for each beat, and 64 in one. */
+  /**
+   * The benchmark operations: one call per beat, or one per batch of 64.
+   */
   private static final String ONE = "handle";
 
   private static final String TOGETHER = "batch";
@@ -85,7 +88,9 @@ final class BenchClaims implements ClaimGroup {
     return result.path("detector").asText().startsWith("phial");
   }
 
-  /** How much faster ours is; NaN, which holds nothing, when either is missing. */
+  /**
+   * Returns Phial's speedup. A missing result gives NaN, which fails any claim.
+   */
   private static double faster(JsonNode compared, int clients, String operation) {
     return nanos(compared, "cassandra", clients, ONE)
         / nanos(compared, "phial", clients, operation);

@@ -6,9 +6,13 @@ import java.util.List;
 
 /** Claims that are measured together. */
 interface ClaimGroup {
-  /** In the order in which they are shown. */
+  /**
+   * All claims, in display order.
+   */
   List<Claim> claims();
 
-  /** Measures all of them once. */
+  /**
+   * Measures each claim once.
+   */
   void measure(long seed, Ledger ledger) throws Exception;
 }

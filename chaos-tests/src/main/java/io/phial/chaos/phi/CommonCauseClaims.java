@@ -31,7 +31,9 @@ final class CommonCauseClaims implements ClaimGroup {
     return new Claim(PhiArea.NAME, text, Bound.atMost(most), unit);
   }
 
-  /** When a silent client was expected to get its verdicts. */
+  /**
+   * The predicted verdict times of a silent client.
+   */
   private record Foretold(long silentNanos, long suspectNanos, long deadNanos) {}
 
   @Override
@@ -84,7 +86,9 @@ final class CommonCauseClaims implements ClaimGroup {
     return world;
   }
 
-  /** The first so many clients send nothing from now on. */
+  /**
+   * Silences the first {@code count} clients.
+   */
   private static Map<String, Foretold> silence(VirtualShard world, int count) {
     Map<String, Foretold> silent = new HashMap<>();
     for (VirtualShard.Beater beater : world.beaters.subList(0, count)) {
@@ -99,7 +103,9 @@ final class CommonCauseClaims implements ClaimGroup {
     return silent;
   }
 
-  /** The longest time to a verdict over the time foretold; infinite when one never got it. */
+  /**
+   * Returns the worst ratio of actual to predicted verdict time, or infinity if a verdict is missing.
+   */
   private static double worstRatio(
       VirtualShard world, Map<String, Foretold> silent, Verdict verdict) {
     Map<String, Long> times = times(world, silent, verdict);

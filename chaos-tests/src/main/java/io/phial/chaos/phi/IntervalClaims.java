@@ -20,7 +20,7 @@ final class IntervalClaims implements ClaimGroup {
   private static final long JITTER = 20 * VirtualShard.MILLI;
   private static final int CLIENTS = 20;
   private static final int BEATS = 60;
-  // Every client falls silent after each of so many beats at the new interval.
+  // Test detection after each of the first beats at the new interval, up to this number.
   private static final int WATCHED_BEATS = 12;
   // Back at the short interval, detection may at most take this much longer than before.
   private static final double AS_BEFORE = 1.5;
@@ -34,9 +34,8 @@ final class IntervalClaims implements ClaimGroup {
           "verdicts");
 
   /**
-   * Clients that change their interval without a word.
-   *
-   * @param declaredNanos what they declare; 0 for nothing
+   * Clients that change their interval without announcing it.
+   * @param declaredNanos the declared interval, or 0 for none
    */
   private record Unannounced(
       Claim slower, Claim faster, Transport transport, long declaredNanos, double loss) {
@@ -101,7 +100,9 @@ final class IntervalClaims implements ClaimGroup {
     return world;
   }
 
-  /** How many beats at 30 s it takes until no client is suspected between two any more. */
+  /**
+   * Counts the beats at 30 s until false suspicions stop.
+   */
   private static int beatsUntilSlower(long seed, Unannounced change) {
     VirtualShard world = beating(seed, change);
     world.beaters.forEach(beater -> world.pace(beater, LONG));
@@ -119,7 +120,9 @@ final class IntervalClaims implements ClaimGroup {
     return beats;
   }
 
-  /** How many beats at 1 s it takes until the silence of each is found out as soon as before. */
+  /**
+   * Counts the beats at 1 s until detection is about as fast as before.
+   */
   private static int beatsUntilFaster(long seed, Unannounced change, Ledger ledger) {
     double before = worstDetectionNanos(beating(seed, change), BEATS);
     int slow = 0;
@@ -142,7 +145,9 @@ final class IntervalClaims implements ClaimGroup {
     return String.format(Locale.ROOT, "%.2f s", nanos / VirtualShard.SECOND);
   }
 
-  /** Silences each client after so many more beats; the longest time until it is SUSPECT. */
+  /**
+   * Silences each client after this many beats and returns the longest time to SUSPECT.
+   */
   private static double worstDetectionNanos(VirtualShard world, int beats) {
     for (VirtualShard.Beater beater : world.beaters) {
       beater.heard = 0;

@@ -50,7 +50,9 @@ final class ModelClaims implements ClaimGroup {
     ledger.measured(BYTES, findings.bytes, took);
   }
 
-  /** The worst of what was seen. */
+  /**
+   * The worst values observed.
+   */
   private static final class Findings {
     long falls;
     double off;
@@ -68,7 +70,7 @@ final class ModelClaims implements ClaimGroup {
     Client(SplittableRandom random) {
       PhiOptions options = PhiOptions.defaults().withAnchored(random.nextBoolean());
       model = new CalibratedModel(options, new CohortStatistics(options));
-      // 1 ms to about a day, evenly in the logarithm.
+      // Log-uniform from 1 ms to about a day.
       intervalNanos = (long) (1e6 * Math.pow(10, 7.9 * random.nextDouble()));
       double jitter = 0.6 * random.nextDouble() * random.nextDouble();
       double loss = 0.5 * random.nextDouble() * random.nextDouble();
@@ -98,8 +100,7 @@ final class ModelClaims implements ClaimGroup {
     }
 
     /**
-     * How far phi at a deadline is from the threshold, either way. The deadline is a whole
-     * nanosecond, the first two of which may take phi past it: by what it rises beside them.
+     * Returns the distance between phi at a deadline and the threshold. Deadlines are whole nanoseconds, so this allows for the rise of phi over two nanoseconds.
      */
     private double off(long deadline, double threshold) {
       double phi = model.phi(state, 0, deadline);

@@ -11,13 +11,15 @@ import java.util.SplittableRandom;
 import java.util.function.DoubleSupplier;
 import java.util.function.ToDoubleFunction;
 
-/** A long outage must not teach a client's estimate anything. */
+/**
+ * Checks that a long outage does not distort a client's estimate.
+ */
 final class OutageClaims implements ClaimGroup {
   private static final long SECOND = 1_000_000_000L;
   private static final int OUTAGE_BEATS = 600;
   private static final int CLIENTS = 200;
   private static final int BEATS = 600;
-  // So many clients are away, each alone.
+  // The number of single-client outages.
   private static final int ALONE = 100;
   private static final int AVERAGED_BEATS = 20;
   private static final double PHI = 4;
@@ -81,8 +83,7 @@ final class OutageClaims implements ClaimGroup {
     }
 
     /**
-     * One client after the other is away while all others beat on. Compared with the mean of the
-     * others after the same beat, for the cohort goes on learning meanwhile.
+     * Gives clients an outage one at a time. Compares each with the mean of the others after the same beat, because the cohort keeps learning during the outage.
      */
     double changeOfOnePerCent() {
       int sequence = 0;
@@ -110,7 +111,9 @@ final class OutageClaims implements ClaimGroup {
       return sum / (CLIENTS - 1);
     }
 
-    /** Everybody sends this beat; returns the mean detection time after it. */
+    /**
+     * Sends this beat from every client and returns the resulting mean detection time.
+     */
     private double beat(int sequence) {
       double sum = 0;
       for (Detector detector : detectors) {

@@ -52,7 +52,9 @@ public final class PhiArea implements Area {
     }
   }
 
-  /** One group that breaks off must not keep the others from being measured. */
+  /**
+   * Measures a group. A failure does not stop the other groups.
+   */
   private static void measure(ClaimGroup group, long seed, Ledger ledger)
       throws InterruptedException {
     try {
@@ -85,7 +87,9 @@ public final class PhiArea implements Area {
     return groups;
   }
 
-  /** How a group of another package measures. */
+  /**
+   * Adapts a measurement from another package.
+   */
   private interface Measurement {
     void measure(long seed, Ledger ledger) throws Exception;
   }

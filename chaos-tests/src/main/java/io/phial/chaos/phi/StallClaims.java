@@ -7,7 +7,9 @@ import io.phial.core.registry.Transport;
 import java.time.Duration;
 import java.util.List;
 
-/** The shard's loop stands still while beats wait in its sockets. */
+/**
+ * Checks that event loop stalls cause no verdicts while beats wait in the sockets.
+ */
 final class StallClaims implements ClaimGroup {
   private static final int CLIENTS = 50;
   private static final long JITTER = 20 * VirtualShard.MILLI;

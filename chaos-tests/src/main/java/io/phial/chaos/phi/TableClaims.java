@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/** The wheel and the table of a shard, seen from outside. */
+/**
+ * Black-box checks of a shard's timing wheel and client table.
+ */
 final class TableClaims implements ClaimGroup {
   private static final long SECOND = VirtualShard.SECOND;
   private static final int OPERATIONS = 100_000;
@@ -57,8 +59,7 @@ final class TableClaims implements ClaimGroup {
   }
 
   /**
-   * Each client has a shard of its own: so nobody else's beats move its deadline after its last
-   * one, which would not be the wheel's fault.
+   * Uses one shard per client, so that other clients' beats cannot move its deadline.
    */
   private static void measureWheel(long seed, Ledger ledger, long start) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -73,7 +74,9 @@ final class TableClaims implements ClaimGroup {
     ledger.measured(EARLY, early, since(start));
   }
 
-  /** How much later than its deadline a client that beat for a while is suspected. */
+  /**
+   * Returns the delay between a client's deadline and its SUSPECT verdict.
+   */
   private static double offMillis(SplittableRandom random, int number) {
     VirtualShard world = new VirtualShard(random.nextLong(), JITTER);
     long interval = intervalNanos(random);

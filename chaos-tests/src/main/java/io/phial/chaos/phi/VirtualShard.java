@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** A shard with clients that beat, in virtual time; the loop around it may stand still. */
+/**
+ * A shard and its clients in virtual time, with optional event loop stalls.
+ */
 final class VirtualShard {
   static final long MILLI = 1_000_000L;
   static final long SECOND = 1_000 * MILLI;
@@ -28,10 +30,14 @@ final class VirtualShard {
     /** Share of its beats that get lost. */
     double loss;
 
-    /** Beats that arrived; {@link #pace} begins anew. */
+    /**
+     * Beats received since the last call to {@link #pace}.
+     */
     int heard;
 
-    /** It falls silent when so many have arrived. */
+    /**
+     * The client goes silent after this many received beats.
+     */
     int heardMax = Integer.MAX_VALUE;
 
     /** When the last one arrived. */
@@ -80,7 +86,9 @@ final class VirtualShard {
     }
   }
 
-  /** A client announces another interval, as a registration does, and keeps it. */
+  /**
+   * Announces and applies a new interval by registering again.
+   */
   void announce(Beater beater, long intervalNanos) {
     ClientSpec old = shard.spec(beater.row);
     shard.register(
@@ -91,7 +99,9 @@ final class VirtualShard {
     beater.nextNanos = nowNanos + intervalNanos;
   }
 
-  /** A client beats at another interval from its last beat on, and tells nobody. */
+  /**
+   * Changes a client's interval from its last beat on, without announcing it.
+   */
   void pace(Beater beater, long intervalNanos) {
     beater.nextNanos += intervalNanos - beater.intervalNanos;
     beater.intervalNanos = intervalNanos;
@@ -103,7 +113,9 @@ final class VirtualShard {
     return beaters.get(Integer.parseInt(change.id().substring(ID.length())));
   }
 
-  /** Time passes, with ticks and beats in it. */
+  /**
+   * Advances time, delivering ticks and beats.
+   */
   void run(long nanos) {
     long end = nowNanos + nanos;
     while (end - nowNanos > 0) {
@@ -113,7 +125,9 @@ final class VirtualShard {
     }
   }
 
-  /** The loop stands still; the beats of that time wait and are read before or after a tick. */
+  /**
+   * Stalls the loop, then delivers the queued beats before or after a tick.
+   */
   void stall(long nanos, boolean isTickFirst) {
     nowNanos += nanos;
     if (isTickFirst) {
@@ -146,12 +160,16 @@ final class VirtualShard {
     beater.nextNanos = due + late;
   }
 
-  /** Changes to a verdict since some number of changes ago. */
+  /**
+   * Counts changes to this verdict, starting at index {@code from}.
+   */
   long changesTo(Verdict verdict, int from) {
     return changes.subList(from, changes.size()).stream().filter(c -> c.to() == verdict).count();
   }
 
-  /** Changes for the worse since some number of changes ago. */
+  /**
+   * Counts changes to SUSPECT or DEAD, starting at index {@code from}.
+   */
   long worse(int from) {
     return changesTo(Verdict.SUSPECT, from) + changesTo(Verdict.DEAD, from);
   }

@@ -1,3 +1,5 @@
-/** The area {@code phi}: what is claimed of the calibrated detector and of the shard around it. */
+/**
+ * The {@code phi} area: claims about the calibrated detector and the shard.
+ */
 @org.jspecify.annotations.NullMarked
 package io.phial.chaos.phi;

@@ -23,6 +23,6 @@ interface BeatSource extends AutoCloseable {
 
   @Override
   default void close() throws IOException {
-    // Most hold nothing open.
+    // Most sources have nothing to close.
   }
 }

@@ -13,7 +13,9 @@ final class Beats {
   /** The interval that the sender has announced by then. */
   final long[] intervalNanos = new long[CAPACITY];
 
-  /** In which part of the trace the beat lies; {@link Part#WARM_UP} is not judged. */
+  /**
+   * The trace part of each beat. {@link Part#WARM_UP} is not scored.
+   */
   final Part[] part = new Part[CAPACITY];
 
   private int size;

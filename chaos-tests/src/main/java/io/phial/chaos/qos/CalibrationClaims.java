@@ -14,8 +14,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What phi promises and what comes of it, on every trace with one setting. A factor is the larger
- * of observed over promised and promised over observed.
+ * Compares observed and predicted mistake rates on every trace, with the same settings. The reported factor is the larger rate divided by the smaller.
  */
 public final class CalibrationClaims {
   private static final long JUDGED_MIN = 1_000_000;
@@ -28,7 +27,9 @@ public final class CalibrationClaims {
   private final Map<TraceKind, Claim> alone = new EnumMap<>(TraceKind.class);
   private final Claim shifted;
 
-  /** Those of an area. */
+  /**
+   * Creates the claims for an area.
+   */
   public CalibrationClaims(String area) {
     for (TraceKind kind : TraceKind.values()) {
       String where = kind == TraceKind.SHIFT ? "after the first 100 beats following a network change" : kind.label() + " trace";
@@ -38,14 +39,15 @@ public final class CalibrationClaims {
     shifted = new Claim(area, TEXT + first, Bound.atMost(10), "times");
   }
 
-  /** In the order in which they are shown. */
+  /**
+   * All claims, in display order.
+   */
   public List<Claim> claims() {
     return Stream.concat(alone.values().stream(), Stream.of(shifted)).toList();
   }
 
   /**
-   * What has to be sent so that a million beats are judged: some get lost or overtaken, and of a
-   * shift only what follows it counts.
+   * Returns how many beats to send to score a million. Lost and overtaken beats do not count, nor do beats before a network change.
    */
   private static long sent(TraceKind kind) {
     return switch (kind) {
@@ -55,7 +57,9 @@ public final class CalibrationClaims {
     };
   }
 
-  /** Measures all of them over a million judged beats each; the first after a shift over fewer. */
+  /**
+   * Measures each claim over a million beats, or fewer for the period right after a change.
+   */
   public void measure(long seed, Ledger ledger) throws IOException, InterruptedException {
     try (QosRun run = new QosRun(Runtime.getRuntime().availableProcessors())) {
       for (TraceKind kind : TraceKind.values()) {
@@ -105,7 +109,7 @@ public final class CalibrationClaims {
         ledger.unmeasured(claim, "only " + (long) beats + " beats were scored", took);
         return;
       }
-      // Half a mistake stands for none.
+      // Count zero mistakes as half a mistake.
       double times = Math.max(0.5, mistakes) / beats / Math.pow(10, -phi);
       worst = Math.max(worst, Math.max(times, 1 / times));
       note.append(

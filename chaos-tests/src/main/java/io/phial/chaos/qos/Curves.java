@@ -8,9 +8,13 @@ import java.util.Optional;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
-/** Questions to the scores of one detector on one trace over a sweep of thresholds. */
+/**
+ * Queries on one detector's scores across thresholds, for one trace.
+ */
 final class Curves {
-  /** The thresholds whose promise is checked. */
+  /**
+   * The thresholds at which calibration is checked.
+   */
   static final double[] PROMISES = {2, 3, 4};
 
   private static final int FINER = 10;
@@ -18,8 +22,7 @@ final class Curves {
   private Curves() {}
 
   /**
-   * The setting that detects soonest on average among those with at most this share of mistaken
-   * beats: the detector as tuned in hindsight.
+   * Returns the setting with the lowest mean detection time within this mistake rate. This tunes the detector in hindsight.
    */
   static Optional<Score> soonest(List<Score> curve, double mistakeRate) {
     return curve.stream()
@@ -28,9 +31,7 @@ final class Curves {
   }
 
   /**
-   * Thresholds between the soonest with at most such a share of mistaken beats and the one before
-   * it, for each of some shares. Where a share of lost beats is about the share of mistakes
-   * allowed, a hundredth decides whether another beat is waited for.
+   * Returns finer thresholds just below the best one for each mistake rate. When the loss rate is close to the mistake rate, a change of 0.01 decides whether the detector waits for another beat.
    */
   static double[] finer(List<Score> curve, double[] mistakeRates) {
     List<Score> ascending =
@@ -59,7 +60,9 @@ final class Curves {
         .anyMatch(kind -> kind.label().equals(detector) && kind.isPhi());
   }
 
-  /** -log10 of the share of mistaken beats; that of half a mistake when there was none. */
+  /**
+   * Returns -log10 of the mistake rate. Zero mistakes count as half a mistake.
+   */
   static double observedPhi(Score score) {
     return -Math.log10(Math.max(0.5, (double) score.mistakes()) / Math.max(1, score.beats()));
   }

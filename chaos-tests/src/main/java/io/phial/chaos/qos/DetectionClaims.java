@@ -17,20 +17,21 @@ import java.util.function.Supplier;
 import java.util.stream.DoubleStream;
 
 /**
- * How soon a crash is detected at the same share of mistaken beats, against each classic detector
- * with the threshold that is best for this very trace in hindsight.
+ * Compares detection times at equal mistake rates. Each classic detector uses its best threshold for the trace, chosen in hindsight.
  */
 public final class DetectionClaims {
   private static final long BEATS = 1_000_000;
   private static final long BEATS_QUICK = 200_000;
   private static final double[] RATES = {1e-3, 1e-4};
-  // In 200 000 beats 1e-4 are twenty mistakes: too few to compare by.
+  // A rate of 1e-4 gives only 20 mistakes in 200,000 beats, too few to compare.
   private static final double[] RATES_QUICK = {1e-3};
   private static final List<TraceKind> QUICK =
       List.of(TraceKind.LAN, TraceKind.BURSTS, TraceKind.MOBILE, TraceKind.MIXED, TraceKind.SHIFT);
   private static final double WORST_MAX = 1.5;
 
-  /** The mean detection time of the many settings of the others is taken from a sample. */
+  /**
+   * The classic detectors have many settings, so their detection time is sampled.
+   */
   private static final int CRASH_EVERY = 7;
 
   private final boolean quick;
@@ -38,8 +39,7 @@ public final class DetectionClaims {
   private final Map<TraceKind, Claim> worsts = new EnumMap<>(TraceKind.class);
 
   /**
-   * Those of an area.
-   *
+   * Creates the claims for an area.
    * @param quick fewer beats and traces, and only the share of 10^-3
    */
   public DetectionClaims(String area, boolean quick) {
@@ -64,14 +64,18 @@ public final class DetectionClaims {
         new Claim(area, worst.formatted("bursts of queued beats"), Bound.atMost(WORST_MAX), "times"));
   }
 
-  /** In the order in which they are shown. */
+  /**
+   * All claims, in display order.
+   */
   public List<Claim> claims() {
     List<Claim> claims = new ArrayList<>(ratios.values());
     claims.addAll(worsts.values());
     return claims;
   }
 
-  /** Measures all of them. */
+  /**
+   * Measures all claims.
+   */
   public void measure(long seed, Ledger ledger) throws IOException, InterruptedException {
     try (QosRun run = new QosRun(Runtime.getRuntime().availableProcessors())) {
       for (Map.Entry<TraceKind, Claim> entry : ratios.entrySet()) {
@@ -92,7 +96,9 @@ public final class DetectionClaims {
     return quick ? RATES_QUICK : RATES;
   }
 
-  /** Thresholds close around those that promise the shares, and some far beyond. */
+  /**
+   * Returns dense thresholds around the target rates, plus a few much higher ones.
+   */
   private double[] ownThresholds() {
     double least = quick ? 2.5 : 2.3;
     double most = quick ? 3.52 : 5.02;
@@ -140,7 +146,9 @@ public final class DetectionClaims {
     return Curves.finer(QosReport.byDetector(scores).get(own), rates());
   }
 
-  /** Our detection time over that of the best other; infinite when ours makes more mistakes. */
+  /**
+   * Divides Phial's detection time by the best competitor's. Infinite if Phial misses the rate.
+   */
   private static double ratio(List<Score> scores, double rate, Ledger ledger) {
     Map<String, List<Score>> curves = QosReport.byDetector(scores);
     String own = DetectorKind.CALIBRATED_PHI.label();
@@ -183,7 +191,9 @@ public final class DetectionClaims {
     enter(ledger, claim, worst, start);
   }
 
-  /** Infinity stands for no threshold that makes so few mistakes: the claim fails. */
+  /**
+   * Records a result. Infinity means that no threshold met the rate, which fails the claim.
+   */
   private static void enter(Ledger ledger, Claim claim, double measured, long startNanos) {
     ledger.measured(claim, measured, Duration.ofNanos(System.nanoTime() - startNanos));
   }

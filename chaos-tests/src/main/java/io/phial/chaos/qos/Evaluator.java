@@ -37,13 +37,17 @@ final class Evaluator {
     this.suspicions = suspicions;
   }
 
-  /** Of detectors that know their own client only: one pass for all thresholds. */
+  /**
+   * Evaluates independent detectors at all thresholds in one pass.
+   */
   static Evaluator ofEach(
       String detector, DetectorKind.Fleet fleet, double[] thresholds, int clients) {
     return new Evaluator(detector, fleet, thresholds, clients, null);
   }
 
-  /** Of detectors that learn from each other, by the threshold that is acted on. */
+  /**
+   * Evaluates detectors that share statistics, at a single threshold.
+   */
   static Evaluator ofFleet(
       String detector, DetectorKind.Fleet fleet, double threshold, int clients) {
     double[] one = {threshold};
@@ -51,8 +55,7 @@ final class Evaluator {
   }
 
   /**
-   * Evaluators of a kind over a sweep. The calibrated detector learns by the threshold that is
-   * acted on, so each of its thresholds has a fleet of its own; the others need one pass for all.
+   * Creates the evaluators for a sweep. The calibrated detector needs one per threshold, because the threshold affects what it learns.
    */
   static List<Evaluator> of(DetectorKind kind, double[] thresholds, int clients) {
     List<Evaluator> evaluators = new ArrayList<>();
@@ -66,7 +69,9 @@ final class Evaluator {
     return evaluators;
   }
 
-  /** Lets a crash follow only one beat in so many: for means, in a fraction of the time. */
+  /**
+   * Simulates a crash only after every nth beat, to estimate means faster.
+   */
   Evaluator withCrashEvery(int beats) {
     crashEvery = beats;
     return this;
@@ -131,7 +136,9 @@ final class Evaluator {
     }
   }
 
-  /** When a client of a fleet that learns together will be suspected; never before its beat. */
+  /**
+   * Returns when a client becomes suspect, never earlier than its last beat.
+   */
   private long deadlineNanos(int client) {
     Detector known = detectors[client];
     return known == null

@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
  * same seed gives the same beats whatever else is run.
  */
 final class GeneratedTrace implements BeatSource {
-  /** Beats of each sender that are not judged. */
+  /**
+   * Unscored beats per sender.
+   */
   static final int WARM_UP_BEATS = 500;
 
   private static final int SHIFTED_BEATS = 100;
@@ -42,7 +44,9 @@ final class GeneratedTrace implements BeatSource {
     }
   }
 
-  /** Something that happens; {@code arrives} is null when it is a sending. */
+  /**
+   * An arrival, or a send if {@code arrives} is null.
+   */
   private record Event(long atNanos, long order, int client, @Nullable Beat arrives)
       implements Comparable<Event> {
     @Override
@@ -105,7 +109,9 @@ final class GeneratedTrace implements BeatSource {
     return batch.size() > 0;
   }
 
-  /** Puts the next sending of a client into the queue, if there is one. */
+  /**
+   * Schedules a client's next send, if any.
+   */
   private void send(int client) {
     Sender sender = senders[client];
     if (sender.sent < WARM_UP_BEATS + shape.beatsEach()) {
@@ -116,7 +122,7 @@ final class GeneratedTrace implements BeatSource {
   private void leave(Event event) {
     Sender sender = senders[event.client];
     long delay = sender.network.delayNanos(sender.random);
-    // Who announces an interval repeats it until it is heard.
+    // Announcements are never lost, because senders retry them.
     boolean announces = sender.intervalNanos != sender.schedule.intervalNanos();
     sender.intervalNanos = sender.schedule.intervalNanos();
     if (delay != Network.LOST || announces) {

@@ -3,7 +3,9 @@ package io.phial.chaos.qos;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/** The way between one sender and the observer. */
+/**
+ * The network path from one sender to the observer.
+ */
 @FunctionalInterface
 interface Network {
   /** The delay of a lost beat. */
@@ -21,8 +23,7 @@ interface Network {
   }
 
   /**
-   * A long way with a heavy tail: 125 ms and a lognormal 17 ms; one beat in fifty waits longer, by
-   * a Pareto time from 60 ms with exponent 1.5, 30 s at most; loss 0.4 %.
+   * A heavy-tailed WAN: 125 ms plus a lognormal 17 ms, with 0.4 % loss. One beat in 50 gets an extra Pareto delay (minimum 60 ms, exponent 1.5, capped at 30 s).
    */
   static Network wan() {
     Network usual = lognormal(125, 17, 1);
@@ -66,7 +67,9 @@ interface Network {
     return random -> (sent[0]++ < beats ? before : after).delayNanos(random);
   }
 
-  /** A network that loses this share of its beats, each on its own. */
+  /**
+   * Adds independent loss to a network.
+   */
   static Network lossy(double share, Network delay) {
     return random -> random.nextDouble() < share ? LOST : delay.delayNanos(random);
   }

@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.DoubleStream;
 
-/** The simulator gives what the closed form of NFD-S says. */
+/**
+ * Checks the simulator against the closed form of NFD-S.
+ */
 public final class NfdSClaims {
   private static final long BEATS = 20_000_000;
   private static final long BEATS_QUICK = 2_000_000;
@@ -20,8 +22,7 @@ public final class NfdSClaims {
   private final Claim detection;
 
   /**
-   * Those of an area.
-   *
+   * Creates the claims for an area.
    * @param quick fewer beats, and only the steps of the staircase that they resolve
    */
   public NfdSClaims(String area, boolean quick) {
@@ -32,13 +33,18 @@ public final class NfdSClaims {
     detection = new Claim(area, "detection time" + of, Bound.atMost(3), "%");
   }
 
-  /** In the order in which they are shown. */
+  /**
+   * All claims, in display order.
+   */
   public List<Claim> claims() {
-    // With fewer beats the length of a mistake, mostly short and seldom an interval, is too noisy.
+    // Mistake duration is too noisy in a quick run: most mistakes are short, a few last an
+    // interval.
     return quick ? List.of(recurrence, detection) : List.of(recurrence, duration, detection);
   }
 
-  /** Measures all of them. */
+  /**
+   * Measures all claims.
+   */
   public void measure(long seed, Ledger ledger) throws IOException, InterruptedException {
     long start = System.nanoTime();
     long beats = quick ? BEATS_QUICK : BEATS;

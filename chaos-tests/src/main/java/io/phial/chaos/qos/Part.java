@@ -1,14 +1,20 @@
 package io.phial.chaos.qos;
 
-/** Parts of a trace that are scored apart. */
+/**
+ * Parts of a trace that are scored separately.
+ */
 enum Part {
   /** The detectors learn; nothing is counted. */
   WARM_UP(""),
-  /** The usual part. */
+  /**
+   * The steady state.
+   */
   STEADY(""),
   /** A sender's first hundred beats after its network changed. */
   SHIFTED("-first-100"),
-  /** What follows them. */
+  /**
+   * The beats after {@link #SHIFTED}.
+   */
   SETTLED("-later");
 
   private final String suffix;
@@ -17,7 +23,9 @@ enum Part {
     this.suffix = suffix;
   }
 
-  /** What the name of the part adds to the name of its trace. */
+  /**
+   * The suffix to append to the trace name.
+   */
   String suffix() {
     return suffix;
   }

@@ -6,13 +6,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The page with plots: one file, inline SVG, no script, nothing loaded. */
+/**
+ * Renders a self-contained HTML page with inline SVG plots and no scripts.
+ */
 final class QosPage {
   private static final double DETECTION_MIN_MS = 500;
   private static final double DETECTION_MAX_MS = 60_000;
   private static final double RATE_MAX = 0.3;
 
-  /** Colours that differ also for people who see few colours; ours is the strongest. */
+  /**
+   * A palette for color-blind readers. Phial has the strongest color.
+   */
   private static final Map<String, String> COLOURS = colours();
 
   private QosPage() {}

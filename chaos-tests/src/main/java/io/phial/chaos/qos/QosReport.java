@@ -12,9 +12,13 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Scores as people and programs read them. */
+/**
+ * Formats scores as text or JSON.
+ */
 final class QosReport {
-  /** Shares of mistaken beats at which detectors are set side by side. */
+  /**
+   * The mistake rates at which detectors are compared.
+   */
   static final double[] RATES = {1e-2, 1e-3, 1e-4};
 
   private static final int DIGITS = 6;
@@ -58,7 +62,9 @@ final class QosReport {
         .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()));
   }
 
-  /** The table: detectors side by side at equal mistake rates, and what each phi came to. */
+  /**
+   * Formats the comparison at equal mistake rates, followed by the observed calibration.
+   */
   static String table(List<Score> scores) {
     StringBuilder out = new StringBuilder();
     byTrace(scores)

@@ -2,7 +2,9 @@ package io.phial.chaos.qos;
 
 import java.util.random.RandomGenerator;
 
-/** When one sender sends. */
+/**
+ * The send times of one sender.
+ */
 interface Schedule {
   /** Nanoseconds in a second. */
   long SECOND = 1_000_000_000L;
@@ -19,9 +21,8 @@ interface Schedule {
   }
 
   /**
-   * A clock that is off by a constant share and by a share that wanders.
-   *
-   * @param wander standard deviation of what each interval adds to the share
+   * A clock with a constant rate error plus random drift.
+   * @param wander standard deviation of the rate change per interval
    */
   static Schedule drifting(long intervalNanos, long startNanos, double share, double wander) {
     return new Schedule() {
@@ -70,7 +71,9 @@ interface Schedule {
     };
   }
 
-  /** A sender that changes between two intervals after 200 to 400 beats, and says so. */
+  /**
+   * A sender that switches between two intervals every 200 to 400 beats and announces each switch.
+   */
   static Schedule changing(long oneNanos, long otherNanos, long startNanos) {
     return new Schedule() {
       private long interval = oneNanos;

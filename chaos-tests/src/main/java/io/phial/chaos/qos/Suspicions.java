@@ -4,12 +4,12 @@ import java.util.PriorityQueue;
 import java.util.function.IntToLongFunction;
 
 /**
- * Who is suspected, for detectors that learn from each other. Their deadlines move while a client
- * is silent, so each is looked at when it comes, as a shard does: what is learned afterwards takes
- * back no suspicion.
+ * Tracks suspicions for detectors that share statistics. Deadlines can move while a client is silent, so each is rechecked when due, as in a shard. Later statistics never revoke a suspicion.
  */
 final class Suspicions {
-  /** A deadline of the silence that began with some beat of a client. */
+  /**
+   * The deadline that follows a given beat of a client.
+   */
   private record Deadline(long atNanos, int client, long beat) implements Comparable<Deadline> {
     @Override
     public int compareTo(Deadline other) {
@@ -29,7 +29,9 @@ final class Suspicions {
     isSuspect = new boolean[clients];
   }
 
-  /** A beat came, and this is the deadline of the silence after it. */
+  /**
+   * Records a beat and the next deadline.
+   */
   void heard(int client, long deadlineNanos) {
     beats[client]++;
     isSuspect[client] = false;
@@ -37,9 +39,8 @@ final class Suspicions {
   }
 
   /**
-   * Time has come so far.
-   *
-   * @param deadlineNanos the deadline of a client as it is now
+   * Processes the deadlines that are due.
+   * @param deadlineNanos returns a client's current deadline
    */
   void pass(long nowNanos, IntToLongFunction deadlineNanos) {
     while (!deadlines.isEmpty() && deadlines.peek().atNanos <= nowNanos) {

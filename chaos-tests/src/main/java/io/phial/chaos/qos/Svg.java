@@ -65,7 +65,7 @@ final class Svg {
         decade++) {
       for (int digit = 1; digit <= 9; digit++) {
         double value = digit * Math.pow(10, decade);
-        // On the short time axis more ticks carry numbers than on the long one of rates.
+        // The time axis spans fewer decades than the rate axis, so it labels more ticks.
         boolean isNumbered = digit == 1 || (isX && (digit == 2 || digit == 5));
         if (value >= axis.least * 0.999 && value <= axis.most * 1.001 && (isNumbered || !isX)) {
           tick(axis, isX, value, isNumbered);
@@ -89,7 +89,9 @@ final class Svg {
     }
   }
 
-  /** A broken line; where it leaves the plot it is cut. */
+  /**
+   * Draws a polyline, omitting points outside the plot.
+   */
   void line(List<double[]> points, String colour, double width) {
     StringBuilder path = new StringBuilder();
     boolean down = false;

@@ -1,6 +1,8 @@
 package io.phial.chaos.qos;
 
-/** What one detector did at each of its thresholds over the beats of one part of a trace. */
+/**
+ * One detector's statistics per threshold, for one part of a trace.
+ */
 final class Tally {
   private long beats;
   private long crashes;
@@ -33,7 +35,9 @@ final class Tally {
     mistakeNanos[threshold] += durationNanos;
   }
 
-  /** A crash, of which each threshold tells its detection time. */
+  /**
+   * Counts a simulated crash. Each threshold then records its detection time.
+   */
   void crash() {
     crashes++;
   }

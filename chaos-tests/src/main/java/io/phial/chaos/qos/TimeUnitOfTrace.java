@@ -2,7 +2,9 @@ package io.phial.chaos.qos;
 
 import org.jspecify.annotations.Nullable;
 
-/** In what a recorded trace gives its times. */
+/**
+ * The time unit of a recorded trace.
+ */
 enum TimeUnitOfTrace {
   NS("ns", "nanoseconds", 1, "nanos"),
   US("us", "microseconds", 1_000, "micros"),

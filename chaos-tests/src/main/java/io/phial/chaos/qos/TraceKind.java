@@ -53,9 +53,8 @@ enum TraceKind {
   GeneratedTrace generate(long seed, int clients, long each) {
     long shiftAt = this == SHIFT ? GeneratedTrace.WARM_UP_BEATS + each / 2 : -1;
     var shape = new GeneratedTrace.Shape(clients, each, shiftAt);
-    // Neither traces of one seed nor seeds of one trace may share their random numbers: a stream
-    // of SplittableRandom is the next one's, shifted, when their seeds differ by a certain
-    // constant.
+    // Scramble the seed so that traces do not share random numbers. SplittableRandom streams
+    // overlap if their seeds differ by a certain constant.
     long own = new SplittableRandom(seed).nextLong() + label.hashCode();
     return new GeneratedTrace(label, shape, own, c -> network(c, shiftAt), schedule());
   }
@@ -88,7 +87,7 @@ enum TraceKind {
     long second = Schedule.SECOND;
     return switch (this) {
       case PAUSES -> start -> Schedule.pausing(second, start);
-      // The start is random and so is the clock that goes with it.
+      // Derive the clock drift from the random start time.
       case DRIFT -> start -> Schedule.drifting(second, start, driftOf(start), 1e-6);
       case INTERVALS -> start -> Schedule.changing(second, 5 * second, start);
       default -> start -> Schedule.regular(second, start);

@@ -13,19 +13,19 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /**
- * Clients with the real SDK, the real judge, and between them a path that loses, delays, repeats
- * and reorders datagrams, in virtual time from one seed. Meanwhile they go to the background and
- * back, their source ports change, and their devices stand still for moments.
+ * Runs the real SDK against a real shard in seeded virtual time. The network drops, delays, duplicates and reorders datagrams. Clients switch to and from background mode, change source ports and pause briefly.
  */
 public final class ClientTrials {
-  /** Three of ten lost each way, some 30 ms, some far later than the next ones, some twice. */
+  /**
+   * A network with 30 % loss each way, about 30 ms of delay, reordering and duplicates.
+   */
   private static final Climate ROUGH =
       new Climate("rough", 20 * World.MILLI, 10 * World.MILLI, 0.03, 0.3, 0, 0.05, 1e8);
 
   private static final List<String> PROFILES = List.of("game", "service", "", "game");
   private static final double COME_SECONDS = 30;
   private static final double STEADY_SECONDS = 60;
-  // One after the other: many of a kind at once would pass for a fault of the network.
+  // Kill clients one at a time, because simultaneous deaths would look like a network fault.
   private static final double DIE_EVERY_SECONDS = 5;
   private static final int DIE_SHARE = 10;
   private static final double WAIT_SECONDS = 30;
@@ -49,9 +49,7 @@ public final class ClientTrials {
   private long fingerprint;
 
   /**
-   * A DEAD verdict about a client that lives and knows that it is registered. Before that the node
-   * may hold it registered while its welcome is lost, and it does not beat yet.
-   *
+   * A DEAD verdict for a healthy client that has received its welcome. Earlier verdicts do not count, because a client whose welcome was lost does not beat yet.
    * @param atNanos in virtual time
    */
   public record Mistake(String id, long atNanos, String reason) {
@@ -62,14 +60,13 @@ public final class ClientTrials {
   }
 
   /**
-   * What came of a trial.
-   *
-   * @param mistakes DEAD verdicts about the living
+   * The result of a trial.
+   * @param mistakes DEAD verdicts for healthy clients
    * @param suspectShare of the living clients' time, 0 to 1
    * @param unnoticed clients that died and are not DEAD
    * @param detectionMillis from the death of each to its verdict, ascending
    * @param beats how many each client sent, by id
-   * @param told how often a client was told another interval
+   * @param told how often the shard changed a client's interval
    * @param fingerprint of all verdicts and their times
    */
   public record Outcome(
@@ -80,12 +77,16 @@ public final class ClientTrials {
       Map<String, Long> beats,
       long told,
       long fingerprint) {
-    /** How many of the mistakes are about clients whose id begins so. */
+    /**
+     * Counts the mistakes for clients with this id prefix.
+     */
     public long mistakesAbout(String idPrefix) {
       return mistakes.stream().filter(mistake -> mistake.id().startsWith(idPrefix)).count();
     }
 
-    /** What clients sent whose id begins so. */
+    /**
+     * Counts the beats of clients with this id prefix.
+     */
     public long beatsOf(String idPrefix) {
       return beats.entrySet().stream()
           .filter(client -> client.getKey().startsWith(idPrefix))
@@ -108,10 +109,8 @@ public final class ClientTrials {
   }
 
   /**
-   * Lets clients live under all of it for a while; then a tenth of them die one by one while the
-   * losses go on.
-   *
-   * @param options of the judge, with the profiles {@code game} and {@code service}
+   * Runs the clients under all faults, then kills a tenth of them one by one while packet loss continues.
+   * @param options shard options with the profiles {@code game} and {@code service}
    */
   public static Outcome play(long seed, int clients, double seconds, ShardOptions options) {
     ClientTrials trial = new ClientTrials(seed, clients, options);
@@ -141,7 +140,7 @@ public final class ClientTrials {
     clients.forEach(client -> client.background(false));
     run(STEADY_SECONDS);
     for (int i = 0; i < clients.size() / DIE_SHARE; i++) {
-      // Odd, so that every profile has its turn.
+      // Use an odd stride to cover every profile.
       SimClient client = clients.get(i * (DIE_SHARE - 1));
       run(DIE_EVERY_SECONDS * (0.5 + random.nextDouble()));
       client.die();
@@ -171,7 +170,9 @@ public final class ClientTrials {
     return random.nextLong((long) (seconds * World.SECOND));
   }
 
-  /** At random, on average every so often, while it is hard. */
+  /**
+   * Repeats an action at random times with this mean period, while faults are active.
+   */
   private void again(double seconds, Runnable what) {
     time.later(
         within(2 * seconds),

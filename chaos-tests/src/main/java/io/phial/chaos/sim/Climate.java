@@ -3,11 +3,10 @@ package io.phial.chaos.sim;
 import java.util.random.RandomGenerator;
 
 /**
- * What the network is like on a day without faults.
- *
+ * Baseline network conditions, without injected faults.
  * @param name for the narration
- * @param delayNanosMin the shortest way
- * @param delayNanosMean what comes on top on average, exponential
+ * @param delayNanosMin the minimum delay
+ * @param delayNanosMean the mean of the additional exponential delay
  * @param tailShare share of packets that take ten times as long: reordering
  * @param loss share of packets lost one by one
  * @param burstShare share of 200 ms slots of a link in which four of five packets are lost

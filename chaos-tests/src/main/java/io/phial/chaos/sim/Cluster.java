@@ -24,7 +24,9 @@ final class Cluster {
     }
   }
 
-  /** Starts all within a second and waits until they beat in their usual way. */
+  /**
+   * Starts all nodes within a second and runs until the cluster is stable.
+   */
   static Cluster formed(long seed, int nodes, MemberOptions options, Climate climate) {
     Cluster cluster = new Cluster(seed, nodes, options, climate, 1);
     for (SimNode node : cluster.world.nodes()) {
@@ -39,7 +41,9 @@ final class Cluster {
     return cluster;
   }
 
-  /** The same with every node told the whole roster at its start, as after a long life. */
+  /**
+   * Starts every node with the full roster, as in a long-running cluster.
+   */
   static Cluster preloaded(long seed, int nodes, MemberOptions options, Climate climate) {
     Cluster cluster = new Cluster(seed, nodes, options, climate, 3);
     World world = cluster.world;
@@ -62,8 +66,7 @@ final class Cluster {
   }
 
   /**
-   * A cluster in calm times: a large one preloaded, as the rumours of hundreds of nodes that start
-   * at once go round for a minute.
+   * Creates a stable cluster. Large clusters are preloaded, because the gossip from hundreds of simultaneous starts takes a minute to settle.
    */
   static Cluster calm(long seed, int nodes, MemberOptions options, Climate climate) {
     if (nodes <= FORMED_MAX) {
@@ -86,14 +89,18 @@ final class Cluster {
     return world.nodes().stream().mapToLong(node -> node.sentBytes).sum();
   }
 
-  /** Bytes per second and node over the next so many seconds. */
+  /**
+   * Runs for the given time and returns the bytes per second per node.
+   */
   double bytesPerSecond(double seconds) {
     long before = sentBytes();
     world.run(seconds);
     return (sentBytes() - before) / seconds / world.nodes().size();
   }
 
-  /** Stops a node for so long and tells how soon all others knew. */
+  /**
+   * Pauses a node for the given time and measures how fast the others detect it.
+   */
   HangTimer hang(SimNode victim, double seconds) {
     HangTimer timer = new HangTimer(world, victim);
     victim.impair();

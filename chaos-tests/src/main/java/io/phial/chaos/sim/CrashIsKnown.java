@@ -5,13 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A node that crashed or hangs is DEAD at every well node in bounded time. The clock runs while no
- * other fault lasts than nodes that are away; each fault that begins or ends starts it anew.
+ * Every healthy node declares a crashed or hung node DEAD in bounded time. The timer runs only while crashes are the sole faults, and restarts whenever a fault begins or ends.
  */
 final class CrashIsKnown implements Invariant {
   /**
-   * All observers of a node may have gone with it: 5 s until they are DEAD, 5 s (10 intervals) in
-   * which the new ones wait for a first beat, 5 s until it is DEAD, and as much for lost frames.
+   * Allows for all observers failing with their subject: 5 s until they are DEAD, 5 s (10 intervals) for new observers to await a first beat, 5 s until the subject is DEAD, and 5 s for lost frames.
    */
   static final long BOUND_NANOS = 20 * World.SECOND;
 

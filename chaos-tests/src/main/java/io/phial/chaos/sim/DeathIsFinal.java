@@ -3,7 +3,9 @@ package io.phial.chaos.sim;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberState;
 
-/** Nobody returns from DEAD or LEFT without a new incarnation. */
+/**
+ * A DEAD or LEFT node can return only with a new incarnation.
+ */
 final class DeathIsFinal implements Invariant {
   private final World world;
 

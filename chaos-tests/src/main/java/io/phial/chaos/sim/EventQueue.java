@@ -3,7 +3,9 @@ package io.phial.chaos.sim;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** What will happen, in order of time; at the same time, in the order of scheduling. A heap. */
+/**
+ * A heap of events ordered by time, then by insertion.
+ */
 final class EventQueue {
   private long[] at = new long[1024];
   private long[] order = new long[1024];
@@ -34,7 +36,9 @@ final class EventQueue {
     return size == 0;
   }
 
-  /** When the next thing happens; the queue must not be empty. */
+  /**
+   * Returns the time of the next event. The queue must not be empty.
+   */
   long nextNanos() {
     return at[0];
   }

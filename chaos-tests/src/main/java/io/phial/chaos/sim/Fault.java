@@ -1,12 +1,11 @@
 package io.phial.chaos.sim;
 
 /**
- * Something that goes wrong for a while.
- *
+ * A temporary fault.
  * @param text for the narration
- * @param start makes it begin
+ * @param start injects the fault
  * @param end ends it; killed nodes come back
- * @param crash all that it does is to take nodes away: the others must notice while it lasts
+ * @param crash true if the fault only removes nodes, which the others must detect while it lasts
  */
 record Fault(String text, Runnable start, Runnable end, boolean crash) {
   Fault(String text, Runnable start, Runnable end) {

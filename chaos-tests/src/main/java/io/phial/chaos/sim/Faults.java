@@ -11,7 +11,9 @@ final class Faults {
   private final World world;
   private final SplittableRandom random;
 
-  /** For what was added later: the faults that known seeds draw stay the same. */
+  /**
+   * A separate generator for newer choices, so that known seeds keep their faults.
+   */
   private final SplittableRandom added;
 
   private final Processes processes;
@@ -28,8 +30,7 @@ final class Faults {
 
   /**
    * Draws a fault.
-   *
-   * @param alone no other fault lasts: a short pause must then cost nobody anything
+   * @param alone true if no other fault is active; a short pause must then evict no node
    */
   Fault draw(boolean alone) {
     for (int tries = 0; tries < 20; tries++) {
@@ -64,7 +65,9 @@ final class Faults {
     };
   }
 
-  /** Someone who is well, if that many may be lost besides; null when not. */
+  /**
+   * Picks a healthy node, or returns null if losing {@code lost} nodes would break the majority.
+   */
   private @Nullable SimNode pick(int lost) {
     List<SimNode> well = well();
     int majority = world.nodes().stream().mapToInt(node -> node.left ? 0 : 1).sum() / 2 + 1;

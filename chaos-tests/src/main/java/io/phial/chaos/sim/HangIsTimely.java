@@ -1,8 +1,12 @@
 package io.phial.chaos.sim;
 
-/** In calm times a hang is known everywhere soon, not only at most nodes or in most worlds. */
+/**
+ * Without other faults, every node detects a hang quickly in every run.
+ */
 final class HangIsTimely implements Invariant {
-  /** 5 s are promised without loss; this is for the climates with loss. */
+  /**
+   * The claimed bound is 5 s without loss. This one also covers lossy networks.
+   */
   static final double BOUND_SECONDS = 9;
 
   private final World world;
@@ -16,7 +20,9 @@ final class HangIsTimely implements Invariant {
     return "without other faults, all survivors declare a hung node DEAD within " + BOUND_SECONDS + " s";
   }
 
-  /** Checks a measurement that has lasted so long. */
+  /**
+   * Checks a timer that has run for {@link #BOUND_SECONDS}.
+   */
   void check(SimNode victim, HangTimer timer) {
     if (Double.isNaN(timer.deadMillis())) {
       world.violated(this, victim + " is not DEAD at " + timer.unaware());

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/** Measures how long it takes until all others hold a node UNREACHABLE, and DEAD. */
+/**
+ * Measures the time until all other nodes mark a node UNREACHABLE, and then DEAD.
+ */
 final class HangTimer implements BiConsumer<SimNode, MemberEvent> {
   private final World world;
   private final SimNode subject;
@@ -44,7 +46,9 @@ final class HangTimer implements BiConsumer<SimNode, MemberEvent> {
     }
   }
 
-  /** Who does not hold it DEAD. */
+  /**
+   * Returns the nodes that have not declared the subject DEAD.
+   */
   List<SimNode> unaware() {
     return world.nodes().stream()
         .filter(node -> node.up && node != subject && !dead.contains(node))
@@ -55,12 +59,16 @@ final class HangTimer implements BiConsumer<SimNode, MemberEvent> {
     world.unlisten(this);
   }
 
-  /** Until the last of the others held it UNREACHABLE (or DEAD); NaN when not all did. */
+  /**
+   * Time until all others reported UNREACHABLE or DEAD; NaN if some never did.
+   */
   double unreachableMillis() {
     return unreachableMillis;
   }
 
-  /** Until the last of the others held it DEAD; NaN when not all did. */
+  /**
+   * Time until all others reported DEAD; NaN if some never did.
+   */
   double deadMillis() {
     return deadMillis;
   }

@@ -8,19 +8,31 @@ import java.util.SplittableRandom;
 
 /** Conditions under which no node but the impaired one may be declared DEAD. */
 public enum Hardship {
-  /** Everything loses three packets of ten. */
+  /**
+   * All links lose 30 % of packets.
+   */
   LOSS_EVERYWHERE(10),
-  /** One node does not get most of what is sent to it. */
+  /**
+   * One node loses 60 % of inbound packets.
+   */
   INBOUND_60(10),
-  /** One node gets hardly anything of what is sent to it. */
+  /**
+   * One node loses 80 % of inbound packets.
+   */
   INBOUND_80(10),
-  /** One node of a hundred hears nothing for 20 s, everything for 20 s, and so on. */
+  /**
+   * Inbound traffic of one node in 100 is blocked for 20 s every 40 s.
+   */
   FLIP_FLOP_IN(100),
-  /** One node of a hundred is heard by nobody for 20 s, by all for 20 s, and so on. */
+  /**
+   * Outbound traffic of one node in 100 is blocked for 20 s every 40 s.
+   */
   FLIP_FLOP_OUT(100),
   /** The nodes of one machine run in short slices with long gaps. */
   STARVATION(12),
-  /** Each minute some node stops for half a second to four; not even that one may die. */
+  /**
+   * A random node pauses for 0.5 to 4 s every minute. Even that node must not become DEAD.
+   */
   SHORT_PAUSES(10);
 
   private static final double PERIOD_SECONDS = 20;
@@ -35,7 +47,9 @@ public enum Hardship {
     return nodes;
   }
 
-  /** In words. */
+  /**
+   * Returns the description used in claim names.
+   */
   public String text() {
     return switch (this) {
       case LOSS_EVERYWHERE -> "30 % loss on all links";
@@ -48,7 +62,9 @@ public enum Hardship {
     };
   }
 
-  /** Begins, for so long, and says who is impaired. */
+  /**
+   * Starts the condition and returns the impaired nodes.
+   */
   Set<SimNode> begin(Cluster cluster, double seconds) {
     World world = cluster.world;
     Links links = new Links(world);

@@ -2,7 +2,9 @@ package io.phial.chaos.sim;
 
 import io.phial.core.member.MemberEvent;
 
-/** Incarnations never go back: a node's own, and what any observer holds of it. */
+/**
+ * Incarnations never decrease, either on the node itself or in an observer's view.
+ */
 final class IncarnationsRise implements Invariant {
   private final World world;
   private long[] own = new long[0];

@@ -3,11 +3,12 @@ package io.phial.chaos.sim;
 import io.phial.core.member.MemberEvent;
 
 /**
- * Something that must hold after every event of a world. Checks are incremental: they are told what
- * happened and look only at that. One file each.
+ * A property that must hold after every simulated event. Checks are incremental: each callback examines only what changed.
  */
 interface Invariant {
-  /** What must hold, one line. */
+  /**
+   * A one-line description of the property.
+   */
   String sentence();
 
   /** A node published a change of another's state. */
@@ -16,13 +17,17 @@ interface Invariant {
   /** A node started. */
   default void onBoot(SimNode node) {}
 
-  /** A process was killed, stopped for good, or its host went. */
+  /**
+   * A process was killed, hung or lost its host.
+   */
   default void onCrash(SimNode node) {}
 
   /** A node sent something. */
   default void onSent(SimNode node, int bytes) {}
 
-  /** A node has taken an input. */
+  /**
+   * A node has processed an input.
+   */
   default void after(SimNode node) {}
 
   /** Every fault is over and time to settle has passed. */

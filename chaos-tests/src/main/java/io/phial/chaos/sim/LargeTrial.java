@@ -7,8 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * One hang in a cluster of thousands, 60 s of virtual time. Every node keeps a row about every
- * other one, so this takes more memory than a JVM takes by itself: it runs in one of its own.
+ * Simulates one hang among thousands of nodes for 60 s of virtual time. Every node tracks every other, so this runs in a separate JVM with a large heap.
  */
 public final class LargeTrial {
   private static final int HEAP_GIGABYTES = 7;
@@ -16,9 +15,8 @@ public final class LargeTrial {
   private LargeTrial() {}
 
   /**
-   * How many of the others do not hold a node DEAD 30 s after it hung.
-   *
-   * @throws IOException when this machine cannot tell, with the reason
+   * Counts the nodes that have not declared a hung node DEAD after 30 s.
+   * @throws IOException if the machine has too little memory or the simulation fails
    */
   public static int unaware(long seed, int nodes) throws IOException, InterruptedException {
     var system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
@@ -53,7 +51,9 @@ public final class LargeTrial {
     return text.lines().findFirst().orElse("no output");
   }
 
-  /** The process itself: prints the number. */
+  /**
+   * Runs the simulation and prints the count.
+   */
   public static void main(String[] args) {
     int nodes = Integer.parseInt(args[1]);
     System.out.println(nodes - 1 - Trials.large(Long.parseLong(args[0]), nodes));

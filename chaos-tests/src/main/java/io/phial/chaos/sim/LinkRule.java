@@ -11,12 +11,16 @@ interface LinkRule {
    */
   double loss(int from, int to, long nowNanos);
 
-  /** True when who tries a port across a cut is refused, as by a firewall with REJECT. */
+  /**
+   * True if blocked connections are refused, as by a firewall with REJECT.
+   */
   default boolean rejects() {
     return false;
   }
 
-  /** The same cuts by such a firewall. */
+  /**
+   * Returns a copy of this rule that refuses blocked connections.
+   */
   default LinkRule rejecting() {
     LinkRule dropping = this;
     return new LinkRule() {

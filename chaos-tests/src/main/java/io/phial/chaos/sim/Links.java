@@ -29,7 +29,9 @@ final class Links {
     return rule("loss of " + Faults.percent(loss) + " everywhere", (f, t, n) -> loss, List.of());
   }
 
-  /** Loses most of what comes to a node, or of both ways. */
+  /**
+   * Drops a share of a node's inbound packets, and optionally its outbound packets.
+   */
   Fault deafen(SimNode victim, double loss, boolean both) {
     int index = victim.index;
     return rule(
@@ -65,18 +67,17 @@ final class Links {
   }
 
   /**
-   * Cuts between two sides.
-   *
+   * Partitions the cluster.
    * @param side true for the members of the smaller side
-   * @param size how many these are
+   * @param size the size of the smaller side
    * @param both both directions, or only one
-   * @param out of the only one, that from the smaller side
+   * @param out for a one-way partition, true blocks traffic from the smaller side
    * @param rejects a firewall refuses connections instead of dropping them
    */
   Fault partition(boolean[] side, int size, boolean both, boolean out, boolean rejects) {
     List<SimNode> nodes = world.nodes();
     boolean even = 2L * size >= nodes.stream().filter(node -> node.up).count();
-    // Whoever is cut from the majority may be called dead; in an even split that is everybody.
+    // Nodes outside the majority may be declared DEAD. In an even split, that is every node.
     List<SimNode> impaired =
         nodes.stream().filter(node -> node.up && (even || side[node.index])).toList();
     List<SimNode> small = nodes.stream().filter(node -> side[node.index]).toList();

@@ -7,8 +7,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**
- * Counts how often healthy nodes are held to be something worse. A suspicion is one observer's;
- * UNREACHABLE is told to everybody, so what several say of a node within a second counts once.
+ * Counts false verdicts for healthy nodes. SUSPECT counts per observer. UNREACHABLE spreads by gossip, so reports about the same node within a second count once.
  */
 final class MistakeCounter implements BiConsumer<SimNode, MemberEvent> {
   private final World world;

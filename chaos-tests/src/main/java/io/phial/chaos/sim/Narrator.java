@@ -6,7 +6,9 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Tells what happens in a world, one line each, for people. */
+/**
+ * Prints one readable line per simulated event.
+ */
 final class Narrator {
   private final @Nullable Consumer<String> out;
 
@@ -14,7 +16,9 @@ final class Narrator {
     this.out = out;
   }
 
-  /** Says nothing. */
+  /**
+   * Returns a narrator that prints nothing.
+   */
   static Narrator silent() {
     return new Narrator(null);
   }

@@ -57,7 +57,7 @@ final class Network {
     if (isCut(from, to, nowNanos) || isCut(to, from, nowNanos)) {
       return LOST;
     }
-    // Connect, then send; a lost segment comes again after a while.
+    // Connect, then send. Lost segments are retransmitted after a delay.
     long nanos = queuedNanos(from, bytes, nowNanos) + 3 * delayNanos();
     int retransmits = 0;
     while (isLost(from, to, nowNanos) || isLost(to, from, nowNanos)) {

@@ -6,8 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Nobody holds a node DEAD that a majority can reach and that answers. A death that was deserved
- * may still go round for a while after the node is well again, and at nodes that read it late.
+ * A responsive node that a majority can reach is never declared DEAD. A correct DEAD verdict may still spread for a while after the node recovers.
  */
 final class NoFalseDeath implements Invariant {
   private static final long AFTERMATH_NANOS = 10 * World.SECOND;

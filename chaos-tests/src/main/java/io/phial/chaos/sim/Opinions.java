@@ -5,11 +5,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who holds whom to be what, as published: a table of observers and subjects. Worlds larger than
- * {@link #NODES_MAX} go without.
+ * The state that each observer last published for each subject. Tracks at most {@link #NODES_MAX} nodes.
  */
 final class Opinions {
-  /** Beyond this the table would not pay. */
+  /**
+   * Larger tables cost too much.
+   */
   static final int NODES_MAX = 1_200;
 
   private @Nullable MemberState[][] states = new @Nullable MemberState[0][];
@@ -32,7 +33,9 @@ final class Opinions {
     incarnations = newIncarnations;
   }
 
-  /** An observer starts anew and knows nobody. */
+  /**
+   * Clears the row of a restarted observer.
+   */
   void forget(int observer) {
     if (observer < states.length) {
       Arrays.fill(states[observer], null);

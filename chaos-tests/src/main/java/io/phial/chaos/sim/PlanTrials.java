@@ -7,12 +7,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 
-/** Holds the formulas of {@link PerformanceForecast} against simulated clusters. */
+/**
+ * Checks the formulas of {@link PerformanceForecast} against simulated clusters.
+ */
 public final class PlanTrials {
   private static final MemberOptions DEFAULTS = MemberOptions.defaults();
   private static final double YEAR_SECONDS = 365.25 * 86_400;
 
-  /** Observers learn how beats get lost; a real cluster has done so for long. */
+  /**
+   * Time for observers to learn the loss pattern, as they would in a long-running cluster.
+   */
   private static final double LEARNING_SECONDS = 3_600;
 
   private static final int MISTAKEN_NODES = 10;
@@ -70,10 +74,9 @@ public final class PlanTrials {
   }
 
   /**
-   * The relative error of the planned mistakes per year: suspicions of healthy nodes.
-   *
+   * Returns the relative error of the predicted false suspicions per year.
    * @param loss share of datagrams lost
-   * @param expected how many mistakes to wait for by the plan: the more, the less is left to chance
+   * @param expected the number of predicted mistakes to simulate; more reduces noise
    */
   public static double mistakes(long seed, double loss, int expected) {
     double planned = PerformanceForecast.of(MISTAKEN_NODES, DEFAULTS, loss).mistakesPerYear();
@@ -83,9 +86,7 @@ public final class PlanTrials {
   }
 
   /**
-   * Healthy nodes that were UNREACHABLE for a moment, over the most that is planned. With the
-   * default thresholds there are none to count, so these are 1 and 2, and three datagrams of ten
-   * are lost.
+   * Returns false UNREACHABLE verdicts relative to the predicted maximum. The defaults produce none, so this uses phi thresholds 1 and 2 with 30 % loss.
    */
   public static double unreachable(long seed, double seconds) {
     MemberOptions hasty =

@@ -56,7 +56,9 @@ final class Processes {
         });
   }
 
-  /** Stopped until the fault ends. */
+  /**
+   * Pauses a node until the fault ends.
+   */
   Fault hang(SimNode victim) {
     int life = victim.life;
     return new Fault(
@@ -75,7 +77,9 @@ final class Processes {
         true);
   }
 
-  /** Killed, and started again when the fault ends, sometimes with a clock that went back. */
+  /**
+   * Kills nodes and restarts them when the fault ends, sometimes with the clock set back.
+   */
   Fault kill(List<SimNode> victims) {
     boolean wrongClock = random.nextInt(4) == 0;
     return new Fault(
@@ -98,7 +102,9 @@ final class Processes {
     victim.repair();
   }
 
-  /** Its host goes and comes back. */
+  /**
+   * Powers off a node's host until the fault ends.
+   */
   Fault powerLoss(SimNode victim) {
     return new Fault(
         "power loss at " + victim,
@@ -111,7 +117,9 @@ final class Processes {
         true);
   }
 
-  /** Killed; another node gets its address and stays. The victim never returns. */
+  /**
+   * Kills a node permanently and gives its address to a new node.
+   */
   Fault addressReuse(SimNode victim, String newcomer) {
     return new Fault(
         "kill of " + victim + ", its address goes to " + newcomer,
@@ -128,7 +136,9 @@ final class Processes {
         true);
   }
 
-  /** Everybody dies and comes back within seconds. */
+  /**
+   * Kills all nodes and restarts them within seconds.
+   */
   Fault fleetRestart() {
     List<SimNode> all = world.nodes().stream().filter(node -> node.up).toList();
     return new Fault(
@@ -144,7 +154,9 @@ final class Processes {
         () -> all.forEach(node -> restart(node, false)));
   }
 
-  /** Says goodbye, and comes back later. */
+  /**
+   * Makes a node leave gracefully and restart later.
+   */
   Fault leave(SimNode victim) {
     return new Fault(
         "leave of " + victim,
@@ -180,7 +192,9 @@ final class Processes {
         () -> starve(node, life, endNanos));
   }
 
-  /** Its clock jumps, as when its virtual machine was suspended. */
+  /**
+   * Advances a node's clock, as after a VM suspension.
+   */
   @Nullable Fault clockJump(@Nullable SimNode victim, int seconds) {
     return victim == null
         ? null

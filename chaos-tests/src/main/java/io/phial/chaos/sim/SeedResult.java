@@ -3,14 +3,13 @@ package io.phial.chaos.sim;
 import java.util.List;
 
 /**
- * What came of one seed.
- *
+ * The result of one seed.
  * @param seed the seed
  * @param nodes how many nodes it started with
- * @param unreachableMillis of the hang in calm times, until all others held it so; NaN if not
- * @param deadMillis the same, DEAD
+ * @param unreachableMillis time until all others marked the hung node UNREACHABLE, or NaN
+ * @param deadMillis time until all others declared it DEAD, or NaN
  * @param falseDead wrong verdicts
- * @param bytesPerNodePerSecond in calm times
+ * @param bytesPerNodePerSecond traffic without faults
  * @param worstBytesPerSecond the most that any node sent in any ten seconds
  * @param events how many there were
  * @param violations of invariants, the first few

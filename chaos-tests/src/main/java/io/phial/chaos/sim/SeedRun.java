@@ -5,8 +5,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * One seed: draws a cluster, a network and a row of faults, plays them, and checks every invariant
- * all the way. The same seed gives the same run, event by event.
+ * Generates a cluster, a network and a series of faults from a seed, and checks every invariant throughout. The same seed reproduces every event.
  */
 final class SeedRun {
   private static final int EPISODES_MIN = 2;
@@ -17,7 +16,9 @@ final class SeedRun {
   private final World world;
   private final SplittableRandom random;
 
-  /** For what was added later: the rows of faults of known seeds stay the same. */
+  /**
+   * A separate generator for newer choices, so that known seeds keep their faults.
+   */
   private final SplittableRandom added;
 
   private final Faults faults;
@@ -69,7 +70,7 @@ final class SeedRun {
       episode();
     }
     world.run(SETTLE_SECONDS);
-    // A mistake about a living node, refuted within seconds, may fall into any moment.
+    // A false suspicion can occur at any moment, so allow a few seconds to refute it.
     for (int i = 0; i < GRACE_SECONDS && !convergence.isReached(); i++) {
       world.run(1.0);
     }
@@ -90,7 +91,9 @@ final class SeedRun {
     return world.nodes().stream().mapToLong(node -> node.sentBytes).sum();
   }
 
-  /** At once, or one after the other. */
+  /**
+   * Starts the nodes, either together or staggered.
+   */
   private void start() {
     world.disturb("start of all nodes", false);
     long spread = random.nextBoolean() ? World.SECOND / 10 : 5 * World.SECOND;
@@ -109,7 +112,9 @@ final class SeedRun {
     world.run(8 + 8 * random.nextDouble());
   }
 
-  /** The measured one: in calm times, one node stops. */
+  /**
+   * Times the detection of one hang without other faults.
+   */
   private HangTimer hang() {
     SimNode victim = world.nodes().get(random.nextInt(size));
     world.say("fault: measured hang of " + victim);
@@ -140,7 +145,7 @@ final class SeedRun {
     }
     world.run(4 * random.nextDouble());
     if (first.crash() && added.nextBoolean()) {
-      // Long enough for every other node to owe a verdict.
+      // Wait until the detection bound has passed for every other node.
       world.run(CrashIsKnown.BOUND_NANOS + World.SECOND);
     }
     end(first);

@@ -9,7 +9,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
-/** Many seeds on some threads; the results come in the order of the seeds. */
+/**
+ * Runs seeds in parallel and returns the results in seed order.
+ */
 final class SeedSweep {
   private SeedSweep() {}
 

@@ -9,20 +9,26 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** A program with the SDK in it, whose network is bad and whose device now and then stops. */
+/**
+ * A simulated SDK client with a bad network and occasional pauses.
+ */
 final class SimClient {
   private static final List<Endpoint> NODES =
       IntStream.range(0, SimIngress.NODES)
           .mapToObj(node -> new Endpoint("10.0.0." + (node + 1), 7070))
           .toList();
 
-  /** Takes what it sends, with the port that it leaves by. */
+  /**
+   * Carries the client's datagrams, along with their source port.
+   */
   @FunctionalInterface
   interface Path {
     void send(SimClient from, int port, int node, byte[] datagram);
   }
 
-  /** For the network, where the nodes come first. */
+  /**
+   * The network index. Nodes have the lowest indexes.
+   */
   final int index;
 
   final String id;
@@ -60,17 +66,23 @@ final class SimClient {
     return sdk.status().beats();
   }
 
-  /** It has been told that it is registered. */
+  /**
+   * Returns whether the client has received a welcome.
+   */
   boolean isWelcomed() {
     return sdk.status().registrations() > 0;
   }
 
-  /** It sends nothing any more. */
+  /**
+   * Stops the client permanently.
+   */
   void die() {
     dead = true;
   }
 
-  /** Its router forgot it: what is sent to the old port is lost. */
+  /**
+   * Simulates NAT rebinding: datagrams to the old port are lost.
+   */
   void rebind() {
     port++;
   }
@@ -79,12 +91,16 @@ final class SimClient {
     input(client -> client.background(value, time.now()));
   }
 
-  /** It stands still, and reads afterwards what came meanwhile. */
+  /**
+   * Pauses the client. It reads queued input afterwards.
+   */
   void pause(long nanos) {
     pausedUntilNanos = time.now() + nanos;
   }
 
-  /** A datagram came to one of its ports, old or new. */
+  /**
+   * Delivers a datagram unless it targets an old port.
+   */
   void receive(int toPort, int node, byte[] data) {
     if (toPort == port) {
       input(client -> client.receive(node, data, data.length, time.now()));
@@ -112,7 +128,7 @@ final class SimClient {
   }
 
   private void wake(long at) {
-    // Another wake-up may be in force since.
+    // Ignore timers that have been superseded.
     if (at == timerNanos) {
       timerNanos = -1;
       input(client -> client.wake(time.now()));

@@ -28,9 +28,7 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * What stands between the datagrams of clients and the judge: a few nodes, each with its port, and
- * the real shard of the first one, which owns all slots. Everything that decides anything is the
- * node's own code.
+ * Simulates the UDP ingress of a few nodes. The first node owns all slots and runs a real shard. Production code makes the decisions.
  */
 final class SimIngress {
   static final int NODES = 3;
@@ -47,7 +45,9 @@ final class SimIngress {
   private final PhaseSpreader phases = new PhaseSpreader();
   private final List<PendingIntervals> told = new ArrayList<>();
 
-  /** Of each node: the sessions whose clients it tells to register again. */
+  /**
+   * Per node, the sessions that must register again.
+   */
   private final List<Set<Integer>> strangers = new ArrayList<>();
 
   SimIngress(Timeline time, RandomGenerator random, ShardOptions options, VerdictSink sink) {
@@ -173,7 +173,9 @@ final class SimIngress {
         });
   }
 
-  /** Goes from a node to the judge, or back. */
+  /**
+   * Simulates the hop between a node and the owner.
+   */
   private void between(int node, Runnable what) {
     if (node == 0) {
       what.run();

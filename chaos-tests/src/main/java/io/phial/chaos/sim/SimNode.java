@@ -13,7 +13,9 @@ import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/** One node of a world: its process, its sockets, its clock, and what is true about it. */
+/**
+ * A simulated node: its process, sockets, clock and actual health.
+ */
 final class SimNode implements MembershipActions {
   /** A socket buffer of the usual 212,992 bytes holds about this many small datagrams. */
   private static final int WAITING_MAX = 300;
@@ -26,10 +28,14 @@ final class SimNode implements MembershipActions {
   final NodeInfo info;
   Membership membership;
 
-  /** The process runs, perhaps stopped. */
+  /**
+   * The process exists, though it may be paused.
+   */
   boolean up;
 
-  /** The process is gone and its host is too: nobody answers. */
+  /**
+   * The host is down, so connection attempts time out.
+   */
   boolean hostDown;
 
   boolean left;
@@ -37,7 +43,9 @@ final class SimNode implements MembershipActions {
   /** Grows with every start and every death of the process. */
   int life;
 
-  /** Since when the process runs. */
+  /**
+   * When the process started.
+   */
   long startedNanos;
 
   /** The incarnation with which its process started. */
@@ -49,10 +57,14 @@ final class SimNode implements MembershipActions {
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
   private Map<String, Endpoint> subjects = Map.of();
 
-  /** Faults that make it fair to call this node dead. */
+  /**
+   * The number of active faults that justify a DEAD verdict.
+   */
   private int impairments;
 
-  /** Since when there is no such fault; not meaningful while there is one. */
+  /**
+   * When the last impairment ended. Meaningless during an impairment.
+   */
   private long wellSinceNanos;
 
   /** When it last woke from a pause; far in the past when never. */
@@ -67,7 +79,7 @@ final class SimNode implements MembershipActions {
     this.id = info.id();
     this.info = info;
     this.drift = (random.nextDouble() - 0.5) * 1e-3;
-    // Some clocks wrap soon: nobody may compare instants other than by subtraction.
+    // Some clocks overflow early, to test that instants are compared only by subtraction.
     this.clockOffsetNanos =
         random.nextInt(4) == 0 ? Long.MAX_VALUE - 40_000_000_000L : random.nextLong() >> 8;
     this.membership = create(0);
@@ -78,12 +90,16 @@ final class SimNode implements MembershipActions {
         world.options(), info, incarnation, new SplittableRandom(world.random().nextLong()), this);
   }
 
-  /** Its monotonic clock: another zero, another speed. */
+  /**
+   * Returns the node's monotonic time, with its own offset and drift.
+   */
   long clock() {
     return clockOffsetNanos + world.now() + (long) (drift * world.now());
   }
 
-  /** Its clock jumps forward, as after the suspension of a virtual machine. */
+  /**
+   * Advances the clock, as after a VM suspension.
+   */
   void jump(long nanos) {
     clockOffsetNanos += nanos;
   }
@@ -137,7 +153,9 @@ final class SimNode implements MembershipActions {
     return up && !left && pauses == 0 && impairments == 0;
   }
 
-  /** For how long nothing has been wrong with it. */
+  /**
+   * Returns the time since the last impairment, or -1 during one.
+   */
   long wellNanos() {
     return isWell() || impairments == 0 ? world.now() - wellSinceNanos : -1;
   }
@@ -159,12 +177,16 @@ final class SimNode implements MembershipActions {
     return impairments > 0;
   }
 
-  /** Like SIGSTOP; what arrives waits. */
+  /**
+   * Like SIGSTOP: input is queued.
+   */
   void pause() {
     pauses++;
   }
 
-  /** Like SIGCONT: whatever waits is read, before or after the first tick. */
+  /**
+   * Like SIGCONT: processes queued input before or after the first tick.
+   */
   void resume() {
     if (--pauses > 0 || !up) {
       return;
@@ -201,7 +223,9 @@ final class SimNode implements MembershipActions {
     }
   }
 
-  /** Like a power failure: nobody answers for it any more. */
+  /**
+   * Like a power failure: the host stops responding.
+   */
   void vanish() {
     end();
     hostDown = true;

@@ -7,10 +7,14 @@ import java.util.Arrays;
 final class StaysInBounds implements Invariant {
   private static final long WINDOW_NANOS = 10 * World.SECOND;
 
-  /** What a node may send in the worst of times, averaged over a window. */
+  /**
+   * A node's maximum send rate, averaged over a window.
+   */
   static final int BYTES_PER_SECOND_MAX = 8_000;
 
-  /** What may come on top for every node of the cluster: rosters are exchanged in full. */
+  /**
+   * The extra allowance per cluster member, because nodes exchange full rosters.
+   */
   static final int BYTES_PER_SECOND_AND_NODE_MAX = 200;
 
   private final World world;

@@ -4,7 +4,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/** The outcome of many seeds in few words. */
+/**
+ * Summarizes the results of many seeds.
+ */
 final class SweepReport {
   private SweepReport() {}
 
@@ -16,7 +18,9 @@ final class SweepReport {
     return results.stream().mapToInt(SeedResult::falseDead).sum();
   }
 
-  /** The lower median of what is a number; NaN when nothing is. */
+  /**
+   * Returns the lower median, ignoring NaN values; NaN if no value remains.
+   */
   static double median(List<SeedResult> results, ToDoubleFunction<SeedResult> of) {
     double[] sorted =
         results.stream().mapToDouble(of).filter(x -> !Double.isNaN(x)).sorted().toArray();
@@ -39,7 +43,9 @@ final class SweepReport {
         number(median(results, SeedResult::bytesPerNodePerSecond)));
   }
 
-  /** Some lines for people. */
+  /**
+   * Formats a readable summary.
+   */
   static String text(List<SeedResult> results, int nodesMin, int nodesMax) {
     return String.format(
         Locale.ROOT,

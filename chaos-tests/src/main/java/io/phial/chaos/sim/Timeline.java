@@ -1,6 +1,8 @@
 package io.phial.chaos.sim;
 
-/** Virtual time, from 0 on, and what happens in it. */
+/**
+ * A virtual clock that starts at 0, and its event queue.
+ */
 final class Timeline {
   private final EventQueue queue = new EventQueue();
   private long now;
@@ -10,17 +12,23 @@ final class Timeline {
     return now;
   }
 
-  /** How much has happened. */
+  /**
+   * Returns the number of events processed.
+   */
   long events() {
     return events;
   }
 
-  /** Has something happen after a while. */
+  /**
+   * Schedules an action after a delay.
+   */
   void later(long nanos, Runnable what) {
     queue.add(now + nanos, what);
   }
 
-  /** Lets time pass. */
+  /**
+   * Advances time and runs the events that are due.
+   */
   void run(long nanos) {
     long end = now + nanos;
     while (!queue.isEmpty() && queue.nextNanos() <= end) {

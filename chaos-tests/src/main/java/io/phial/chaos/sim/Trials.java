@@ -24,28 +24,25 @@ public final class Trials {
   public record Sweep(int violations, int falseDead) {}
 
   /**
-   * How soon a hang is known, medians over seeds, in ms.
-   *
-   * @param unreachableMillis until the last of the others held it UNREACHABLE
-   * @param deadMillis until the last of the others held it DEAD
+   * Median times to detect a hang, in ms.
+   * @param unreachableMillis until all others report UNREACHABLE
+   * @param deadMillis until all others report DEAD
    */
   public record Hang(double unreachableMillis, double deadMillis) {}
 
   /**
-   * What became of a node that was impaired.
-   *
+   * The result of impairing a node.
    * @param others how many other nodes there were
-   * @param unreachableAt how many of them held it UNREACHABLE at some time
+   * @param unreachableAt how many others considered it UNREACHABLE or DEAD at the end
    * @param declared how many nodes it declared DEAD itself
    */
   public record Impaired(int others, int unreachableAt, int declared) {}
 
   /**
-   * A pause of 45 s and what followed.
-   *
-   * @param evicted DEAD verdicts by the one that woke
+   * The result of a 45 s pause.
+   * @param evicted DEAD verdicts issued by the resumed node
    * @param returned 1 when it is ALIVE at all others with a higher incarnation
-   * @param firstMillis until all others held it UNREACHABLE
+   * @param firstMillis until all others marked it UNREACHABLE
    * @param nextMillis the same when it hung again after its return
    */
   public record LongPause(int evicted, int returned, double firstMillis, double nextMillis) {}
@@ -75,12 +72,16 @@ public final class Trials {
         median(Arrays.stream(millis).mapToDouble(row -> row[1]).toArray()));
   }
 
-  /** What a node of a calm cluster sends per second, all headers and the seal counted. */
+  /**
+   * Returns a node's send rate in a stable cluster, including headers and encryption overhead.
+   */
   public static double bytesPerSecond(long seed, int nodes) {
     return Cluster.calm(seed, nodes, DEFAULTS, Climate.LAN).bytesPerSecond(20);
   }
 
-  /** Nodes that know of a hang in a cluster of so many after 30 s, of 60 s of virtual time. */
+  /**
+   * Runs for 30 s, pauses a node, and counts the nodes that declare it DEAD in the next 30 s.
+   */
   static int large(long seed, int nodes) {
     Cluster cluster = Cluster.preloaded(seed, nodes, DEFAULTS, Climate.LAN);
     World world = cluster.world;
@@ -100,8 +101,7 @@ public final class Trials {
   }
 
   /**
-   * A condition that must get nobody healthy killed.
-   *
+   * Runs a cluster under a condition that must not evict healthy nodes.
    * @return DEAD verdicts about nodes that are not impaired
    */
   public static int endure(Hardship hardship, long seed, double seconds) {
@@ -119,7 +119,9 @@ public final class Trials {
     return wrong.get();
   }
 
-  /** A node loses 80 % of both ways for a minute; who holds it UNREACHABLE when the minute ends. */
+  /**
+   * Gives one node 80 % loss each way for a minute and reports how the others see it then.
+   */
   public static Impaired mostlyCutOff(long seed, int nodes) {
     Cluster cluster = Cluster.formed(seed, nodes, DEFAULTS, Climate.LAN);
     SimNode victim = cluster.any();

@@ -5,7 +5,9 @@ import io.phial.core.member.MemberState;
 import java.util.ArrayList;
 import java.util.List;
 
-/** When every fault is over, all views become the same and true. */
+/**
+ * After all faults end, every view converges to the actual state.
+ */
 final class ViewsConverge implements Invariant {
   private final World world;
 
@@ -18,7 +20,9 @@ final class ViewsConverge implements Invariant {
     return "views converge after healing";
   }
 
-  /** True when nothing is to be said against any view. */
+  /**
+   * Returns whether every healthy node has a correct view.
+   */
   boolean isReached() {
     for (SimNode node : world.nodes()) {
       if (node.isWell() && !faults(node).isEmpty()) {
@@ -37,7 +41,9 @@ final class ViewsConverge implements Invariant {
     }
   }
 
-  /** What is wrong with a node's view, in words. */
+  /**
+   * Describes the errors in a node's view.
+   */
   private List<String> faults(SimNode node) {
     List<String> faults = new ArrayList<>();
     if (node.membership.isImpaired()) {

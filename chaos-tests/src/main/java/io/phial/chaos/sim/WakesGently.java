@@ -3,7 +3,9 @@ package io.phial.chaos.sim;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberState;
 
-/** A node that was paused evicts nobody when it wakes. */
+/**
+ * A paused node evicts no healthy peers when it resumes.
+ */
 final class WakesGently implements Invariant {
   private static final long WAKING_NANOS = 15 * World.SECOND;
 
@@ -25,7 +27,8 @@ final class WakesGently implements Invariant {
     if (!waking || event.to() != MemberState.DEAD || subject == null || subject == observer) {
       return;
     }
-    // Well for a minute, and its present life: nobody else can have said so either.
+    // The current incarnation has been healthy for a minute, so this cannot be a late valid
+    // verdict.
     boolean innocent =
         subject.isWell()
             && subject.wellNanos() > 60 * World.SECOND

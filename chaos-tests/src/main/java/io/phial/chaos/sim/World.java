@@ -19,7 +19,9 @@ import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** A whole cluster in virtual time from one seed. One thread; knows no other clock. */
+/**
+ * A cluster in seeded virtual time. Single-threaded, and never reads a real clock.
+ */
 final class World {
   static final long MILLI = 1_000_000;
   static final long SECOND = 1_000_000_000;
@@ -152,7 +154,9 @@ final class World {
     time.later(nanos, what);
   }
 
-  /** Lets time pass. */
+  /**
+   * Advances time and runs the events that are due.
+   */
   void run(long nanos) {
     time.run(nanos);
   }
@@ -176,9 +180,8 @@ final class World {
   }
 
   /**
-   * A fault begins: from now on nothing is promised in its usual time.
-   *
-   * @param crash unless it only takes nodes away: that is what the others must notice in time
+   * Marks the start of a fault, which suspends the detection time bounds.
+   * @param crash true if the fault only removes nodes; the bounds then still apply
    */
   void disturb(String what, boolean crash) {
     faults += crash ? 0 : 1;
@@ -192,7 +195,9 @@ final class World {
     say("over: " + what);
   }
 
-  /** Since when no fault lasts; {@code Long.MAX_VALUE} while one does. */
+  /**
+   * Returns when the fault-free period began, or {@code Long.MAX_VALUE} during a fault.
+   */
   long calmSinceNanos() {
     return faults > 0 ? Long.MAX_VALUE : calmSinceNanos;
   }
@@ -252,7 +257,9 @@ final class World {
     }
   }
 
-  /** Every input of a node ends here. */
+  /**
+   * Checks the invariants after each input to a node.
+   */
   void after(SimNode node) {
     for (int i = 0; i < invariants.size(); i++) {
       invariants.get(i).after(node);
@@ -263,7 +270,9 @@ final class World {
     invariants.forEach(Invariant::atEnd);
   }
 
-  /** What an observer holds a subject to be; null when it does not know it. */
+  /**
+   * Returns the subject's state as the observer sees it, or null if unknown.
+   */
   @Nullable MemberState opinion(SimNode observer, SimNode subject) {
     return opinions.state(observer.index, subject.index);
   }

@@ -5,16 +5,17 @@ import io.phial.chaos.claim.Claim;
 import java.util.List;
 
 /**
- * What Phial claims about a minute without Hazelcast.
- *
- * @param beats they are answered as ever
- * @param verdicts the silent are found out as ever
- * @param heap what waits for Hazelcast is bounded
+ * Claims about a one-minute Hazelcast outage.
+ * @param beats nodes still acknowledge beats
+ * @param verdicts nodes still detect silent clients
+ * @param heap the backlog for Hazelcast is bounded
  * @param lost the log has each verdict once afterwards
  */
 record AwayClaims(Claim beats, Claim verdicts, Claim heap, Claim lost) {
 
-  /** For one way of going away, told as a clause. */
+  /**
+   * Creates the claims for one kind of outage, described by a clause that follows "while".
+   */
   static AwayClaims of(String cause) {
     return new AwayClaims(
         claim("share of beats acknowledged while " + cause , Bound.atLeast(99), "%"),

@@ -10,8 +10,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Clients that were killed, and whether a node says so in time. Nothing may move meanwhile: each
- * new owner gives them a full grace.
+ * Checks that killed clients are declared DEAD in time. Slots must not move during the check, because each new owner restarts the grace period.
  */
 final class Deaths {
   private static final long POLL_MILLIS = 200;
@@ -19,13 +18,17 @@ final class Deaths {
   private final DemoCluster cluster;
   private final Duration limit;
 
-  /** With this much time from each death to its verdict. */
+  /**
+   * Creates a check with a time limit from kill to verdict.
+   */
   Deaths(DemoCluster cluster, Duration limit) {
     this.cluster = cluster;
     this.limit = limit;
   }
 
-  /** Waits for them, and enters how many are missing when the time is over. */
+  /**
+   * Waits for the verdicts and records how many are missing at the deadline.
+   */
   void measure(Sheet sheet, Claim claim, Set<String> ids, long atMillis)
       throws InterruptedException {
     long ends = atMillis + limit.toMillis();
@@ -39,7 +42,9 @@ final class Deaths {
     sheet.put(claim, (long) ids.size() - dead.size());
   }
 
-  /** Those found dead in time, with how long it took. */
+  /**
+   * Returns the detection time of each client declared DEAD within the limit.
+   */
   private Map<String, Long> found(Set<String> ids, long atMillis) {
     Map<String, Long> dead = new HashMap<>();
     for (Sighting sighting :

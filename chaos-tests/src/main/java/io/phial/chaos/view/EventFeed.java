@@ -17,7 +17,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The log of events as a node serves it, up to now. */
+/**
+ * Reads the event log from a node.
+ */
 final class EventFeed {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final HttpClient HTTP =
@@ -50,7 +52,9 @@ final class EventFeed {
     return last[0];
   }
 
-  /** Takes what the stream says. */
+  /**
+   * Receives the stream's events.
+   */
   @FunctionalInterface
   private interface Reader {
     void take(String place, String data) throws IOException;
@@ -65,7 +69,7 @@ final class EventFeed {
             new InputStreamReader(
                 HTTP.send(request, BodyHandlers.ofInputStream()).body(), StandardCharsets.UTF_8))) {
       String place = "";
-      // Every event that there is comes before the first comment line.
+      // The node sends all existing events before the first keep-alive.
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         if (line.startsWith("id: ")) {
           place = line.substring("id: ".length());

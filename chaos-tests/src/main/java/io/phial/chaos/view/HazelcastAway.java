@@ -21,7 +21,9 @@ final class HazelcastAway {
   private static final long CATCH_UP_MILLIS = 120_000;
   private static final long TURN_MILLIS = 500;
 
-  /** After all is in the log: a copy would come when its parts have found together again. */
+  /**
+   * Time to wait for duplicates, which would appear when the Hazelcast partitions merge.
+   */
   private static final long AFTER_MILLIS = 20_000;
 
   private final DemoCluster cluster;
@@ -61,7 +63,9 @@ final class HazelcastAway {
     sheet.put(claims.lost(), lostOrDoubled(sheet, witness, before, killed));
   }
 
-  /** The minute; returns who died in it. */
+  /**
+   * Runs the one-minute outage and returns the killed clients.
+   */
   private Set<String> live(Sheet sheet, Load load, AwayClaims claims) throws InterruptedException {
     long beats = load.number("beats");
     long acknowledged = load.number("acknowledged");
@@ -96,7 +100,9 @@ final class HazelcastAway {
     return (long) killed.size() - told.size() + doubled;
   }
 
-  /** How often the log calls each of them DEAD. */
+  /**
+   * Counts the logged DEAD verdicts per killed client.
+   */
   private static Map<String, Integer> told(DemoNode witness, String before, Set<String> killed)
       throws IOException, InterruptedException {
     Map<String, Integer> told = new HashMap<>();

@@ -2,11 +2,17 @@ package io.phial.chaos.view;
 
 import java.io.IOException;
 
-/** Takes Hazelcast away from all nodes and gives it back. */
+/**
+ * Makes Hazelcast temporarily unavailable on all nodes.
+ */
 interface HazelcastFault {
-  /** Begins; when it fails, what was done is still to be undone by {@link #end}. */
+  /**
+   * Injects the fault. Call {@link #end} even if this fails.
+   */
   void begin() throws IOException, InterruptedException;
 
-  /** Ends; does nothing when nothing was begun. */
+  /**
+   * Removes the fault, if any.
+   */
   void end() throws IOException, InterruptedException;
 }

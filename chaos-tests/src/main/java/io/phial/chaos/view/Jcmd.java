@@ -5,11 +5,15 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** Asks a node's JVM. */
+/**
+ * Runs {@code jcmd} against a node's JVM.
+ */
 final class Jcmd {
   private Jcmd() {}
 
-  /** What it answers. */
+  /**
+   * Returns the command's output.
+   */
   static String run(DemoNode node, String command) throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(

@@ -7,14 +7,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a node's heap holds after a full collection: what it keeps, not what it has yet to clear.
+ * Measures a node's live heap after a full GC.
  */
 final class LiveHeap {
   private static final Pattern USED = Pattern.compile("total \\d+K, used (\\d+)K");
 
   private LiveHeap() {}
 
-  /** In megabytes; the node stands still for the collection. */
+  /**
+   * Returns the live heap in megabytes. The GC pauses the node.
+   */
   static double megabytes(DemoNode node) throws IOException, InterruptedException {
     Jcmd.run(node, "GC.run");
     Matcher used = USED.matcher(Jcmd.run(node, "GC.heap_info"));

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The clients: {@code phial-chaos bench} in a process of its own, and what it last said of them.
+ * A {@code phial-chaos bench} process and its latest status.
  */
 final class Load implements AutoCloseable {
   static final String PREFIX = "bench-";
@@ -50,7 +50,7 @@ final class Load implements AutoCloseable {
         status = read;
       }
     } catch (JsonProcessingException e) {
-      // A half line at its end.
+      // The process exited in the middle of a line.
     }
   }
 
@@ -66,7 +66,9 @@ final class Load implements AutoCloseable {
     return status;
   }
 
-  /** These clients stop without a word. */
+  /**
+   * Stops these clients without a goodbye.
+   */
   void abandon(int from, int until) {
     process.tell("abandon " + from + " " + until);
   }

@@ -9,8 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The packets between the nodes' Hazelcast ports are dropped, while gossip and clients go on. Needs
- * the right to use {@code iptables}.
+ * Drops Hazelcast traffic between nodes without affecting gossip or clients. Requires permission to run {@code iptables}.
  */
 final class PortsCut implements HazelcastFault {
   private final DemoCluster cluster;

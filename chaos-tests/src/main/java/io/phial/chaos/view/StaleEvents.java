@@ -8,8 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a node that was held dead says of clients under a view of before its death, as the log of
- * the cluster has it. Read often: the log keeps the newest events only.
+ * Finds client events that a node logs under an outdated view after being declared DEAD. Poll often, because the log keeps only recent events.
  */
 final class StaleEvents {
   private final DemoNode witness;
@@ -18,7 +17,9 @@ final class StaleEvents {
   private final List<JsonNode> found = new ArrayList<>();
   private String last;
 
-  /** Begins at the end of the log; events of the judge below or at the epoch are stale. */
+  /**
+   * Starts at the end of the log. Events from {@code judge} up to {@code epoch} are stale.
+   */
   StaleEvents(DemoNode witness, String judge, long epoch) throws IOException, InterruptedException {
     this.witness = witness;
     this.judge = judge;

@@ -16,11 +16,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Hazelcast hangs: a debugger suspends its threads in every node, one by one, and all others run
- * on. The connections stay open, and what is sent to them is taken by the kernel.
+ * Simulates a Hazelcast hang by suspending only its threads with a debugger on every node. Connections stay open and the kernel keeps accepting data.
  */
 final class ThreadsPaused implements HazelcastFault {
-  /** What a node's JVM has to be started with. */
+  /**
+   * The JVM option that nodes need for this fault.
+   */
   static final String JVM_OPTION =
       "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:0,onjcmd=y,quiet=y";
 
@@ -53,7 +54,9 @@ final class ThreadsPaused implements HazelcastFault {
     }
   }
 
-  /** Lets go of all nodes; their threads run again. */
+  /**
+   * Detaches from all nodes, which resumes their threads.
+   */
   @Override
   public void end() {
     nodes.forEach(VirtualMachine::dispose);
@@ -75,8 +78,7 @@ final class ThreadsPaused implements HazelcastFault {
     }
   }
 
-  // One stopped while it writes a line of the log would stop everybody who logs: that is no hang of
-  // Hazelcast.
+  // Never suspend a thread while it is logging. That would block every other thread that logs.
   private static void suspend(ThreadReference thread) throws InterruptedException {
     for (int i = 0; i < TRIES; i++) {
       thread.suspend();

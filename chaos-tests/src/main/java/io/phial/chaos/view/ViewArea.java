@@ -14,8 +14,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Slots, takeovers and the log of events on real processes: four nodes of which one leaves and
- * joins, and a load of datagram clients from a process of its own.
+ * Tests slots, takeovers and the event log with four node processes and a UDP load generator.
  */
 public final class ViewArea implements Area {
   private static final int CLIENTS = 100_000;
@@ -24,7 +23,9 @@ public final class ViewArea implements Area {
   private static final Duration INTERVAL_QUICK = Duration.ofSeconds(2);
   private static final Duration RUN_LIMIT = Duration.ofMinutes(15);
 
-  /** What the live streams say is read again and again here; the log has its usual size. */
+  /**
+   * Settings for reading the event stream repeatedly. The log keeps its default size.
+   */
   private static final List<String> SETTINGS =
       List.of("http.query-timeout=10s", "http.event-keep-alive=1s");
 

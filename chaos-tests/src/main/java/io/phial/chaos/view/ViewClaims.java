@@ -5,7 +5,9 @@ import io.phial.chaos.claim.Claim;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What Phial claims about spreading clients over nodes and taking them over. */
+/**
+ * Claims about client distribution and takeover.
+ */
 final class ViewClaims {
   static final String AREA = "view";
 
@@ -49,7 +51,9 @@ final class ViewClaims {
   /** The packets between the nodes' Hazelcast ports are dropped. */
   static final AwayClaims CUT = AwayClaims.of("Hazelcast traffic is blocked");
 
-  /** Its threads stand still in all nodes. */
+  /**
+   * Hazelcast's threads are suspended on all nodes.
+   */
   static final AwayClaims HUNG = AwayClaims.of("Hazelcast hangs");
 
   private ViewClaims() {}

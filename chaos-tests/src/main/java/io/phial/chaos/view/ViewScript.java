@@ -27,7 +27,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One cluster's life: a node drains, clients come, a node joins, one is killed, one is stopped. */
+/**
+ * Drains a node, adds clients, rejoins the node, then kills one node and pauses another.
+ */
 final class ViewScript {
   private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
   private static final long POLL_MILLIS = 50;
@@ -38,7 +40,9 @@ final class ViewScript {
   private static final int ROWS_MAX = 10_000;
   private static final int SLOTS_PERCENT = 100;
 
-  /** DEAD by silence after a takeover: the node's detection, the spread, grace and doubt. */
+  /**
+   * Intervals to DEAD after a takeover: node detection, spread, grace period and suspicion.
+   */
   private static final int DEAD_INTERVALS = 8;
 
   private static final Duration DEAD_SLACK = Duration.ofSeconds(10);
@@ -58,7 +62,7 @@ final class ViewScript {
   }
 
   void play(Steps steps, boolean quick) throws InterruptedException, IOException {
-    // What is said of a crowd that moves would push the rest out of memory.
+    // The events of a mass takeover would evict the ones we need.
     cluster
         .verdicts()
         .keepOnly(s -> s.event().kind().equals(NODE) || s.event().to().equals("DEAD"));
@@ -152,7 +156,7 @@ final class ViewScript {
       await("each living client ALIVE at another node", SETTLE_LIMIT, this::allLivingAlive);
       sheet.put(ViewClaims.DRAIN_AGAIN, (double) (now() - at) / interval.toMillis());
     } finally {
-      // The next steps need it, whatever came of this one.
+      // Later steps need this node, even if this step failed.
       await("the node has exited", SETTLE_LIMIT, () -> !guest.process().isRunning());
       cluster.restart(guest);
       untilOwners(guest, true);
@@ -164,7 +168,7 @@ final class ViewScript {
     long registrations = load.number("registrations");
     Set<String> killed = victims(load, node);
     long at = cluster.kill(node);
-    // The view is known without asking the dead node; counting before would wait for its answer.
+    // Wait for the new view first. Counting earlier would block on the dead node.
     awaitTakenOver(node);
     sheet.note("its slots had new owners after " + (now() - at) + " ms");
     await("each living client ALIVE at another node", SETTLE_LIMIT, this::allLivingAlive);
@@ -212,7 +216,7 @@ final class ViewScript {
       untilOwners(guest, true);
     }
     await("all clients ALIVE", SETTLE_LIMIT, this::allLivingAlive);
-    // Time for the records to be written with their new homes and copied twice.
+    // Allow time to write the records with their new owners and replicate them twice.
     Thread.sleep(15_000);
     long registrations = load.number("registrations");
     cluster.kill(guest);
@@ -224,7 +228,9 @@ final class ViewScript {
     sheet.put(ViewClaims.TWO_LOST, load.number("registrations") - registrations);
   }
 
-  /** Some clients judged by that node stop without a word; they are the highest numbers left. */
+  /**
+   * Stops the highest-numbered remaining clients without a goodbye. Returns those the node owns.
+   */
   private Set<String> victims(Load load, @Nullable DemoNode node) throws InterruptedException {
     List<String> owners = owners();
     if (node != null && !owners.contains(node.id())) {
@@ -246,8 +252,8 @@ final class ViewScript {
     return ids;
   }
 
-  // A plain count is also reached with those that are silent and not found out yet. They are looked
-  // at first: what changes meanwhile makes the rest too small, never too large.
+  // The ALIVE count includes stopped clients that are not yet detected. Query those first, so that
+  // a race can only make the result too small.
   private boolean allLivingAlive() throws InterruptedException {
     if (count("ALIVE") < victims) {
       return false;
@@ -267,7 +273,9 @@ final class ViewScript {
     return count("ALIVE") - notFoundOut >= victims;
   }
 
-  /** What the ids of all silent clients begin with. */
+  /**
+   * Returns the common id prefix of the stopped clients.
+   */
   private String silentPrefix() {
     String first = Load.PREFIX + victims;
     String last = Load.PREFIX + (clients - 1);

@@ -1,4 +1,4 @@
-// The least that a program can do with datagrams: 64 at a time with recvmmsg, and count them.
+// Baseline: receives datagrams in batches of 64 with recvmmsg and only counts them.
 // Prints its port, then the count ten times a second.
 #define _GNU_SOURCE
 #include <arpa/inet.h>

@@ -1,6 +1,6 @@
-# What the container runs start: the chart's defaults with keys for a trial, and events on stdout.
+# Values for container tests: the defaults, plus test keys and events on stdout.
 image: {repository: phial, tag: dev}
-# What a run reads of verdicts: one line for each change.
+# Tests read one line per verdict change.
 node: {config: {events.print: true}}
 secrets:
   gossip: {value: "cluster: 00112233445566778899aabbccddeeff\n1: AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="}

@@ -1,4 +1,4 @@
-# What the container runs start beside an agent: a web server of two lines.
+# The program that the agent watches in container tests: a two-line web server.
 image: phial-base/tools
 command:
   - sh

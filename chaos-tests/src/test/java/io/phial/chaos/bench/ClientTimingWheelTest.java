@@ -32,7 +32,9 @@ class ClientTimingWheelTest {
     return woken;
   }
 
-  /** The clock runs over its end meanwhile, and times lie several rounds ahead. */
+  /**
+   * Covers clock overflow and deadlines several rotations ahead.
+   */
   @Property(tries = 200)
   void shouldWakeEverybodyInTimeAndOnce(
       @ForAll @Size(max = 50) List<@IntRange(max = 200_000) Integer> millis) {

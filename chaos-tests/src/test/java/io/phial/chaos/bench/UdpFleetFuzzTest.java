@@ -17,12 +17,16 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Whatever a node answers, the fleet goes on. */
+/**
+ * The fleet survives arbitrary replies from a node.
+ */
 class UdpFleetFuzzTest {
   private static final int SESSION = 77;
   private static final SessionKey KEY = SessionMasterSecret.of(new byte[16]).keyOf(SESSION);
 
-  /** What a node could answer to this datagram, whatever it is. */
+  /**
+   * Builds plausible replies to any datagram.
+   */
   private static List<byte[]> answers(byte[] datagram) {
     if (RegistrationMessage.decode(datagram, datagram.length)
         instanceof RegistrationMessage.Hello hello) {

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Against a datagram socket that answers as a node does. */
+/**
+ * Tests the fleet against a UDP socket that imitates a node.
+ */
 @Timeout(60)
 class UdpFleetTest {
   private static final int CLIENTS = 300;

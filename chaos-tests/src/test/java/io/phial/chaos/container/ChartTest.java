@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The charts by a real Helm: lint, rendering, strict reading, cross-checks, refusals. */
+/**
+ * Tests the charts with a real Helm: lint, rendering, validation, cross-checks and bad values.
+ */
 class ChartTest {
   private static final int STACKS_AND_JVM_MEBIBYTES = 64;
 
@@ -102,7 +104,9 @@ class ChartTest {
         .contains("- namespaceSelector: {}", "clients.redirect: false");
   }
 
-  /** When it fails, write what it expects into the schema. */
+  /**
+   * If this test fails, copy the expected value into the schema.
+   */
   @Test
   void shouldKnowTheSettingsThatTheNodeKnows() throws IOException {
     Object schema = Manifests.parse(Files.readString(Path.of("../helm/phial/values.schema.json")));
@@ -136,7 +140,7 @@ class ChartTest {
     assertThat(Manifests.preStop(agent)).isNotEmpty();
     assertThat(pod).containsEntry("shareProcessNamespace", true);
     Map<String, Object> program = Manifests.list(pod.get("containers")).get(0);
-    // The hooks begin together, and the agent's must be heard before the program ends.
+    // The hooks start together, and the agent's hook must take effect before the program exits.
     assertThat(Manifests.preStopSeconds(program)).isBetween(3, Manifests.graceSeconds(pod) / 2);
     Object volume = Manifests.list(agent.get("volumeMounts")).get(0).get("name");
     assertThat(Manifests.list(pod.get("volumes"))).anyMatch(v -> volume.equals(v.get("name")));
@@ -162,7 +166,9 @@ class ChartTest {
         .orElseThrow();
   }
 
-  /** Heap, buffers, classes and code at their bounds, together: what the kernel would kill for. */
+  /**
+   * The limits for heap, buffers, classes and code must together fit the container's limit.
+   */
   @Test
   void shouldGiveANodeTheMemoryThatJavaMayTake() throws IOException {
     Map<String, Object> pod =

@@ -13,7 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
-/** The charts' pods as containers, hurt in one way after another; each leaves them whole. */
+/**
+ * Injects faults into the charts' pods. Each test restores the pods afterwards.
+ */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(value = 480, unit = TimeUnit.SECONDS)
 class ContainerChaosTest {

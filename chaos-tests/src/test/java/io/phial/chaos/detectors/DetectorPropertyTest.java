@@ -12,12 +12,14 @@ import net.jqwik.api.constraints.LongRange;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What holds for every detector, whatever the gaps. */
+/**
+ * Properties that hold for every detector and any sequence of gaps.
+ */
 class DetectorPropertyTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long DAY = 86_400 * SECOND;
 
-  // A logarithm by table is exact to 1e-14; where two entries meet it may step back by that much.
+  // The logarithm table is accurate to 1e-14 and may decrease by that much between entries.
   private static final double ROUNDING = 1e-12;
 
   /** Gaps of every sort: regular, none, random, many intervals, a day. */

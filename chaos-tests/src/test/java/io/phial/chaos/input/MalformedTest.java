@@ -47,7 +47,9 @@ class MalformedTest {
     assertThat(new Malformed(seed).endlessLine(1_000)).hasSize(1_000).doesNotContain('\n', '\r');
   }
 
-  /** A plain heartbeat in what is sent would be a new client, and rightly so. */
+  /**
+   * A valid heartbeat in the input would correctly register a new client.
+   */
   @Property(tries = 100)
   void shouldNeverSayAHeartbeatOnAConnection(@ForAll long seed) {
     for (MalformedStream stream : ClientInput.streams(new Malformed(seed), 40)) {

@@ -17,8 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Part of the area on three real node processes. Judges what was said, not how fast: a test must
- * not fail because a machine is slow.
+ * Runs part of the area on three real nodes. Checks verdicts rather than speed, so that it passes on slow machines.
  */
 @Timeout(180)
 class JobOnRealNodesTest {

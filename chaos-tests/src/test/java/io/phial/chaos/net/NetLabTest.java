@@ -11,7 +11,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Real namespaces; skipped, with the reason, where there can be none. */
+/**
+ * Uses real network namespaces. Skipped if they are unavailable.
+ */
 @Timeout(120)
 class NetLabTest {
   @BeforeAll
@@ -21,7 +23,7 @@ class NetLabTest {
   }
 
   private static boolean reaches(Host from, Host to) throws InterruptedException {
-    // A connection that is refused has arrived.
+    // A refused connection proves that the packet arrived.
     String script = "exec 3<>/dev/tcp/" + to.address() + "/9";
     try {
       Tool.run(from.command(List.of("timeout", "1", "bash", "-c", script)));
@@ -51,7 +53,7 @@ class NetLabTest {
 
   @Test
   void shouldLeaveNothingBehindAndSweepWhatACrashLeft() throws Exception {
-    // No process has the highest id there can be plus one.
+    // This process id is above the maximum, so it is never in use.
     String orphan = "phial-4194305-1-h1";
     Tool.run("ip", "netns", "add", orphan);
     String inside;

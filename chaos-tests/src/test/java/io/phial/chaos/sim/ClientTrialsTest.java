@@ -44,7 +44,9 @@ class ClientTrialsTest {
         .isNotEqualTo(first.fingerprint());
   }
 
-  /** The hardship is one: a judge without patience makes mistakes in it. */
+  /**
+   * Proves that the faults matter: a shard with aggressive settings makes mistakes.
+   */
   @Test
   void shouldNoticeMistakes() throws ConfigException {
     Map<String, String> hasty =

@@ -54,15 +54,7 @@ class SimTest {
   }
 
   /**
-   * Seeds that broke an invariant once. 3: some nodes heard first after a partition made a majority
-   * that convicted the rest. 16: a refutation on its way at the very end. 39: a woken seed node
-   * answered every queued join with its roster. 63 and 167: nobody told non-observers that a node
-   * was reachable again. 87: nodes that missed a call were never called again. 2010, 3014 and 3020:
-   * chance let some nodes observe nobody, so no beat told them of refutations. 3006: one that was
-   * behind waited half a minute for the next comparison of rosters. 227: a partition healed during
-   * the last round of a reachability check. 268: in a one-way partition words from the other side
-   * passed for answers to a reachability check. 696 and 20757: a second cut began while a
-   * reachability check still counted answers from before it.
+   * Replays seeds that once violated an invariant. <ul> <li>3: the first nodes to reconnect after a partition formed a majority and evicted the rest. <li>16: a refutation was still in flight at the end. <li>39: a resumed seed node answered every queued join with its roster. <li>63, 167: non-observers never learned that a node was reachable again. <li>87: nodes that missed a call were never retried. <li>2010, 3014, 3020: some nodes observed no peer, so no beat brought them refutations. <li>3006: a lagging node waited half a minute for the next roster comparison. <li>227: a partition healed during the last round of a reachability check. <li>268: frames across a one-way partition counted as replies to a reachability check. <li>696, 20757: a second partition began while a reachability check still counted older replies. </ul>
    */
   @ParameterizedTest
   @CsvSource({
@@ -103,7 +95,8 @@ class SimTest {
       world.create("n" + i).boot(5);
     }
     world.run(20.0);
-    // Of two nodes the one that is left can never be sure. That the crash still lasts is no excuse.
+    // The survivor of two nodes can never be sure. The invariant applies even while the crash
+    // lasts.
     SimNode gone = world.nodes().get(1);
     HangTimer timer = new HangTimer(world, gone);
     world.disturb("power loss", true);
@@ -149,7 +142,9 @@ class SimTest {
     assertThat(cluster.world.violations()).isEmpty();
   }
 
-  /** Whoever the others join by must not send each of them hundreds of rows at once. */
+  /**
+   * A seed node must not send hundreds of rows to every joining node at the same time.
+   */
   @Test
   void shouldStayInBoundsWhenHundredsStartAtOnce() {
     Cluster cluster = Cluster.formed(1, 250, MemberOptions.defaults(), Climate.LAN);
