@@ -12,9 +12,7 @@ import io.phial.chaos.view.ViewArea;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/**
- * All areas, in measurement order.
- */
+/** All areas, in measurement order. */
 final class Areas {
   static final List<Area> ALL =
       List.of(
@@ -29,7 +27,9 @@ final class Areas {
   private Areas() {}
 
   /**
-   * Returns the named areas in registry order, or all areas if no name is given. Skips areas without a selected claim.
+   * Returns the named areas in registry order, or all areas if no name is given. Skips areas
+   * without a selected claim.
+   *
    * @throws IllegalArgumentException when a name is unknown, or no claim is wanted
    */
   static List<Area> named(List<String> names, Plan plan) {

@@ -2,9 +2,7 @@ package io.phial.chaos;
 
 import java.util.List;
 
-/**
- * Describes the machine's timing-relevant properties without identifying it.
- */
+/** Describes the machine's timing-relevant properties without identifying it. */
 final class Machine {
   private Machine() {}
 

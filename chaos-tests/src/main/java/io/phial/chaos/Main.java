@@ -11,8 +11,7 @@ import picocli.CommandLine.ParameterException;
 /** The program {@code phial-chaos}. */
 @Command(
     name = "phial-chaos",
-    description =
-        "Tests Phial's claims with real processes and sockets, and in virtual time.",
+    description = "Tests Phial's claims with real processes and sockets, and in virtual time.",
     mixinStandardHelpOptions = true,
     versionProvider = Main.Version.class,
     subcommands = {BenchCommand.class, ProveCommand.class, QosCommand.class, SimCommand.class})

@@ -21,9 +21,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * {@code phial-chaos prove}: measures the selected claims and checks their bounds.
- */
+/** {@code phial-chaos prove}: measures the selected claims and checks their bounds. */
 @Command(
     name = "prove",
     mixinStandardHelpOptions = true,
@@ -74,7 +72,8 @@ final class ProveCommand implements Callable<Integer> {
       paramLabel = "TEXT",
       defaultValue = "",
       description =
-          "Measure only claims whose name contains TEXT, ignoring case. Skips scenarios" + " without a matching claim.")
+          "Measure only claims whose name contains TEXT, ignoring case. Skips scenarios"
+              + " without a matching claim.")
   private String only = "";
 
   @Option(
@@ -131,9 +130,7 @@ final class ProveCommand implements Callable<Integer> {
     return Report.exitCode(results);
   }
 
-  /**
-   * Returns the command that repeats this measurement, without the output file.
-   */
+  /** Returns the command that repeats this measurement, without the output file. */
   private static String commandLine(Area area, Plan plan) {
     return "java -jar chaos-tests/target/phial-chaos.jar prove"
         + (plan.quick() ? " --quick" : "")

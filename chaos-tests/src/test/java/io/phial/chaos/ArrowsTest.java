@@ -10,9 +10,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/**
- * Module dependencies point one way: chaos, demo, node, client, core.
- */
+/** Module dependencies point one way: chaos, demo, node, client, core. */
 class ArrowsTest {
   private static JavaClasses classes;
 

@@ -14,7 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process started by the demo. Fault methods return the time just before the signal, so measured delays are never too short. Thread-safe.
+ * A process started by the demo. Fault methods return the time just before the signal, so measured
+ * delays are never too short. Thread-safe.
  */
 public final class ChildProcess {
   private static final Duration KILL_LIMIT = Duration.ofSeconds(10);

@@ -45,6 +45,7 @@ public final class DemoClient {
 
   /**
    * Returns the client id. For an anonymous client, waits until it has connected.
+   *
    * @throws DemoException when it does not connect in time
    */
   public String id() throws InterruptedException {

@@ -19,7 +19,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of real node and client processes on loopback, for demos and tests. <p>Call {@link #start()}, then add clients with {@link #startFleet}, {@link #startSeedClient} or {@link #startUdpClient}. Fault methods such as {@link #kill(DemoNode)} update {@link #health()}, against which {@link #verdicts()} can be checked. All processes stop on {@link #close()} or when this JVM exits or is killed. <p>Only {@code verdicts}, {@code health} and {@code close} are thread-safe.
+ * A cluster of real node and client processes on loopback, for demos and tests.
+ *
+ * <p>Call {@link #start()}, then add clients with {@link #startFleet}, {@link #startSeedClient} or
+ * {@link #startUdpClient}. Fault methods such as {@link #kill(DemoNode)} update {@link #health()},
+ * against which {@link #verdicts()} can be checked. All processes stop on {@link #close()} or when
+ * this JVM exits or is killed.
+ *
+ * <p>Only {@code verdicts}, {@code health} and {@code close} are thread-safe.
  */
 public final class DemoCluster implements AutoCloseable {
   private static final int START_ATTEMPTS_MAX = 3;

@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Records injected faults so that verdicts can be checked. A subject is healthy unless recorded here. Thread-safe.
+ * Records injected faults so that verdicts can be checked. A subject is healthy unless recorded
+ * here. Thread-safe.
  */
 public final class HealthBook {
   private record Subject(String kind, String id) {}

@@ -5,8 +5,10 @@ import java.util.random.RandomGenerator;
 
 /**
  * Simulated network conditions.
+ *
  * @param loss the fraction of datagrams dropped, 0 to 1
- * @param jitter the mean extra delay, exponentially distributed and capped at {@value #CUT} times the mean; datagrams may be reordered
+ * @param jitter the mean extra delay, exponentially distributed and capped at {@value #CUT} times
+ *     the mean; datagrams may be reordered
  */
 public record Link(double loss, Duration jitter) {
   /** The maximum delay, as a multiple of the mean. */

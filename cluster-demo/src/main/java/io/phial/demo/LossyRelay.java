@@ -18,7 +18,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A loopback UDP relay that drops and delays datagrams in both directions, without needing privileges. Like a NAT, it maps each client to its own port and expires idle mappings. <p>The relay runs on one thread; {@link #link(Link)} and the counters are thread-safe. Beyond {@value #CLIENTS_MAX} clients or {@value #PARCELS_MAX} datagrams in flight, it drops datagrams and counts them as overflow.
+ * A loopback UDP relay that drops and delays datagrams in both directions, without needing
+ * privileges. Like a NAT, it maps each client to its own port and expires idle mappings.
+ *
+ * <p>The relay runs on one thread; {@link #link(Link)} and the counters are thread-safe. Beyond
+ * {@value #CLIENTS_MAX} clients or {@value #PARCELS_MAX} datagrams in flight, it drops datagrams
+ * and counts them as overflow.
  */
 public final class LossyRelay implements AutoCloseable {
   private static final int CLIENTS_MAX = 20_000;
@@ -96,7 +101,8 @@ public final class LossyRelay implements AutoCloseable {
   }
 
   /**
-   * Drops all mappings, like a restarted NAT. Clients get new ports, and replies to the old ports are lost.
+   * Drops all mappings, like a restarted NAT. Clients get new ports, and replies to the old ports
+   * are lost.
    */
   public void rebind() {
     rebinding = true;

@@ -76,6 +76,7 @@ public final class NodeApi {
 
   /**
    * Lists the cluster's clients with this id prefix, in order. Empty if the response is partial.
+   *
    * @param max 1 to 10000; the rest is left out
    */
   public Optional<List<ClientRow>> clients(String prefix, int max) throws InterruptedException {

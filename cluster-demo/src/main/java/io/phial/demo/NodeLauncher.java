@@ -26,7 +26,9 @@ final class NodeLauncher {
   private static final String KEYS_VARIABLE = "PHIAL_GOSSIP_KEYS";
 
   /**
-   * A cluster's unique name and secrets. Secrets go in the environment, because arguments are visible to other users.
+   * A cluster's unique name and secrets. Secrets go in the environment, because arguments are
+   * visible to other users.
+   *
    * @param name of the cluster
    * @param secret the secret for client MACs, in hex
    * @param gossipKeys the gossip encryption keys and cluster id
@@ -80,7 +82,8 @@ final class NodeLauncher {
   }
 
   /**
-   * Starts a node and waits until it has joined the shared store. The first node becomes ready later, because it waits for peers before running alone.
+   * Starts a node and waits until it has joined the shared store. The first node becomes ready
+   * later, because it waits for peers before running alone.
    */
   void begin(DemoNode node, List<DemoNode> all)
       throws IOException, InterruptedException, PortClash {
@@ -98,7 +101,10 @@ final class NodeLauncher {
         ChildProcess.start(node.id(), command, environment, log, lines(node), warden);
     started.accept(process);
     node.process(process);
-    await(node, "connected to the shared store", () -> node.api().nodes().map(NodesView::usable).orElse(false));
+    await(
+        node,
+        "connected to the shared store",
+        () -> node.api().nodes().map(NodesView::usable).orElse(false));
   }
 
   /** Waits until the node is ready and all running nodes see each other as ALIVE. */

@@ -14,7 +14,11 @@ import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
 /**
- * A block of consecutive free ports, reserved until closed. <p>The first port stays bound as a lock against other demos, so a restarted node finds its ports free. The block is below the ephemeral range, so outgoing connections cannot take a dead node's port.
+ * A block of consecutive free ports, reserved until closed.
+ *
+ * <p>The first port stays bound as a lock against other demos, so a restarted node finds its ports
+ * free. The block is below the ephemeral range, so outgoing connections cannot take a dead node's
+ * port.
  */
 final class PortBlock implements AutoCloseable {
   private static final int LOWEST = 20_000;

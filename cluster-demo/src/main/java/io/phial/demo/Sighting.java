@@ -2,6 +2,7 @@ package io.phial.demo;
 
 /**
  * A verdict change together with the node that printed it.
+ *
  * @param observer the node that printed the event
  * @param event the verdict change
  * @param readMillis when that was read, in milliseconds of the host's clock

@@ -9,7 +9,8 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * The scripted tour. Injects faults in turn and reports each survivor's verdict and detection time. It checks that verdicts are correct, not that they are fast.
+ * The scripted tour. Injects faults in turn and reports each survivor's verdict and detection time.
+ * It checks that verdicts are correct, not that they are fast.
  */
 final class Tour {
   /** The minimum cluster size, because two survivors must agree. */

@@ -14,7 +14,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
 /**
- * The verdicts from all nodes, in the order they were read. Thread-safe. <p>At {@value #SIGHTINGS_MAX} sightings the log discards the older half, so a demo can run for weeks.
+ * The verdicts from all nodes, in the order they were read. Thread-safe.
+ *
+ * <p>At {@value #SIGHTINGS_MAX} sightings the log discards the older half, so a demo can run for
+ * weeks.
  */
 public final class VerdictLog {
   /** How many sightings are kept at most. */
@@ -108,6 +111,7 @@ public final class VerdictLog {
 
   /**
    * Waits until each observer has reported a matching event.
+   *
    * @return each observer's first match, omitting observers that timed out
    */
   public Map<String, VerdictEvent> awaitOnEach(

@@ -7,11 +7,15 @@ import java.io.Writer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A helper shell that tracks child pids and sends the signals that Java cannot. If this process dies, even by kill -9, the shell kills the children. That includes those paused by SIGSTOP, which could not exit by themselves. Thread-safe.
+ * A helper shell that tracks child pids and sends the signals that Java cannot. If this process
+ * dies, even by kill -9, the shell kills the children. That includes those paused by SIGSTOP, which
+ * could not exit by themselves. Thread-safe.
  */
 public final class Warden implements AutoCloseable {
   /**
-   * Reads one command per line: {@code add PID}, {@code drop PID}, or a signal name and pid, which gets a reply. At end of input, remaining children get SIGTERM, then SIGKILL after five seconds. Ignores terminal signals, because Ctrl-C reaches the whole process group.
+   * Reads one command per line: {@code add PID}, {@code drop PID}, or a signal name and pid, which
+   * gets a reply. At end of input, remaining children get SIGTERM, then SIGKILL after five seconds.
+   * Ignores terminal signals, because Ctrl-C reaches the whole process group.
    */
   private static final String SCRIPT =
       """

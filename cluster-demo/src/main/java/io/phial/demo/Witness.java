@@ -139,6 +139,7 @@ final class Witness {
 
   /**
    * A reachability check of clients on all nodes that are up.
+   *
    * @param missing clients that some node does not list as ALIVE, with their verdicts
    * @param mute the nodes that gave no complete response
    */

@@ -1,5 +1,7 @@
 /**
- * The demo runs nodes and clients on loopback, injects faults and records the verdicts. Other modules build on {@link io.phial.demo.DemoCluster}. It depends on the node module only to start node processes.
+ * The demo runs nodes and clients on loopback, injects faults and records the verdicts. Other
+ * modules build on {@link io.phial.demo.DemoCluster}. It depends on the node module only to start
+ * node processes.
  */
 @org.jspecify.annotations.NullMarked
 package io.phial.demo;

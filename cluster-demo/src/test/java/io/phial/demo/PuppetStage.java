@@ -13,7 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fake stage that replays scripted events after each fault and returns scripted API responses. Only faults advance its clock.
+ * A fake stage that replays scripted events after each fault and returns scripted API responses.
+ * Only faults advance its clock.
  */
 final class PuppetStage implements Stage {
   static final String FLEET_UDP = "fleet-udp-0000";

@@ -29,14 +29,18 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * Runs many clients of one protocol. Prints a JSON status line every second and a final summary. The help text lists the commands accepted on standard input.
+ * Runs many clients of one protocol. Prints a JSON status line every second and a final summary.
+ * The help text lists the commands accepted on standard input.
  */
 @Command(
     name = "bench",
     mixinStandardHelpOptions = true,
     description = {
       "Runs many clients in one process to load-test nodes, and reports statistics.",
-      "Commands on standard input: 'abandon FROM UNTIL' stops these clients without a" + " goodbye; 'rejoin N' re-registers all clients simultaneously, avoiding node N" + " (counted from 0; -1 for none); 'reset' clears the latency statistics; 'stop'" + " exits."
+      "Commands on standard input: 'abandon FROM UNTIL' stops these clients without a"
+          + " goodbye; 'rejoin N' re-registers all clients simultaneously, avoiding node N"
+          + " (counted from 0; -1 for none); 'reset' clears the latency statistics; 'stop'"
+          + " exits."
     })
 public final class BenchCommand implements Callable<Integer> {
   private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
@@ -55,8 +59,7 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--protocol",
       paramLabel = "NAME",
       defaultValue = "udp",
-      description =
-          "Protocol: udp, tcp, websocket, mqtt or http (default: ${DEFAULT-VALUE}).")
+      description = "Protocol: udp, tcp, websocket, mqtt or http (default: ${DEFAULT-VALUE}).")
   private String protocol = "";
 
   @Option(
@@ -100,7 +103,8 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "PERCENT",
       defaultValue = "0",
       description =
-          "Percentage of beats to drop. With udp, applies to all datagrams in both" + " directions (default: ${DEFAULT-VALUE}).")
+          "Percentage of beats to drop. With udp, applies to all datagrams in both"
+              + " directions (default: ${DEFAULT-VALUE}).")
   private double lossPercent;
 
   @Option(
@@ -194,9 +198,7 @@ public final class BenchCommand implements Callable<Integer> {
     return stopAsked || signals.isRequested() || System.nanoTime() - begun > lasts.toNanos();
   }
 
-  /**
-   * Operations common to UDP and connection fleets.
-   */
+  /** Operations common to UDP and connection fleets. */
   private record Fleet(
       Runnable starting,
       java.util.function.Supplier<UdpFleet.Totals> counting,
@@ -330,9 +332,7 @@ public final class BenchCommand implements Callable<Integer> {
     lateness.recordValue(Math.max(0, Math.min(nanos, LATENCY_NANOS_MAX)));
   }
 
-  /**
-   * Reads commands on a daemon thread, because reading standard input cannot be interrupted.
-   */
+  /** Reads commands on a daemon thread, because reading standard input cannot be interrupted. */
   private void startSteering(Fleet fleet) {
     Thread reader =
         new Thread(
@@ -430,9 +430,7 @@ public final class BenchCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Receives the callbacks of all clients.
-   */
+  /** Receives the callbacks of all clients. */
   private final class Listener implements ConnectionStatusListener {
     @Override
     public void onAcknowledged(Endpoint node, Duration roundTrip) {

@@ -18,9 +18,7 @@ public final class BenchLauncher {
 
   private BenchLauncher() {}
 
-  /**
-   * Starts UDP clients that beat directly to these nodes and stop with the cluster.
-   */
+  /** Starts UDP clients that beat directly to these nodes and stop with the cluster. */
   public static ChildProcess start(
       DemoCluster cluster, List<DemoNode> targets, List<String> args, Consumer<String> lines)
       throws IOException {
@@ -28,9 +26,7 @@ public final class BenchLauncher {
     return start(cluster, "bench", ports, args, lines);
   }
 
-  /**
-   * Starts clients for the given ports. The name identifies the process and its log.
-   */
+  /** Starts clients for the given ports. The name identifies the process and its log. */
   public static ChildProcess start(
       DemoCluster cluster,
       String name,

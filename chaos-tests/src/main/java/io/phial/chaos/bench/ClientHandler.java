@@ -5,32 +5,23 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.phial.core.wire.Endpoint;
 import java.time.Duration;
 
-/**
- * The client side of a protocol for one connection. Confined to its event loop.
- */
+/** The client side of a protocol for one connection. Confined to its event loop. */
 abstract class ClientHandler extends ChannelInboundHandlerAdapter {
-  /**
-   * Receives connection events.
-   */
+  /** Receives connection events. */
   interface Listener {
-    /**
-     * The node accepted the client.
-     */
+    /** The node accepted the client. */
     void onWelcome();
 
-    /**
-     * The node acknowledged the oldest pending beat.
-     */
+    /** The node acknowledged the oldest pending beat. */
     void onAck();
 
-    /**
-     * The connection closed.
-     */
+    /** The connection closed. */
     void onEnd();
   }
 
   /**
    * The client behind a connection.
+   *
    * @param id the client
    * @param incarnation increases when the client returns
    * @param node the node to connect to
@@ -52,19 +43,13 @@ abstract class ClientHandler extends ChannelInboundHandlerAdapter {
     this.role = role;
   }
 
-  /**
-   * Adds the protocol's codecs ahead of this handler, before the connection opens.
-   */
+  /** Adds the protocol's codecs ahead of this handler, before the connection opens. */
   void prepare(io.netty.channel.ChannelPipeline pipeline) {}
 
-  /**
-   * Sends a beat that expects one acknowledgement.
-   */
+  /** Sends a beat that expects one acknowledgement. */
   abstract void beat(ChannelHandlerContext context);
 
-  /**
-   * Sends a goodbye, which ends the connection.
-   */
+  /** Sends a goodbye, which ends the connection. */
   abstract void goodbye(ChannelHandlerContext context);
 
   @Override

@@ -3,35 +3,28 @@ package io.phial.chaos.bench;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A hashed timing wheel for client wake-ups (Varghese and Lauck 1987, scheme 6). Adding, moving and removing an entry take constant time. Not thread-safe.
+ * A hashed timing wheel for client wake-ups (Varghese and Lauck 1987, scheme 6). Adding, moving and
+ * removing an entry take constant time. Not thread-safe.
  */
 final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
-  /**
-   * The resolution: a wake-up can be this much late.
-   */
+  /** The resolution: a wake-up can be this much late. */
   static final long TICK_NANOS = 1_000_000L;
 
   private static final int SLOTS = 1 << 16;
 
-  /**
-   * A wheel entry. It is scheduled at most once at a time, always in the same wheel.
-   */
+  /** A wheel entry. It is scheduled at most once at a time, always in the same wheel. */
   abstract static class Sleeper<T extends Sleeper<T>> {
     private long atNanos;
     private int slot = -1;
     private @Nullable T next;
     private @Nullable T previous;
 
-    /**
-     * True while the entry is scheduled.
-     */
+    /** True while the entry is scheduled. */
     final boolean isAsleep() {
       return slot >= 0;
     }
 
-    /**
-     * The most recently requested wake-up time.
-     */
+    /** The most recently requested wake-up time. */
     final long wokenAtNanos() {
       return atNanos;
     }
@@ -40,14 +33,10 @@ final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
   private final Object[] heads = new Object[SLOTS];
   private final long startNanos;
 
-  /**
-   * The first tick whose slot is not fully processed.
-   */
+  /** The first tick whose slot is not fully processed. */
   private long tick;
 
-  /**
-   * The next entry to examine in the current slot.
-   */
+  /** The next entry to examine in the current slot. */
   private @Nullable T at;
 
   /** Creates an empty wheel whose time begins now. */
@@ -55,9 +44,7 @@ final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
     startNanos = nowNanos;
   }
 
-  /**
-   * Schedules or reschedules an entry. A time in the past means the next tick.
-   */
+  /** Schedules or reschedules an entry. A time in the past means the next tick. */
   void schedule(T sleeper, long atNanos) {
     remove(sleeper);
     Sleeper<T> entry = sleeper;
@@ -78,9 +65,7 @@ final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
     return (T) heads[slot];
   }
 
-  /**
-   * Removes an entry if it is scheduled.
-   */
+  /** Removes an entry if it is scheduled. */
   void remove(T sleeper) {
     Sleeper<T> entry = sleeper;
     if (entry.slot < 0) {
@@ -104,9 +89,7 @@ final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
     entry.slot = -1;
   }
 
-  /**
-   * Removes and returns a due entry, or null if there is none.
-   */
+  /** Removes and returns a due entry, or null if there is none. */
   @Nullable T poll(long nowNanos) {
     long now = (nowNanos - startNanos) / TICK_NANOS;
     while (tick < now) {
@@ -125,9 +108,7 @@ final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
     return null;
   }
 
-  /**
-   * Returns the time until an entry may be due, at most {@code nanosMax}.
-   */
+  /** Returns the time until an entry may be due, at most {@code nanosMax}. */
   long pauseNanos(long nowNanos, long nanosMax) {
     long now = (nowNanos - startNanos) / TICK_NANOS;
     if (tick < now) {

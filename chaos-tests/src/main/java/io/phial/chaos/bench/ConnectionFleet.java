@@ -18,7 +18,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs many load-test clients on one thread, each with its own connection. Clients reconnect after a backoff with full jitter. Thread-safe; callbacks run on the fleet's thread.
+ * Runs many load-test clients on one thread, each with its own connection. Clients reconnect after
+ * a backoff with full jitter. Thread-safe; callbacks run on the fleet's thread.
  */
 final class ConnectionFleet implements AutoCloseable {
   private static final long TURN_MILLIS = 10;
@@ -52,6 +53,7 @@ final class ConnectionFleet implements AutoCloseable {
 
   /**
    * Creates the fleet without starting it.
+   *
    * @param roundTripNanos receives each round-trip time
    * @param lateNanos receives the send delay of each beat
    */
@@ -75,9 +77,7 @@ final class ConnectionFleet implements AutoCloseable {
         });
   }
 
-  /**
-   * Disconnects the clients in this range without a goodbye.
-   */
+  /** Disconnects the clients in this range without a goodbye. */
   void abandon(int from, int until) {
     loop.execute(
         () -> {
@@ -92,6 +92,7 @@ final class ConnectionFleet implements AutoCloseable {
 
   /**
    * Drops all connections without a goodbye, so that the clients reconnect.
+   *
    * @param lost the number of a node that is gone; -1 for none
    */
   void rejoin(int lost) {
@@ -106,9 +107,7 @@ final class ConnectionFleet implements AutoCloseable {
         });
   }
 
-  /**
-   * Returns the latest totals.
-   */
+  /** Returns the latest totals. */
   Totals totals() {
     return totals;
   }
@@ -137,9 +136,7 @@ final class ConnectionFleet implements AutoCloseable {
     }
   }
 
-  /**
-   * One client, which outlives its connections.
-   */
+  /** One client, which outlives its connections. */
   private final class Client implements ClientHandler.Listener {
     private final int index;
     private final ArrayDeque<Long> sentNanos = new ArrayDeque<>(2);
@@ -323,9 +320,7 @@ final class ConnectionFleet implements AutoCloseable {
         : null;
   }
 
-  /**
-   * Closes all connections without a goodbye.
-   */
+  /** Closes all connections without a goodbye. */
   @Override
   public void close() {
     loop.execute(

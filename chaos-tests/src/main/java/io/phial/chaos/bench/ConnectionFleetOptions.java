@@ -6,6 +6,7 @@ import java.util.List;
 
 /**
  * Options of a {@link ConnectionFleet}.
+ *
  * @param protocol used by all clients
  * @param nodes assigned to clients round-robin
  * @param clients 1 to {@value #CLIENTS_MAX}; the process needs a file for each
@@ -32,14 +33,10 @@ record ConnectionFleetOptions(
     int startsPerSecond,
     long incarnation,
     long seed) {
-  /**
-   * Limited by the ports of one address and the file descriptors of one process.
-   */
+  /** Limited by the ports of one address and the file descriptors of one process. */
   static final int CLIENTS_MAX = 60_000;
 
-  /**
-   * The payload limit of the plain TCP protocol.
-   */
+  /** The payload limit of the plain TCP protocol. */
   static final int PAYLOAD_BYTES_MAX = 64;
 
   /** Checks the bounds. */

@@ -4,9 +4,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * The connection-based protocols that a fleet supports.
- */
+/** The connection-based protocols that a fleet supports. */
 enum ConnectionProtocol {
   /** Plain lines. */
   TCP,
@@ -17,9 +15,7 @@ enum ConnectionProtocol {
   /** One connection for each client, kept alive. */
   HTTP;
 
-  /**
-   * Looks up a protocol by its lower-case name.
-   */
+  /** Looks up a protocol by its lower-case name. */
   static Optional<ConnectionProtocol> named(String name) {
     return Stream.of(values())
         .filter(protocol -> protocol.name().toLowerCase(Locale.ROOT).equals(name))

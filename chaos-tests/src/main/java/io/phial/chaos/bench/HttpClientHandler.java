@@ -14,9 +14,7 @@ import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 
-/**
- * Sends beats over a keep-alive HTTP connection. The first request registers the client.
- */
+/** Sends beats over a keep-alive HTTP connection. The first request registers the client. */
 final class HttpClientHandler extends ClientHandler {
   private static final int ANSWER_BYTES_MAX = 8_192;
 

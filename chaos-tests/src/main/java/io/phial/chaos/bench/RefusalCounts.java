@@ -13,9 +13,7 @@ final class RefusalCounts {
 
   private final Map<String, Long> counts = new TreeMap<>();
 
-  /**
-   * Counts a rejection. Reasons are free text, so only the first few get their own counter.
-   */
+  /** Counts a rejection. Reasons are free text, so only the first few get their own counter. */
   synchronized void add(String reason) {
     boolean known = counts.containsKey(reason) || counts.size() < REASONS_MAX;
     counts.merge(known ? reason : OTHERS, 1L, Long::sum);

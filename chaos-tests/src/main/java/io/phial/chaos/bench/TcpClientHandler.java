@@ -4,9 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
 
-/**
- * Sends beats as plain lines. Only the first line names the client.
- */
+/** Sends beats as plain lines. Only the first line names the client. */
 final class TcpClientHandler extends ClientHandler {
   private static final byte[] ACK_END = {'K', '\n'};
 

@@ -2,9 +2,7 @@ package io.phial.chaos.bench;
 
 import java.util.SplittableRandom;
 
-/**
- * Injects packet loss and client churn. Confined to the fleet's thread.
- */
+/** Injects packet loss and client churn. Confined to the fleet's thread. */
 final class UdpFaultInjector {
   private final UdpFaultOptions faultOptions;
   private final SplittableRandom random;
@@ -17,16 +15,12 @@ final class UdpFaultInjector {
     this.seenNanos = nowNanos;
   }
 
-  /**
-   * Decides whether to drop the next datagram, inbound or outbound.
-   */
+  /** Decides whether to drop the next datagram, inbound or outbound. */
   boolean isLost() {
     return faultOptions.loss() > 0 && random.nextDouble() < faultOptions.loss();
   }
 
-  /**
-   * Returns how many clients leave now. Fractions carry over to the next call.
-   */
+  /** Returns how many clients leave now. Fractions carry over to the next call. */
   int leaving(long nowNanos) {
     owed += (nowNanos - seenNanos) / 1e9 * faultOptions.churnPerSecond();
     seenNanos = nowNanos;

@@ -4,14 +4,14 @@ import io.phial.core.wire.BeatCodec;
 
 /**
  * Loss, churn and payload options of a {@link UdpFleet}.
+ *
  * @param loss share of their datagrams that get lost, in either direction, 0 to 0.99
  * @param churnPerSecond clients that say goodbye in a second and come back at once
- * @param payloadBytes printable bytes that each beat carries, 0 to {@value BeatCodec#PAYLOAD_BYTES_MAX}
+ * @param payloadBytes printable bytes that each beat carries, 0 to {@value
+ *     BeatCodec#PAYLOAD_BYTES_MAX}
  */
 record UdpFaultOptions(double loss, double churnPerSecond, int payloadBytes) {
-  /**
-   * No loss, churn or payload.
-   */
+  /** No loss, churn or payload. */
   static final UdpFaultOptions NONE = new UdpFaultOptions(0, 0, 0);
 
   /** Checks the bounds. */

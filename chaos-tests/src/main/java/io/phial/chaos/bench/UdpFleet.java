@@ -26,12 +26,15 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs many UDP load-test clients on one thread and a few shared sockets. Each client runs the full protocol: registration, beats, acks and failover. Replies are routed by session, or by nonce during registration. <p>Thread-safe; the shared listener runs on the fleet's thread. A client takes about 800 bytes here.
+ * Runs many UDP load-test clients on one thread and a few shared sockets. Each client runs the full
+ * protocol: registration, beats, acks and failover. Replies are routed by session, or by nonce
+ * during registration.
+ *
+ * <p>Thread-safe; the shared listener runs on the fleet's thread. A client takes about 800 bytes
+ * here.
  */
 final class UdpFleet implements AutoCloseable {
-  /**
-   * The maximum number of clients per fleet.
-   */
+  /** The maximum number of clients per fleet. */
   static final int CLIENTS_MAX = 1_000_000;
 
   private static final int BUFFER_BYTES = 4 << 20;
@@ -69,6 +72,7 @@ final class UdpFleet implements AutoCloseable {
 
   /**
    * Options of a fleet.
+   *
    * @param nodes assigned to clients round-robin
    * @param clients 1 to {@value UdpFleet#CLIENTS_MAX}
    * @param idPrefix followed by a number from 0 to form each id
@@ -108,6 +112,7 @@ final class UdpFleet implements AutoCloseable {
 
   /**
    * Counters across all clients.
+   *
    * @param started clients that began to register
    * @param registered clients that have a session now
    * @param beats beats sent, excluding retries
@@ -123,9 +128,7 @@ final class UdpFleet implements AutoCloseable {
       long registrations,
       long sendsFailed) {}
 
-  /**
-   * One client and its socket.
-   */
+  /** One client and its socket. */
   private final class Client extends ClientTimingWheel.Sleeper<Client>
       implements DrivenClient.Network {
     final DatagramChannel socket;
@@ -166,9 +169,7 @@ final class UdpFleet implements AutoCloseable {
       }
     }
 
-    /**
-     * Restarts the client with a new incarnation after its goodbye.
-     */
+    /** Restarts the client with a new incarnation after its goodbye. */
     private void comeBack(long nowNanos) {
       ConnectionStatus last = protocol.status();
       pastBeats += last.beats();
@@ -226,6 +227,7 @@ final class UdpFleet implements AutoCloseable {
 
   /**
    * Opens the sockets without starting the clients.
+   *
    * @param listener receives the callbacks of all clients
    * @param lateNanos receives the delay of each wake-up, in nanoseconds
    * @throws UncheckedIOException when a socket cannot be opened
@@ -234,9 +236,7 @@ final class UdpFleet implements AutoCloseable {
     this(options, UdpFaultOptions.NONE, listener, lateNanos);
   }
 
-  /**
-   * Creates a fleet with loss, churn or payloads.
-   */
+  /** Creates a fleet with loss, churn or payloads. */
   UdpFleet(
       Options options,
       UdpFaultOptions faultOptions,
@@ -276,9 +276,7 @@ final class UdpFleet implements AutoCloseable {
     thread.start();
   }
 
-  /**
-   * Stops the clients in this range without a goodbye, as if they were killed.
-   */
+  /** Stops the clients in this range without a goodbye, as if they were killed. */
   void abandon(int from, int until) {
     commands.add(
         () -> {
@@ -297,7 +295,9 @@ final class UdpFleet implements AutoCloseable {
 
   /**
    * Re-registers all clients simultaneously, as after a network outage.
-   * @param lost the number of a node that is gone, whose clients go evenly to the others; -1 for none
+   *
+   * @param lost the number of a node that is gone, whose clients go evenly to the others; -1 for
+   *     none
    */
   void rejoin(int lost) {
     commands.add(
@@ -320,9 +320,7 @@ final class UdpFleet implements AutoCloseable {
     return stays ? node : (node + 1 + number / nodes.size() % (nodes.size() - 1)) % nodes.size();
   }
 
-  /**
-   * Returns the latest totals.
-   */
+  /** Returns the latest totals. */
   Totals totals() {
     return totals;
   }
@@ -454,9 +452,7 @@ final class UdpFleet implements AutoCloseable {
     totals = new Totals(started, registered, beats, acknowledged, registrations, sendsFailed);
   }
 
-  /**
-   * Stops all clients without a goodbye and closes the sockets.
-   */
+  /** Stops all clients without a goodbye and closes the sockets. */
   @Override
   public void close() {
     closed = true;

@@ -16,7 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * Counts false verdicts in a node's event stream: SUSPECT or DEAD for a load-test client that was not stopped. Thread-safe.
+ * Counts false verdicts in a node's event stream: SUSPECT or DEAD for a load-test client that was
+ * not stopped. Thread-safe.
  */
 final class VerdictCounts implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -95,18 +96,14 @@ final class VerdictCounts implements AutoCloseable {
     }
   }
 
-  /**
-   * Excludes clients that are about to be stopped from the count.
-   */
+  /** Excludes clients that are about to be stopped from the count. */
   void expect(int from, int until) {
     synchronized (expected) {
       expected.set(Math.min(from, until), until);
     }
   }
 
-  /**
-   * Returns JSON fields. {@code verdictsKnown} is false if events were missed.
-   */
+  /** Returns JSON fields. {@code verdictsKnown} is false if events were missed. */
   String json() {
     return ",\"wrongSuspect\":"
         + suspect.get()

@@ -11,23 +11,20 @@ public interface Area {
   /** One lower-case word, as given on the command line. */
   String name();
 
-  /**
-   * A one-line description.
-   */
+  /** A one-line description. */
   String description();
 
-  /**
-   * All claims for a quick or full run. Each claim that the plan selects gets a result.
-   */
+  /** All claims for a quick or full run. Each claim that the plan selects gets a result. */
   List<Claim> claims(Plan plan);
 
-  /**
-   * The timeout for the area. Claims without a result by then count as unmeasured.
-   */
+  /** The timeout for the area. Claims without a result by then count as unmeasured. */
   Duration limit(Plan plan);
 
   /**
-   * Measures the claims, records the results and stops everything it started. Implementations should record a failed measurement and continue. They skip an independent measurement if {@link Ledger#wants} none of its claims.
+   * Measures the claims, records the results and stops everything it started. Implementations
+   * should record a failed measurement and continue. They skip an independent measurement if {@link
+   * Ledger#wants} none of its claims.
+   *
    * @throws Exception if the area cannot continue; the remaining claims count as unmeasured
    */
   void measure(Plan plan, Ledger ledger) throws Exception;

@@ -6,9 +6,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs an area with a timeout and returns a result for each claim, even after a failure.
- */
+/** Runs an area with a timeout and returns a result for each claim, even after a failure. */
 public final class AreaRun {
   /** How long an interrupted area may take to clean up. */
   private static final Duration CLEAN_UP_LIMIT = Duration.ofSeconds(30);
@@ -17,6 +15,7 @@ public final class AreaRun {
 
   /**
    * Measures an area.
+   *
    * @param progress receives progress messages
    * @throws InterruptedException when the caller is interrupted; the area is interrupted too
    */
@@ -54,9 +53,7 @@ public final class AreaRun {
     }
   }
 
-  /**
-   * Formats an exception as a reason.
-   */
+  /** Formats an exception as a reason. */
   public static String sentence(Throwable e) {
     String message = e.getMessage();
     String kind = e.getClass().getSimpleName();

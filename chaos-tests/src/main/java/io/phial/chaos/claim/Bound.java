@@ -4,6 +4,7 @@ import java.util.Comparator;
 
 /**
  * The limit that a measurement must meet.
+ *
  * @param comparison in which direction
  * @param value the number, finite
  */

@@ -7,12 +7,16 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Generates {@code docs/claims.md}. Each area has a section that is updated separately, because measuring all areas takes hours.
+ * Generates {@code docs/claims.md}. Each area has a section that is updated separately, because
+ * measuring all areas takes hours.
  */
 public final class ClaimsPage {
   private static final String HEAD = "## ";
   private static final String INTRODUCTION =
-      "# Claims\n\nFor readers who want to check Phial's claims against" + " measurements.\n\nDo not edit this page. The command below each heading" + " generates that section, and `--only` updates single rows.\nA claim holds if" + " its worst run meets the bound. The median is taken over all runs.\n\n";
+      "# Claims\n\nFor readers who want to check Phial's claims against"
+          + " measurements.\n\nDo not edit this page. The command below each heading"
+          + " generates that section, and `--only` updates single rows.\nA claim holds if"
+          + " its worst run meets the bound. The median is taken over all runs.\n\n";
   private static final Pattern SUMMARY = Pattern.compile("(?m)^\\d+ claims: .* be measured\\.");
   private static final String ROW = "| ";
   private static final String LAST_LINE_OF_HEAD = "|---|\n";
@@ -24,6 +28,7 @@ public final class ClaimsPage {
 
   /**
    * Formats the results of one area.
+   *
    * @param area its name
    * @param results all of its claims
    * @param command the command that repeats the measurement, without machine-specific paths
@@ -45,6 +50,7 @@ public final class ClaimsPage {
 
   /**
    * Replaces the rows of remeasured claims in a section and removes the rows of obsolete claims.
+   *
    * @param existing the page so far
    * @param all claims of the area, in their order
    * @throws IllegalArgumentException when the page has no such section
@@ -80,6 +86,7 @@ public final class ClaimsPage {
 
   /**
    * Returns the page with the given sections replaced or appended.
+   *
    * @param existing the page so far; empty when there is none
    */
   public static String with(String existing, List<Section> measured) {

@@ -6,9 +6,7 @@ public enum Comparison {
   AT_MOST("<="),
   /** The larger the better. */
   AT_LEAST(">="),
-  /**
-   * The value must equal the bound.
-   */
+  /** The value must equal the bound. */
   EXACTLY("=");
 
   private final String sign;

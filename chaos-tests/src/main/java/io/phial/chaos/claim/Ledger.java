@@ -11,7 +11,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the samples of one area. Produces a result for every selected claim, even if its measurement fails. Thread-safe.
+ * Collects the samples of one area. Produces a result for every selected claim, even if its
+ * measurement fails. Thread-safe.
  */
 public final class Ledger {
   private static final class Entry {
@@ -27,6 +28,7 @@ public final class Ledger {
 
   /**
    * Creates an empty ledger.
+   *
    * @param claims all claims, in display order
    * @param wanted selects the claims that get a result; others appear only in progress messages
    * @param progress receives one line per entry
@@ -37,16 +39,12 @@ public final class Ledger {
     claims.forEach(claim -> entries.put(claim, new Entry()));
   }
 
-  /**
-   * Returns whether any of these claims is selected.
-   */
+  /** Returns whether any of these claims is selected. */
   public boolean wants(Collection<Claim> claims) {
     return claims.stream().anyMatch(wanted);
   }
 
-  /**
-   * Records a sample.
-   */
+  /** Records a sample. */
   public synchronized void measured(Claim claim, double sample, Duration took) {
     Entry entry = entry(claim);
     if (!closed) {
@@ -66,16 +64,12 @@ public final class Ledger {
     }
   }
 
-  /**
-   * Prints a progress message.
-   */
+  /** Prints a progress message. */
   public void note(String line) {
     progress.accept(line);
   }
 
-  /**
-   * Closes the ledger. Claims without an entry count as unmeasured for the given reason.
-   */
+  /** Closes the ledger. Claims without an entry count as unmeasured for the given reason. */
   public synchronized List<Result> close(String reasonOfTheRest) {
     closed = true;
     List<Result> results = new ArrayList<>();

@@ -4,6 +4,7 @@ import java.util.Locale;
 
 /**
  * How thoroughly to measure.
+ *
  * @param quick skip slow claims to keep each area under a minute
  * @param runs how often the measurements are repeated, 1 to {@value #RUNS_MAX}
  * @param seed of all randomness
@@ -20,9 +21,7 @@ public record Plan(boolean quick, int runs, long seed, String only) {
     }
   }
 
-  /**
-   * Creates a plan that selects every claim.
-   */
+  /** Creates a plan that selects every claim. */
   public Plan(boolean quick, int runs, long seed) {
     this(quick, runs, seed, "");
   }

@@ -7,9 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Formats results as text or JSON.
- */
+/** Formats results as text or JSON. */
 public final class Report {
   private static final List<String> HEADER =
       List.of("area", "claim", "bound", "median", "worst", "unit", "ok", "seconds");
@@ -38,9 +36,7 @@ public final class Report {
     return line.toString();
   }
 
-  /**
-   * Formats an aligned table, followed by the claims that could not be measured.
-   */
+  /** Formats an aligned table, followed by the claims that could not be measured. */
   public static String table(List<Result> results) {
     List<List<String>> rows = new ArrayList<>();
     rows.add(HEADER);
@@ -72,9 +68,7 @@ public final class Report {
     return table.toString();
   }
 
-  /**
-   * Returns a one-line summary.
-   */
+  /** Returns a one-line summary. */
   public static String summary(List<Result> results) {
     long held = results.stream().filter(r -> Boolean.TRUE.equals(r.ok())).count();
     long failed = results.stream().filter(r -> Boolean.FALSE.equals(r.ok())).count();

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The result of measuring a claim. A check that could not run neither passes nor fails.
+ *
  * @param claim what was claimed
  * @param samples the numbers measured, one for each run that got that far
  * @param reason why a run yielded no number; null when every run did
@@ -21,7 +22,8 @@ public record Result(Claim claim, List<Double> samples, @Nullable String reason,
   }
 
   /**
-   * Returns whether the claim holds. One bad sample fails it, even if other runs were not measured. Returns null if no sample failed but a run was not measured.
+   * Returns whether the claim holds. One bad sample fails it, even if other runs were not measured.
+   * Returns null if no sample failed but a run was not measured.
    */
   public @Nullable Boolean ok() {
     if (samples.stream().anyMatch(sample -> !claim.bound().holds(sample))) {

@@ -13,7 +13,8 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Baseline for UDP receive cost: a Netty channel that reads batches of 64 with {@code recvmmsg} and only counts them. Prints its port, then the count ten times a second.
+ * Baseline for UDP receive cost: a Netty channel that reads batches of 64 with {@code recvmmsg} and
+ * only counts them. Prints its port, then the count ten times a second.
  */
 public final class BareDatagrams {
   private static final int BATCH = 64;

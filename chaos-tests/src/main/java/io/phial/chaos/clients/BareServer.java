@@ -16,7 +16,8 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.net.InetSocketAddress;
 
 /**
- * Baseline for idle connection cost: a Netty server that replies {@code ACK} to any input. Prints its port.
+ * Baseline for idle connection cost: a Netty server that replies {@code ACK} to any input. Prints
+ * its port.
  */
 public final class BareServer {
   private BareServer() {}
@@ -37,9 +38,7 @@ public final class BareServer {
     channel.closeFuture().sync();
   }
 
-  /**
-   * The handler shared by all connections.
-   */
+  /** The handler shared by all connections. */
   @Sharable
   private static final class Answers extends ChannelInboundHandlerAdapter {
     @Override

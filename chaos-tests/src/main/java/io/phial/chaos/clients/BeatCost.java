@@ -22,10 +22,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Measures a node's CPU time to receive, authenticate and record a beat. Compares it with programs that only receive the same load.
+ * Measures a node's CPU time to receive, authenticate and record a beat. Compares it with programs
+ * that only receive the same load.
  */
 final class BeatCost {
-  private static final String BEATS = "UDP beats that a node processes per CPU second, relative to ";
+  private static final String BEATS =
+      "UDP beats that a node processes per CPU second, relative to ";
 
   static final Claim NETTY = claim("a Netty channel that only receives", Bound.atLeast(70));
   static final Claim C = claim("a C recvmmsg loop that only receives", Bound.atLeast(50));
@@ -94,6 +96,7 @@ final class BeatCost {
 
   /**
    * The process under load.
+   *
    * @param taken datagrams processed so far
    * @param alive ALIVE clients, checked because ignored beats would be cheaper
    */

@@ -21,17 +21,13 @@ import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Registers many clients and sends authenticated beats, one per datagram like a real fleet.
- */
+/** Registers many clients and sends authenticated beats, one per datagram like a real fleet. */
 public final class BeatFlood {
   private static final int BATCH = 64;
   private static final int SOCKETS = 16;
   private static final int TRIES_MAX = 50;
 
-  /**
-   * Each client announces this silence so that it is not suspected while the others register.
-   */
+  /** Each client announces this silence so that it is not suspected while the others register. */
   private static final int SILENCE_MILLIS = 600_000;
 
   private final InetSocketAddress node;
@@ -40,9 +36,7 @@ public final class BeatFlood {
   private final int perSecond;
   private final boolean quiet;
 
-  /**
-   * Each flood uses a new incarnation, because the sequence numbers restart.
-   */
+  /** Each flood uses a new incarnation, because the sequence numbers restart. */
   private final long incarnation = System.currentTimeMillis();
 
   private BeatFlood(InetSocketAddress node, int clients, int perSecond, boolean quiet) {

@@ -14,9 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Controls headless Chromium through its debugging protocol.
- */
+/** Controls headless Chromium through its debugging protocol. */
 final class Chromium {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final HttpClient HTTP =
@@ -42,9 +40,7 @@ final class Chromium {
         url);
   }
 
-  /**
-   * Freezes the first page like a hidden tab and returns the timestamp.
-   */
+  /** Freezes the first page like a hidden tab and returns the timestamp. */
   long freeze() throws Exception {
     String address = page("").path("webSocketDebuggerUrl").asText();
     WebSocket socket =
@@ -67,9 +63,7 @@ final class Chromium {
             .PUT(HttpRequest.BodyPublishers.noBody()));
   }
 
-  /**
-   * Closes the page whose URL contains this text and returns the timestamp.
-   */
+  /** Closes the page whose URL contains this text and returns the timestamp. */
   long close(String part) throws IOException, InterruptedException {
     String id = page(part).path("id").asText();
     long atMillis = System.currentTimeMillis();

@@ -11,7 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs third-party clients against three real nodes, then kills, stops, freezes or closes them. If a program is not installed, its claims stay unmeasured.
+ * Runs third-party clients against three real nodes, then kills, stops, freezes or closes them. If
+ * a program is not installed, its claims stay unmeasured.
  */
 public final class ClientsArea implements Area {
   private static final Duration RUN_LIMIT = Duration.ofMinutes(5);

@@ -5,19 +5,22 @@ import io.phial.chaos.claim.Claim;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Claims about unmodified third-party clients.
- */
+/** Claims about unmodified third-party clients. */
 final class ClientsClaims {
   static final String AREA = "clients";
 
   static final Claim SOCKET_DEAD =
-      claim("killed plain Python socket client declared DEAD on all nodes", Bound.atMost(1_000), "ms");
+      claim(
+          "killed plain Python socket client declared DEAD on all nodes",
+          Bound.atMost(1_000),
+          "ms");
   static final Claim WEBSOCKET_DEAD =
-      claim("killed python3-websockets client declared DEAD on all nodes", Bound.atMost(6_000), "ms");
+      claim(
+          "killed python3-websockets client declared DEAD on all nodes", Bound.atMost(6_000), "ms");
   static final Claim GRPC =
       claim(
-          "killed WebSocket client reported as NOT_SERVING to a grpc-java health watcher" + " on another node",
+          "killed WebSocket client reported as NOT_SERVING to a grpc-java health watcher"
+              + " on another node",
           Bound.atMost(6_500),
           "ms");
   static final Claim CURL_WRONG =
@@ -45,9 +48,7 @@ final class ClientsClaims {
 
   private ClientsClaims() {}
 
-  /**
-   * All claims, in display order.
-   */
+  /** All claims, in display order. */
   static List<Claim> all() {
     List<Claim> all = new ArrayList<>(MqttClaims.all());
     all.addAll(FuzzedPorts.claims());

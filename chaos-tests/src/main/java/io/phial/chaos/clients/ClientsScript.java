@@ -20,9 +20,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Tests third-party clients against one cluster. See {@link MqttScript} for MQTT.
- */
+/** Tests third-party clients against one cluster. See {@link MqttScript} for MQTT. */
 final class ClientsScript {
   private final Stage stage;
   private final Duration fuzzed;
@@ -30,6 +28,7 @@ final class ClientsScript {
 
   /**
    * Creates the scenario.
+   *
    * @param fuzzed how long to fuzz the ports
    * @param seed the fuzzing seed
    */
@@ -56,9 +55,7 @@ final class ClientsScript {
     stage.step(List.of(ClientsClaims.REDIRECTED, ClientsClaims.PROBED_DEAD), this::leave);
   }
 
-  /**
-   * Tests the original client, which sends HEARTBEAT and accepts only ACK.
-   */
+  /** Tests the original client, which sends HEARTBEAT and accepts only ACK. */
   private void socket() throws Exception {
     RealProgram client =
         stage.python(

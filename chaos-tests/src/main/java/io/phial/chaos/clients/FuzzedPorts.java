@@ -31,19 +31,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Fuzzes every client port of every node and checks that healthy clients are unaffected.
- */
+/** Fuzzes every client port of every node and checks that healthy clients are unaffected. */
 final class FuzzedPorts {
   private static final String AFTER =
       " after fuzzing the UDP, TCP, WebSocket, MQTT, HTTP and gRPC ports";
 
-  static final Claim LOST =
-      claim("healthy clients not ALIVE on all nodes" + AFTER, "clients");
-  static final Claim DEAD = claim("DEAD verdicts for healthy clients or nodes during port fuzzing", "verdicts");
+  static final Claim LOST = claim("healthy clients not ALIVE on all nodes" + AFTER, "clients");
+  static final Claim DEAD =
+      claim("DEAD verdicts for healthy clients or nodes during port fuzzing", "verdicts");
   static final Claim SILENT = claim("nodes that fail to serve a plain TCP client" + AFTER, "nodes");
-  static final Claim TRACES = claim("exceptions and stack traces leaked to peers during port fuzzing", "answers");
-  static final Claim ERRORS = claim("internal errors counted or logged by nodes after port fuzzing", "errors");
+  static final Claim TRACES =
+      claim("exceptions and stack traces leaked to peers during port fuzzing", "answers");
+  static final Claim ERRORS =
+      claim("internal errors counted or logged by nodes after port fuzzing", "errors");
 
   private static final int FLEET_HALF = 20;
   private static final int DATAGRAMS = 50;
@@ -160,9 +160,7 @@ final class FuzzedPorts {
     return ids;
   }
 
-  /**
-   * Returns the number of fuzzed conversations.
-   */
+  /** Returns the number of fuzzed conversations. */
   private int fuzz() throws Exception {
     int held = 0;
     ExecutorService threads = Executors.newCachedThreadPool();
@@ -184,9 +182,7 @@ final class FuzzedPorts {
     return held;
   }
 
-  /**
-   * An action applied to each node in turn.
-   */
+  /** An action applied to each node in turn. */
   @FunctionalInterface
   private interface Turn {
     void at(int node) throws IOException, InterruptedException;

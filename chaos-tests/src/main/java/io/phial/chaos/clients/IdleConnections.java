@@ -28,23 +28,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Compares the memory per idle connection of a node, bare Netty, bare Vert.x and Mosquitto. The cost is live heap after a full GC plus growth in resident memory. Heaps are pre-touched, so that growth is all off-heap.
+ * Compares the memory per idle connection of a node, bare Netty, bare Vert.x and Mosquitto. The
+ * cost is live heap after a full GC plus growth in resident memory. Heaps are pre-touched, so that
+ * growth is all off-heap.
  */
 final class IdleConnections {
   private static final int CONNECTIONS = 18_000;
 
-  /**
-   * Warm-up connections absorb one-time costs such as compiled code and buffer pools.
-   */
+  /** Warm-up connections absorb one-time costs such as compiled code and buffer pools. */
   private static final int FIRST = 1_000;
 
   private static final Duration COME_LIMIT = Duration.ofMinutes(2);
   private static final Pattern PORT = Pattern.compile("port (\\d+)");
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /**
-   * Disables the C2 compiler, which can take about 15 MB in the middle of a measurement.
-   */
+  /** Disables the C2 compiler, which can take about 15 MB in the middle of a measurement. */
   private static final List<String> JVM =
       List.of(
           "-Xms512m",
@@ -55,9 +53,7 @@ final class IdleConnections {
 
   private static final String MOSQUITTO_PROGRAM = "/usr/sbin/mosquitto";
 
-  /**
-   * A single node with a minimal event log, so that events do not count as connection memory.
-   */
+  /** A single node with a minimal event log, so that events do not count as connection memory. */
   private static final List<String> SETTINGS =
       List.of("cluster.view=embedded", "events.print=false", "events.capacity=16");
 
@@ -70,9 +66,7 @@ final class IdleConnections {
 
   private final long seed;
 
-  /**
-   * Bytes per connection; {@code all} includes the heap.
-   */
+  /** Bytes per connection; {@code all} includes the heap. */
   private record Cost(double heap, double all) {}
 
   IdleConnections(long seed) {
@@ -181,6 +175,7 @@ final class IdleConnections {
 
   /**
    * Opens the connections and compares memory before and after.
+   *
    * @param what the protocol, followed by the server's name
    */
   private static Cost perConnection(

@@ -11,9 +11,7 @@ import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * Sends malformed MQTT packets, one per connection, to a node that also serves a paho client.
- */
+/** Sends malformed MQTT packets, one per connection, to a node that also serves a paho client. */
 final class MalformedMqtt {
   private static final int CLOSED_MILLIS_MAX = 5_000;
   private static final Pattern COUNTERS =
@@ -65,9 +63,7 @@ final class MalformedMqtt {
     stage.put(MqttClaims.MALFORMED_OTHERS, others.size() + (lost ? 1 : 0));
   }
 
-  /**
-   * Returns whether the node closes the connection, with or without a reply.
-   */
+  /** Returns whether the node closes the connection, with or without a reply. */
   private static boolean isEnded(int port, MqttInput.Case packet) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(CLOSED_MILLIS_MAX);

@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
 
 /**
  * A snapshot of a JVM's memory, in bytes.
+ *
  * @param heap live objects after a full GC
  * @param resident the resident set size
  */
@@ -28,9 +29,7 @@ record Memory(long heap, long resident) {
     return new Memory(number(TOTAL, histogram), resident(pid));
   }
 
-  /**
-   * Returns the resident set size of any process, in bytes.
-   */
+  /** Returns the resident set size of any process, in bytes. */
   static long resident(long pid) throws IOException {
     return number(RESIDENT, Files.readString(Path.of("/proc/" + pid + "/status"))) * 1024;
   }

@@ -20,14 +20,12 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** One node with a small heap, and a million clients that beat to it from another process. */
 final class MillionClients {
-  private static final String LOAD =
-      ", with 1,000,000 UDP clients on one node (30 s interval)";
+  private static final String LOAD = ", with 1,000,000 UDP clients on one node (30 s interval)";
 
-  static final Claim DEAD = claim("healthy clients declared DEAD in 10 minutes" + LOAD, 0, "clients");
+  static final Claim DEAD =
+      claim("healthy clients declared DEAD in 10 minutes" + LOAD, 0, "clients");
 
-  /**
-   * Phi 4 means one false suspicion in 10,000. Delays in the load generator add more.
-   */
+  /** Phi 4 means one false suspicion in 10,000. Delays in the load generator add more. */
   static final Claim SUSPECT =
       new Claim(
           ClientsClaims.AREA,
@@ -46,9 +44,7 @@ final class MillionClients {
   private static final Duration WATCHED = Duration.ofMinutes(10);
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /**
-   * A single node that prints no events, because the harness would have to read them all.
-   */
+  /** A single node that prints no events, because the harness would have to read them all. */
   private static final List<String> SETTINGS =
       List.of(
           "cluster.view=embedded",

@@ -4,9 +4,7 @@ import io.phial.chaos.claim.Bound;
 import io.phial.chaos.claim.Claim;
 import java.util.List;
 
-/**
- * Claims about third-party MQTT clients and malformed packets.
- */
+/** Claims about third-party MQTT clients and malformed packets. */
 final class MqttClaims {
   static final Claim MOSQUITTO_DEAD =
       claim("killed mosquitto_sub declared DEAD on all nodes", Bound.atMost(6_000), "ms");
@@ -52,9 +50,7 @@ final class MqttClaims {
 
   private MqttClaims() {}
 
-  /**
-   * All claims, in display order.
-   */
+  /** All claims, in display order. */
   static List<Claim> all() {
     return List.of(
         MOSQUITTO_DEAD,

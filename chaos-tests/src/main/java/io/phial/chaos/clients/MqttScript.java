@@ -7,9 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The mosquitto and paho steps of {@link ClientsScript}.
- */
+/** The mosquitto and paho steps of {@link ClientsScript}. */
 final class MqttScript {
   private static final Duration SOON = Duration.ofSeconds(3);
   private static final int PUBLISHED_MIN = 5;
@@ -119,9 +117,7 @@ final class MqttScript {
     stage.note("takeover: " + client.output().strip());
   }
 
-  /**
-   * The keep-alive is one minute, so only CONNECT and publications count as beats in this step.
-   */
+  /** The keep-alive is one minute, so only CONNECT and publications count as beats in this step. */
   private void published() throws Exception {
     stage.run(
         "publisher",
@@ -161,9 +157,7 @@ final class MqttScript {
     stage.put(MqttClaims.UNRETAINED, unretained);
   }
 
-  /**
-   * Returns whether a late subscriber receives the latest status with the retain flag.
-   */
+  /** Returns whether a late subscriber receives the latest status with the retain flag. */
   private boolean isRetained(int node) throws Exception {
     String topic = "phial/clients/publisher/status";
     RealProgram late =

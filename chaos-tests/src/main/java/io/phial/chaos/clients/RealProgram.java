@@ -9,9 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A third-party program that runs with its children in a separate process group.
- */
+/** A third-party program that runs with its children in a separate process group. */
 final class RealProgram implements AutoCloseable {
   /** Debian's own Python, which has Debian's modules. */
   static final String PYTHON = "/usr/bin/python3";
@@ -88,9 +86,7 @@ final class RealProgram implements AutoCloseable {
     }
   }
 
-  /**
-   * Signals the process group and returns the wall-clock time in milliseconds.
-   */
+  /** Signals the process group and returns the wall-clock time in milliseconds. */
   long signal(String name) throws InterruptedException {
     try {
       long atMillis = System.currentTimeMillis();

@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Tests SDK clients with 30 % loss each way and changing source ports while they switch to and from background mode.
+ * Tests SDK clients with 30 % loss each way and changing source ports while they switch to and from
+ * background mode.
  */
 final class RoughPath {
   private static final String PATH =
-      " with 30 % loss each way, changing source ports and switches to and from" + " background mode";
+      " with 30 % loss each way, changing source ports and switches to and from"
+          + " background mode";
 
   static final Claim DEAD =
       new Claim(

@@ -25,9 +25,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * A cluster with all protocols enabled, and the third-party programs that use it.
- */
+/** A cluster with all protocols enabled, and the third-party programs that use it. */
 final class Stage implements AutoCloseable {
   static final Duration LIMIT = Duration.ofSeconds(20);
   private static final Pattern PORTS =
@@ -54,9 +52,7 @@ final class Stage implements AutoCloseable {
     this.cluster = cluster;
   }
 
-  /**
-   * Starts three nodes and a TCP target for them to probe.
-   */
+  /** Starts three nodes and a TCP target for them to probe. */
   static Stage start(Ledger ledger, long seed) throws IOException, InterruptedException {
     int target = ClientsScript.freePort();
     ClusterSpec spec =
@@ -91,9 +87,7 @@ final class Stage implements AutoCloseable {
     return cluster;
   }
 
-  /**
-   * Returns the matching verdicts for a client, one per reporting node.
-   */
+  /** Returns the matching verdicts for a client, one per reporting node. */
   List<VerdictEvent> events(String id, String to, long since) {
     return cluster
         .verdicts()
@@ -124,9 +118,7 @@ final class Stage implements AutoCloseable {
         .orElseThrow();
   }
 
-  /**
-   * Returns a client's status on a node, as JSON.
-   */
+  /** Returns a client's status on a node, as JSON. */
   static String row(DemoNode node, String id) throws IOException, InterruptedException {
     URI uri = URI.create(node.ports().url() + "/v1/clients/" + id);
     return HTTP.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
@@ -176,9 +168,7 @@ final class Stage implements AutoCloseable {
     numbers.put(claim, (double) number);
   }
 
-  /**
-   * Runs a step if any of its claims is selected. A failure does not stop later steps.
-   */
+  /** Runs a step if any of its claims is selected. A failure does not stop later steps. */
   void step(List<Claim> claims, Body body) throws InterruptedException {
     if (!ledger.wants(claims)) {
       return;

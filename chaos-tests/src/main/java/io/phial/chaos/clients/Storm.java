@@ -23,16 +23,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Tests a reconnect storm with three nodes and two fleets. Kills one node and simultaneously forces every client of both fleets to register again.
+ * Tests a reconnect storm with three nodes and two fleets. Kills one node and simultaneously forces
+ * every client of both fleets to register again.
  */
 final class Storm {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration COME_LIMIT = Duration.ofMinutes(3);
   private static final Duration BACK_LIMIT = Duration.ofMinutes(2);
 
-  /**
-   * With a 10 s interval, a lost client is DEAD after about 40 s.
-   */
+  /** With a 10 s interval, a lost client is DEAD after about 40 s. */
   private static final Duration AFTERWARDS = Duration.ofSeconds(90);
 
   private static final int OTHERS = 200;
@@ -47,9 +46,7 @@ final class Storm {
   private static final Pattern LOGGED_DEAD =
       Pattern.compile(".*\"message\":\"client verdict\".*\"to\":\"DEAD\".*");
 
-  /**
-   * Reading about 200,000 printed verdicts would take CPU time from the nodes.
-   */
+  /** Reading about 200,000 printed verdicts would take CPU time from the nodes. */
   private static final String QUIET = "events.print=false";
 
   private final ClusterSpec spec;
@@ -59,9 +56,7 @@ final class Storm {
         ClusterSpec.defaults().withSeed(seed).withJvmArgs("-Xmx512m").withSettings(List.of(QUIET));
   }
 
-  /**
-   * A fleet and its latest status.
-   */
+  /** A fleet and its latest status. */
   private static final class Load {
     private final int clients;
     private final ChildProcess process;
@@ -115,9 +110,7 @@ final class Storm {
       return status.path("registrations").asLong();
     }
 
-    /**
-     * Waits for a fresh status, because the latest one is up to a second old.
-     */
+    /** Waits for a fresh status, because the latest one is up to a second old. */
     JsonNode next() throws InterruptedException {
       JsonNode last = status;
       await("status of the load generator", COME_LIMIT, () -> !status.equals(last));
@@ -189,9 +182,7 @@ final class Storm {
     return status.path("beats").asLong() - status.path("acknowledged").asLong();
   }
 
-  /**
-   * Prints a sample of the DEAD verdicts in the node logs.
-   */
+  /** Prints a sample of the DEAD verdicts in the node logs. */
   private static void noteDead(Sheet sheet, DemoCluster cluster) throws IOException {
     for (DemoNode node : cluster.nodes().subList(0, LOST)) {
       try (Stream<String> lines = Files.lines(cluster.logs().resolve(node.id() + ".log"))) {
@@ -218,9 +209,7 @@ final class Storm {
     return sum;
   }
 
-  /**
-   * Counts datagrams dropped because a node's socket buffer was full.
-   */
+  /** Counts datagrams dropped because a node's socket buffer was full. */
   private static long unread(DemoCluster cluster) throws IOException {
     List<String> ports =
         cluster.nodes().subList(0, LOST).stream()

@@ -15,34 +15,41 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.LongStream;
 
-/**
- * Tests the SDK and a shard over a bad network, in virtual time with many seeds.
- */
+/** Tests the SDK and a shard over a bad network, in virtual time with many seeds. */
 final class VirtualClients {
   private static final String HARDSHIP =
-      " with 30 % loss each way, reordering, duplicates, changing source ports," + " pauses and background mode";
+      " with 30 % loss each way, reordering, duplicates, changing source ports,"
+          + " pauses and background mode";
 
   static final Claim DEAD =
-      claim("simulated: healthy registered clients (except the game profile) declared DEAD" + HARDSHIP, Bound.exactly(0), "clients");
+      claim(
+          "simulated: healthy registered clients (except the game profile) declared DEAD"
+              + HARDSHIP,
+          Bound.exactly(0),
+          "clients");
 
   /**
    * The game profile waits for only three beats, so an underestimated loss rate shows here first.
    */
   static final Claim GAME_DEAD =
       claim(
-          "simulated: healthy clients with the fast game profile declared DEAD per" + " million beats, at 30 % loss each way",
-          Bound.atMost(1),
-          "clients");
+          "simulated: healthy clients with the fast game profile declared DEAD per"
+              + " million beats, at 30 % loss each way",
+          Bound.atMost(1), "clients");
 
   static final Claim SUSPECT =
-      claim("simulated: share of time that healthy clients are SUSPECT at 30 % loss each way", Bound.atMost(0.1), "%");
+      claim(
+          "simulated: share of time that healthy clients are SUSPECT at 30 % loss each way",
+          Bound.atMost(0.1), "%");
   static final Claim DETECTED =
       claim(
           "simulated: longest time to declare a crashed client DEAD at 30 % loss each way",
-          Bound.atMost(10_000),
-          "ms");
+          Bound.atMost(10_000), "ms");
   static final Claim UNREPEATED =
-      claim("simulated: seeds that produce different verdicts when replayed", Bound.exactly(0), "seeds");
+      claim(
+          "simulated: seeds that produce different verdicts when replayed",
+          Bound.exactly(0),
+          "seeds");
 
   private static final String GAME = "game-";
   private static final int CLIENTS = 200;
@@ -58,9 +65,7 @@ final class VirtualClients {
     this.seeds = quick ? SEEDS_QUICK : SEEDS;
   }
 
-  /**
-   * A quick run has too few beats to measure a rate per million.
-   */
+  /** A quick run has too few beats to measure a rate per million. */
   static List<Claim> claims(boolean quick) {
     return quick
         ? List.of(DEAD, SUSPECT, DETECTED, UNREPEATED)

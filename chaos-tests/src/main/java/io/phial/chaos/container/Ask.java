@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.StringJoiner;
 import java.util.function.BooleanSupplier;
 
-/**
- * Queries nodes over HTTP. Failed requests return an empty result.
- */
+/** Queries nodes over HTTP. Failed requests return an empty result. */
 final class Ask {
   private static final Duration LIMIT = Duration.ofMillis(1500);
   private static final HttpClient HTTP = HttpClient.newBuilder().connectTimeout(LIMIT).build();
@@ -61,9 +59,7 @@ final class Ask {
     }
   }
 
-  /**
-   * Returns the response status, or 0 if no response arrives in time.
-   */
+  /** Returns the response status, or 0 if no response arrives in time. */
   static int status(String url, Duration limit) {
     try {
       return get(url, limit).statusCode();
@@ -72,9 +68,7 @@ final class Ask {
     }
   }
 
-  /**
-   * Returns the response lines, or an empty list on failure.
-   */
+  /** Returns the response lines, or an empty list on failure. */
   static List<String> lines(String url) {
     try {
       HttpResponse<String> answer = get(url, LIMIT);
@@ -118,9 +112,7 @@ final class Ask {
     return client(api, id).path("verdict").asText("");
   }
 
-  /**
-   * Returns a client's status, or an empty object on failure.
-   */
+  /** Returns a client's status, or an empty object on failure. */
   static JsonNode client(String api, String id) {
     return json(api + "/v1/clients/" + URLEncoder.encode(id, StandardCharsets.UTF_8));
   }

@@ -13,20 +13,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/**
- * Checks the node chart with a real Helm. Needs no cluster.
- */
+/** Checks the node chart with a real Helm. Needs no cluster. */
 final class ChartClaims {
   static final Claim SETS =
-      claim("chart value sets that Helm lints and renders, including the defaults", Bound.atLeast(9));
+      claim(
+          "chart value sets that Helm lints and renders, including the defaults", Bound.atLeast(9));
   static final Claim PROBLEMS =
       claim(
-          "schema violations and mismatched selectors, ports, probes or volumes in the" + " rendered chart",
+          "schema violations and mismatched selectors, ports, probes or volumes in the"
+              + " rendered chart",
           Bound.exactly(0));
   static final Claim TYPOS =
-      claim(
-          "misspelled chart values that Helm does not reject by name",
-          Bound.exactly(0));
+      claim("misspelled chart values that Helm does not reject by name", Bound.exactly(0));
   static final List<Claim> ALL = List.of(SETS, PROBLEMS, TYPOS);
 
   private ChartClaims() {}
@@ -60,9 +58,7 @@ final class ChartClaims {
     }
   }
 
-  /**
-   * Returns the defaults and each values file that ships with the chart.
-   */
+  /** Returns the defaults and each values file that ships with the chart. */
   static List<Path[]> sets(Charts charts) throws IOException {
     List<Path[]> sets = new ArrayList<>();
     sets.add(new Path[0]);
@@ -70,9 +66,7 @@ final class ChartClaims {
     return sets;
   }
 
-  /**
-   * Misspells each default key in turn and returns those that Helm does not reject by name.
-   */
+  /** Misspells each default key in turn and returns those that Helm does not reject by name. */
   static List<String> typos(Charts charts) throws IOException {
     Map<String, String> tries = new TreeMap<>();
     mistype(
@@ -92,9 +86,7 @@ final class ChartClaims {
     return taken;
   }
 
-  /**
-   * Maps the path of each misspelled key to a values document with only that key.
-   */
+  /** Maps the path of each misspelled key to a values document with only that key. */
   private static void mistype(
       Map<String, Object> values, String path, String open, Map<String, String> into) {
     values.forEach(

@@ -13,7 +13,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Cross-checks the rendered objects of the node chart. An API server validates objects separately, so it can miss unmatched selectors, ports and volumes.
+ * Cross-checks the rendered objects of the node chart. An API server validates objects separately,
+ * so it can miss unmatched selectors, ports and volumes.
  */
 final class ChartReview {
   private static final int PORT_NAME_MAX = 15;
@@ -39,9 +40,7 @@ final class ChartReview {
     this.node = Manifests.list(pod.get("containers")).get(0);
   }
 
-  /**
-   * Returns one message per problem.
-   */
+  /** Returns one message per problem. */
   static List<String> of(Manifests manifests) throws IOException {
     ChartReview review = new ChartReview(manifests);
     review.readStrictly();
@@ -125,7 +124,9 @@ final class ChartReview {
   }
 
   private void expectFinds(Map<String, Object> all, Map<String, Object> wanted, String who) {
-    expect(!wanted.isEmpty() && all.entrySet().containsAll(wanted.entrySet()), who + " selects no pods");
+    expect(
+        !wanted.isEmpty() && all.entrySet().containsAll(wanted.entrySet()),
+        who + " selects no pods");
   }
 
   private void services() {
@@ -143,7 +144,9 @@ final class ChartReview {
               && "None".equals(spec.get("clusterIP"))
               && Boolean.TRUE.equals(spec.get("publishNotReadyAddresses"));
     }
-    expect(governed, "no headless service " + set.get("serviceName") + " that publishes not-ready addresses");
+    expect(
+        governed,
+        "no headless service " + set.get("serviceName") + " that publishes not-ready addresses");
   }
 
   /**
@@ -197,7 +200,8 @@ final class ChartReview {
     Map<String, Object> own = map(node, "securityContext");
     Map<String, Object> all = map(pod, "securityContext");
     expect(Boolean.FALSE.equals(own.get("allowPrivilegeEscalation")), "privileges may escalate");
-    expect(Boolean.TRUE.equals(own.get("readOnlyRootFilesystem")), "the root file system is writable");
+    expect(
+        Boolean.TRUE.equals(own.get("readOnlyRootFilesystem")), "the root file system is writable");
     expect(List.of("ALL").equals(map(own, "capabilities").get("drop")), "capabilities are kept");
     expect(Boolean.TRUE.equals(all.get("runAsNonRoot")), "may run as root");
     expect("RuntimeDefault".equals(map(all, "seccompProfile").get("type")), "no seccomp profile");

@@ -20,18 +20,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.yaml.snakeyaml.Yaml;
 
-/**
- * Extracts the bundled charts for Helm. The Helm library supports only Linux on x86-64.
- */
+/** Extracts the bundled charts for Helm. The Helm library supports only Linux on x86-64. */
 final class Charts implements AutoCloseable {
   private static final String KUBERNETES = "1.33.0";
 
   private final Path dir;
   private int copies;
 
-  /**
-   * Copies the charts to a directory that {@link #close} removes.
-   */
+  /** Copies the charts to a directory that {@link #close} removes. */
   Charts() throws IOException {
     dir = Files.createTempDirectory("phial-charts");
     URL listed = Charts.class.getResource("helm/README.md");
@@ -57,9 +53,7 @@ final class Charts implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns why Helm is unavailable, or empty if it is available.
-   */
+  /** Returns why Helm is unavailable, or empty if it is available. */
   static Optional<String> missing() {
     boolean fits =
         System.getProperty("os.arch").equals("amd64")
@@ -81,9 +75,7 @@ final class Charts implements AutoCloseable {
     return dir.resolve("examples/web");
   }
 
-  /**
-   * Returns the test values files of the node chart.
-   */
+  /** Returns the test values files of the node chart. */
   List<Path> valueSets() throws IOException {
     try (Stream<Path> files = Files.list(nodes().resolve("ci"))) {
       return files.sorted().toList();
@@ -95,9 +87,7 @@ final class Charts implements AutoCloseable {
     return Files.writeString(dir.resolve("values-" + copies++ + ".yaml"), text);
   }
 
-  /**
-   * Renders the pods for container tests, with values from a class path resource.
-   */
+  /** Renders the pods for container tests, with values from a class path resource. */
   Manifests pods(Path chart, String release, String namespace, String resource, Path... more)
       throws IOException {
     try (InputStream in = Charts.class.getResourceAsStream(resource)) {
@@ -113,6 +103,7 @@ final class Charts implements AutoCloseable {
 
   /**
    * Renders a chart.
+   *
    * @throws RuntimeException with Helm's message if it rejects the values
    */
   String render(Path chart, String release, String namespace, Path... values) {
@@ -123,9 +114,7 @@ final class Charts implements AutoCloseable {
     return template.withKubeVersion(KUBERNETES).call();
   }
 
-  /**
-   * Returns whether lint passes. Lint takes no values, so they are merged into the defaults.
-   */
+  /** Returns whether lint passes. Lint takes no values, so they are merged into the defaults. */
   boolean lints(Path chart, Path... values) throws IOException {
     Path copy = dir.resolve("lint-" + copies++).resolve(chart.getFileName().toString());
     copy(chart, copy);

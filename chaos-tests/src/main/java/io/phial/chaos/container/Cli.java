@@ -6,9 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Uses the docker command to check quickly whether containers can run.
- */
+/** Uses the docker command to check quickly whether containers can run. */
 final class Cli {
   private static final int LIMIT_SECONDS = 15;
 
@@ -16,6 +14,7 @@ final class Cli {
 
   /**
    * Returns why containers cannot run, or empty if they can.
+   *
    * @param image of node and agent
    * @param tools the image for fault injection
    * @param cleanerDisabled the value of {@code TESTCONTAINERS_RYUK_DISABLED}

@@ -22,22 +22,19 @@ import javax.net.ssl.TrustManagerFactory;
 import org.testcontainers.containers.GenericContainer;
 
 /**
- * Runs one node from the chart with all protocols and TLS enabled. Checks that each port responds and that the API listens on loopback for port-forward.
+ * Runs one node from the chart with all protocols and TLS enabled. Checks that each port responds
+ * and that the API listens on loopback for port-forward.
  */
 final class EveryPort {
   private static final Duration START_LIMIT = Duration.ofMinutes(2);
   private static final int CONNECT_MILLIS = 5000;
 
-  /**
-   * Hazelcast's ports, which do not listen on every address.
-   */
+  /** Hazelcast's ports, which do not listen on every address. */
   private static final Set<String> INNER = Set.of("hazelcast", "bus");
 
   private EveryPort() {}
 
-  /**
-   * Returns the unresponsive ports, each with a reason.
-   */
+  /** Returns the unresponsive ports, each with a reason. */
   static List<String> silent() throws IOException, InterruptedException {
     Path files = Files.createTempDirectory("phial-ports");
     Map<String, byte[]> certificate = certificate(files);
@@ -111,9 +108,7 @@ final class EveryPort {
     return context;
   }
 
-  /**
-   * Creates a certificate with cert-manager's default file names and key format (PKCS #1).
-   */
+  /** Creates a certificate with cert-manager's default file names and key format (PKCS #1). */
   private static Map<String, byte[]> certificate(Path dir)
       throws IOException, InterruptedException {
     String key = Tool.run("openssl", "genrsa", "-traditional", "2048");

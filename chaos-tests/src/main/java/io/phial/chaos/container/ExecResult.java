@@ -13,9 +13,7 @@ final class ExecResult {
 
   private ExecResult() {}
 
-  /**
-   * Runs the command and throws if it fails.
-   */
+  /** Runs the command and throws if it fails. */
   static void of(String id, String... command) throws InterruptedException {
     String exec = Engine.client().execCreateCmd(id).withCmd(command).exec().getId();
     try (var callback = new ResultCallback.Adapter<Frame>()) {

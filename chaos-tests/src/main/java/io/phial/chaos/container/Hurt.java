@@ -17,9 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.zip.ZipFile;
 
-/**
- * Injects and removes container and network faults, and reads container logs.
- */
+/** Injects and removes container and network faults, and reads container logs. */
 final class Hurt {
   private static final int HELPER_SECONDS = 20;
 
@@ -62,16 +60,12 @@ final class Hurt {
         .exec();
   }
 
-  /**
-   * Silently drops inbound packets from an address.
-   */
+  /** Silently drops inbound packets from an address. */
   static void block(String id, String from) {
     net(id, "iptables -A INPUT -s " + from + " -j DROP");
   }
 
-  /**
-   * Drops a share of the packets from these addresses.
-   */
+  /** Drops a share of the packets from these addresses. */
   static void lose(String id, List<String> from, double share) {
     String rule = " -m statistic --mode random --probability " + share + " -j DROP";
     net(
@@ -81,9 +75,7 @@ final class Hurt {
             .collect(Collectors.joining(" && ")));
   }
 
-  /**
-   * Removes all drop rules.
-   */
+  /** Removes all drop rules. */
   static void heal(String id) {
     net(id, "iptables -F INPUT");
   }
@@ -98,7 +90,8 @@ final class Hurt {
   }
 
   /**
-   * Runs a command in a helper container on the target's network, so that the target needs no privileges or tools.
+   * Runs a command in a helper container on the target's network, so that the target needs no
+   * privileges or tools.
    */
   static List<String> net(String id, String command) {
     String helper =
@@ -152,9 +145,7 @@ final class Hurt {
     return new ArrayList<>(text.toString().lines().toList());
   }
 
-  /**
-   * Counts a package's classes in the jars that the container's process has open.
-   */
+  /** Counts a package's classes in the jars that the container's process has open. */
   static long classes(String id, String prefix) {
     Path process = Path.of("/proc/" + pid(id));
     long found = 0;
@@ -181,9 +172,7 @@ final class Hurt {
     return pid;
   }
 
-  /**
-   * Returns the resident memory of the container's main process, in MiB.
-   */
+  /** Returns the resident memory of the container's main process, in MiB. */
   static double residentMebibytes(String id) {
     try {
       for (String line : Files.readAllLines(Path.of("/proc/" + pid(id) + "/status"))) {

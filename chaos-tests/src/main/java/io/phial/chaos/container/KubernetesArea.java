@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Measures the image, agent and nodes by running the charts' pods as containers. Without a container engine, the pod claims stay unmeasured.
+ * Measures the image, agent and nodes by running the charts' pods as containers. Without a
+ * container engine, the pod claims stay unmeasured.
  */
 public final class KubernetesArea implements Area {
   static final String AREA = "kubernetes";
@@ -42,15 +43,23 @@ public final class KubernetesArea implements Area {
           "");
   static final Claim APP_KILLED =
       claim(
-          "killed program with an agent declared DEAD on all nodes, timed from before" + " docker kill",
+          "killed program with an agent declared DEAD on all nodes, timed from before"
+              + " docker kill",
           Bound.atMost(1000),
           "ms");
   static final Claim HUNG_SUSPECT =
-      claim("hung program marked SUSPECT, timed from before docker pause", Bound.atMost(10_000), "ms");
+      claim(
+          "hung program marked SUSPECT, timed from before docker pause",
+          Bound.atMost(10_000),
+          "ms");
   static final Claim HUNG_DEAD =
-      claim("hung program declared DEAD on all nodes, timed from before docker pause", Bound.atMost(15_000), "ms");
+      claim(
+          "hung program declared DEAD on all nodes, timed from before docker pause",
+          Bound.atMost(15_000),
+          "ms");
   static final Claim APP_LEFT =
-      claim("programs not shown as LEFT after a graceful pod shutdown", Bound.exactly(0), "programs");
+      claim(
+          "programs not shown as LEFT after a graceful pod shutdown", Bound.exactly(0), "programs");
   static final Claim AGENT_AWAY =
       claim(
           "DEAD verdicts for a healthy program whose agent is down for 8 s",
@@ -89,7 +98,10 @@ public final class KubernetesArea implements Area {
   static final Claim LOSS_DEAD =
       claim("nodes declared DEAD during 15 s of 30 % packet loss", Bound.exactly(0), "");
   static final Claim ONE_WAY_DEAD =
-      claim("nodes declared DEAD while a link is blocked in one direction for 15 s", Bound.exactly(0), "");
+      claim(
+          "nodes declared DEAD while a link is blocked in one direction for 15 s",
+          Bound.exactly(0),
+          "");
 
   private static Claim claim(String text, Bound bound, String unit) {
     return new Claim(AREA, text, bound, unit);

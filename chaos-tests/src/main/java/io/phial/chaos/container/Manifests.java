@@ -10,9 +10,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.Yaml;
 
-/**
- * The objects rendered by a chart.
- */
+/** The objects rendered by a chart. */
 final class Manifests {
   private final List<Map<String, Object>> objects = new ArrayList<>();
 
@@ -68,6 +66,7 @@ final class Manifests {
 
   /**
    * An HTTP probe of a container.
+   *
    * @param port of the pod
    * @param path the request path
    * @param periodSeconds time between requests
@@ -76,9 +75,7 @@ final class Manifests {
    */
   record Probe(int port, String path, int periodSeconds, int timeoutSeconds, int failures) {}
 
-  /**
-   * Returns a rendered probe, with Kubernetes defaults for unset fields.
-   */
+  /** Returns a rendered probe, with Kubernetes defaults for unset fields. */
   static Probe probe(Map<String, Object> container, String name) {
     Map<String, Object> probe = map(container.get(name));
     Map<String, Object> get = map(probe.get("httpGet"));
@@ -106,9 +103,7 @@ final class Manifests {
         .orElseThrow(() -> new IllegalStateException("no port " + name));
   }
 
-  /**
-   * Returns the container's preStop command, or an empty list.
-   */
+  /** Returns the container's preStop command, or an empty list. */
   static List<String> preStop(Map<String, Object> container) {
     Map<String, Object> exec = map(map(map(container.get("lifecycle")).get("preStop")).get("exec"));
     return exec.get("command") instanceof List<?> command

@@ -75,9 +75,7 @@ record Pod(
     return found;
   }
 
-  /**
-   * Resolves a downward API field. Test pods have no labels.
-   */
+  /** Resolves a downward API field. Test pods have no labels. */
   private String field(String path) {
     if (path.startsWith("metadata.labels")) {
       return "";

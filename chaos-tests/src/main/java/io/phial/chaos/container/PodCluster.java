@@ -20,7 +20,8 @@ import org.testcontainers.containers.Network;
 import org.testcontainers.utility.DockerImageName;
 
 /**
- * Runs three nodes from the charts, and optionally a program with its agent, on one network with Kubernetes DNS names.
+ * Runs three nodes from the charts, and optionally a program with its agent, on one network with
+ * Kubernetes DNS names.
  */
 final class PodCluster implements AutoCloseable {
   static final int NODES = 3;
@@ -47,9 +48,7 @@ final class PodCluster implements AutoCloseable {
     this(Engine.IMAGE);
   }
 
-  /**
-   * Prepares pods with a different image, to test another Java version.
-   */
+  /** Prepares pods with a different image, to test another Java version. */
   PodCluster(String image) throws IOException {
     this.image = image;
     try (Charts charts = new Charts()) {
@@ -105,9 +104,7 @@ final class PodCluster implements AutoCloseable {
     return changed;
   }
 
-  /**
-   * Runs a probe like the kubelet, with the rendered period, timeout and failure threshold.
-   */
+  /** Runs a probe like the kubelet, with the rendered period, timeout and failure threshold. */
   private static void awaitProbe(Map<String, Object> spec, String name, String address)
       throws InterruptedException {
     Manifests.Probe probe = Manifests.probe(spec, name);
@@ -124,24 +121,18 @@ final class PodCluster implements AutoCloseable {
     return Ask.status(url, Duration.ofSeconds(probe.timeoutSeconds())) == 200;
   }
 
-  /**
-   * Runs a node's probe once and returns whether it passes.
-   */
+  /** Runs a node's probe once and returns whether it passes. */
   boolean passes(int node, String name) {
     Manifests.Probe probe = Manifests.probe(nodeSpec, name);
     return passes(probe, "http://" + address(node) + ":" + probe.port() + probe.path());
   }
 
-  /**
-   * Returns the agent's preStop command.
-   */
+  /** Returns the agent's preStop command. */
   List<String> agentPreStop() {
     return Manifests.preStop(agentSpec);
   }
 
-  /**
-   * Returns how long the program's preStop hook sleeps.
-   */
+  /** Returns how long the program's preStop hook sleeps. */
   int appPreStopSeconds() {
     return Manifests.preStopSeconds(appSpec);
   }
@@ -260,16 +251,12 @@ final class PodCluster implements AutoCloseable {
     return network;
   }
 
-  /**
-   * Returns the profile that the nodes apply to the program.
-   */
+  /** Returns the profile that the nodes apply to the program. */
   String profile() {
     return Ask.client(api(0), ID).path("profile").asText("");
   }
 
-  /**
-   * Returns the program's verdict from the first node that has one.
-   */
+  /** Returns the program's verdict from the first node that has one. */
   String verdict() {
     for (int i = 0; i < NODES; i++) {
       String verdict = Ask.verdict(api(i), ID);
@@ -280,9 +267,7 @@ final class PodCluster implements AutoCloseable {
     return "";
   }
 
-  /**
-   * Returns whether the program has this verdict on every node.
-   */
+  /** Returns whether the program has this verdict on every node. */
   boolean isEverywhere(String verdict) {
     for (int i = 0; i < NODES; i++) {
       if (!Ask.verdict(api(i), ID).equals(verdict)) {

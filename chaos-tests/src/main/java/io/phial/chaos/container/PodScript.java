@@ -14,28 +14,20 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/**
- * Fault scenarios for the pods. Each scenario restores the pods afterwards.
- */
+/** Fault scenarios for the pods. Each scenario restores the pods afterwards. */
 final class PodScript {
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
-  /**
-   * A rejected client may wait half a minute before it retries.
-   */
+  /** A rejected client may wait half a minute before it retries. */
   private static final Duration FLEET_LIMIT = Duration.ofMinutes(3);
 
-  /**
-   * The id prefix of clients that are killed on purpose.
-   */
+  /** The id prefix of clients that are killed on purpose. */
   private static final String CANARY = "canary-";
 
   /** The watched program. */
   private static final String WEB = "shop/web/web-0";
 
-  /**
-   * The documented freshness limit for agent responses.
-   */
+  /** The documented freshness limit for agent responses. */
   private static final long FRESH_MILLIS = 250;
 
   private final PodCluster pods;
@@ -47,7 +39,8 @@ final class PodScript {
   }
 
   /**
-   * Kills and restarts the program. Returns the milliseconds from just before SIGKILL until every node reports DEAD.
+   * Kills and restarts the program. Returns the milliseconds from just before SIGKILL until every
+   * node reports DEAD.
    */
   long killApp() throws IOException, InterruptedException {
     long begun = System.nanoTime();
@@ -65,6 +58,7 @@ final class PodScript {
 
   /**
    * Detection times for a hung program, measured from just before the pause request.
+   *
    * @param suspectMillis until a node says SUSPECT
    * @param deadMillis until every node says DEAD
    */
@@ -84,7 +78,8 @@ final class PodScript {
   }
 
   /**
-   * Stops the pod like the kubelet: starts all hooks concurrently, then stops the program without waiting for the agent's hook. Returns true if the program becomes LEFT.
+   * Stops the pod like the kubelet: starts all hooks concurrently, then stops the program without
+   * waiting for the agent's hook. Returns true if the program becomes LEFT.
    */
   boolean leave() throws IOException, InterruptedException {
     CompletableFuture<Void> announced = CompletableFuture.runAsync(this::announce);
@@ -98,9 +93,7 @@ final class PodScript {
     return left;
   }
 
-  /**
-   * Stops only the agent for a while. Returns the number of DEAD verdicts for its program.
-   */
+  /** Stops only the agent for a while. Returns the number of DEAD verdicts for its program. */
   long agentAway(Duration time) throws InterruptedException {
     long[] read = eventsSoFar();
     Hurt.stop(pods.agentId(), pods.appGraceSeconds());
@@ -137,8 +130,10 @@ final class PodScript {
 
   /**
    * The agent's behavior while all nodes are down.
+   *
    * @param unanswered queries whose response did not list the program
-   * @param unmarked responses older than {@value #FRESH_MILLIS} ms but not marked stale, or that understate their age
+   * @param unmarked responses older than {@value #FRESH_MILLIS} ms but not marked stale, or that
+   *     understate their age
    */
   record Away(long unanswered, long unmarked) {}
 
@@ -176,6 +171,7 @@ final class PodScript {
 
   /**
    * The result of a rolling restart.
+   *
    * @param dead nodes and clients that any node declared DEAD
    * @param notLeft nodes whose leave was not shown as LEFT by another one
    * @param notBack clients not ALIVE afterwards
@@ -241,6 +237,7 @@ final class PodScript {
 
   /**
    * Kills a canary client to prove that the harness sees DEAD events.
+   *
    * @return milliseconds from the kill to the event
    */
   private long letCanaryDie() throws InterruptedException {
@@ -254,9 +251,7 @@ final class PodScript {
     return Ask.until(LIMIT, "a DEAD event for the canary", () -> isReadDead(id));
   }
 
-  /**
-   * Checks all nodes, because one that is cut off from the owner may not know the client yet.
-   */
+  /** Checks all nodes, because one that is cut off from the owner may not know the client yet. */
   private boolean isAliveSomewhere(String id) {
     for (int i = 0; i < PodCluster.NODES; i++) {
       if (Ask.verdict(pods.api(i), id).equals("ALIVE")) {
@@ -283,9 +278,7 @@ final class PodScript {
         .map(PodScript::event);
   }
 
-  /**
-   * Returns events issued since the last count. A partitioned node may print older ones late.
-   */
+  /** Returns events issued since the last count. A partitioned node may print older ones late. */
   private Stream<JsonNode> newEvents(int node, long from) {
     return events(node, from).filter(event -> event.path("at").asLong() >= countedMillis);
   }
@@ -325,9 +318,7 @@ final class PodScript {
     return new Rolling(dead, PodCluster.NODES - left.size(), notBack, named);
   }
 
-  /**
-   * Pauses a node until it is DEAD, then resumes it. Returns milliseconds to UNREACHABLE.
-   */
+  /** Pauses a node until it is DEAD, then resumes it. Returns milliseconds to UNREACHABLE. */
   long pauseNode(int node) throws InterruptedException {
     long begun = System.nanoTime();
     Hurt.pause(pods.nodeId(node));
@@ -341,9 +332,7 @@ final class PodScript {
     }
   }
 
-  /**
-   * Kills and restarts a node. Returns milliseconds to DEAD.
-   */
+  /** Kills and restarts a node. Returns milliseconds to DEAD. */
   long killNode(int node) throws InterruptedException {
     long begun = System.nanoTime();
     Hurt.kill(pods.nodeId(node));
@@ -353,9 +342,7 @@ final class PodScript {
     return millis;
   }
 
-  /**
-   * Disconnects and reconnects a node. Returns milliseconds to DEAD.
-   */
+  /** Disconnects and reconnects a node. Returns milliseconds to DEAD. */
   long cutNode(int node) throws InterruptedException {
     String network = pods.network().getId();
     long begun = System.nanoTime();
@@ -382,22 +369,20 @@ final class PodScript {
 
   /**
    * The result of a network fault.
+   *
    * @param dead nodes reported DEAD in any event log or API response
    * @param dropped the lowest count of dropped packets among the affected nodes
-   * @param canaryMillis time to detect a client killed during the fault, which proves that detection kept working
+   * @param canaryMillis time to detect a client killed during the fault, which proves that
+   *     detection kept working
    */
   record Disturbed(Set<String> dead, long dropped, long canaryMillis) {}
 
-  /**
-   * Temporarily blocks one direction between two nodes.
-   */
+  /** Temporarily blocks one direction between two nodes. */
   Disturbed block(Duration time) throws InterruptedException {
     return disturb(time, List.of(0), () -> Hurt.block(pods.nodeId(0), pods.address(1)));
   }
 
-  /**
-   * Temporarily drops a share of the packets from other pods.
-   */
+  /** Temporarily drops a share of the packets from other pods. */
   Disturbed lose(double share, Duration time) throws InterruptedException {
     return disturb(
         time,

@@ -7,9 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Validates rendered objects strictly against the Kubernetes API models.
- */
+/** Validates rendered objects strictly against the Kubernetes API models. */
 final class StrictReader {
   private static final String MODELS = "io.kubernetes.client.openapi.models.";
   private static final Set<String> MONITOR_FIELDS = Set.of("selector", "endpoints");

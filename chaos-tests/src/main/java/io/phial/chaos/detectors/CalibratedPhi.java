@@ -3,7 +3,8 @@ package io.phial.chaos.detectors;
 import io.phial.core.phi.ArrivalModel;
 
 /**
- * Adapts the calibrated model to {@link Detector} for one client of a shared cohort. As in a shard, the client's estimate does not learn from beats that arrive after {@code learnPhi} is reached.
+ * Adapts the calibrated model to {@link Detector} for one client of a shared cohort. As in a shard,
+ * the client's estimate does not learn from beats that arrive after {@code learnPhi} is reached.
  */
 public final class CalibratedPhi implements Detector {
   private final ArrivalModel model;

@@ -19,13 +19,16 @@ public interface Detector {
 
   /**
    * Records a beat. Ignores it unless its sequence number is the highest so far.
+   *
    * @param sequence the sender's counter of beats
    * @param nowNanos when it arrived; a time before the last arrival counts as that
    */
   void onBeat(long sequence, long nowNanos);
 
   /**
-   * Records an announced interval change, effective from the last beat. Detectors that assume a known interval restart; the others learn it from arrivals.
+   * Records an announced interval change, effective from the last beat. Detectors that assume a
+   * known interval restart; the others learn it from arrivals.
+   *
    * @param intervalNanos the agreed time between beats from now on, 1 or more
    * @param nowNanos when the announcement arrived
    */

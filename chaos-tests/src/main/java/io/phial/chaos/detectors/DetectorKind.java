@@ -4,9 +4,7 @@ import io.phial.core.phi.CalibratedModel;
 import io.phial.core.phi.CohortStatistics;
 import io.phial.core.phi.PhiOptions;
 
-/**
- * The available detectors, with their display names and units.
- */
+/** The available detectors, with their display names and units. */
 public enum DetectorKind {
   /** Ours; the threshold is phi. */
   CALIBRATED_PHI("calibrated-phi", "phi"),
@@ -46,9 +44,7 @@ public enum DetectorKind {
     return unit.equals("phi");
   }
 
-  /**
-   * Creates detectors that may share statistics. Not thread-safe.
-   */
+  /** Creates detectors that may share statistics. Not thread-safe. */
   @FunctionalInterface
   public interface Fleet {
     /**
@@ -61,7 +57,9 @@ public enum DetectorKind {
 
   /**
    * Creates a fleet of this kind.
-   * @param suspectThreshold 0.5 to 16; used only by the calibrated detector, which does not learn from suspected clients
+   *
+   * @param suspectThreshold 0.5 to 16; used only by the calibrated detector, which does not learn
+   *     from suspected clients
    */
   public Fleet fleet(double suspectThreshold) {
     return switch (this) {

@@ -18,9 +18,7 @@ final class ExpectedArrival {
     this.intervalNanos = intervalNanos;
   }
 
-  /**
-   * Records the beat that {@code silence} has just accepted.
-   */
+  /** Records the beat that {@code silence} has just accepted. */
   void heard() {
     if (offsets.size() == 0) {
       originNanos = silence.lastNanos();
@@ -29,9 +27,7 @@ final class ExpectedArrival {
     offsets.add(lastSinceOrigin() - dueSinceOrigin());
   }
 
-  /**
-   * Discards the history and applies a new interval from the last arrival.
-   */
+  /** Discards the history and applies a new interval from the last arrival. */
   void restart(long newIntervalNanos) {
     intervalNanos = newIntervalNanos;
     offsets.clear();

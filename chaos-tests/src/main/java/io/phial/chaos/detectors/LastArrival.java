@@ -1,8 +1,6 @@
 package io.phial.chaos.detectors;
 
-/**
- * The sequence number and arrival time of the latest beat.
- */
+/** The sequence number and arrival time of the latest beat. */
 final class LastArrival {
   private boolean heard;
   private long sequence;
@@ -17,9 +15,7 @@ final class LastArrival {
     return !heard || candidate > sequence;
   }
 
-  /**
-   * Records a fresh beat and returns the preceding gap, 0 or more.
-   */
+  /** Records a fresh beat and returns the preceding gap, 0 or more. */
   long heard(long newSequence, long nowNanos) {
     long gap = Math.max(0, nowNanos - lastNanos);
     heard = true;

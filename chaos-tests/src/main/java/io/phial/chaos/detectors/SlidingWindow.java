@@ -1,7 +1,8 @@
 package io.phial.chaos.detectors;
 
 /**
- * Tracks the mean and variance of recent samples in constant time. Sums are relative to a recent mean and are recomputed whenever the ring wraps. This keeps rounding errors from accumulating.
+ * Tracks the mean and variance of recent samples in constant time. Sums are relative to a recent
+ * mean and are recomputed whenever the ring wraps. This keeps rounding errors from accumulating.
  */
 final class SlidingWindow {
   private final double[] samples;

@@ -1,5 +1,6 @@
 /**
- * Published failure detectors and Phial's behind one interface, for comparison only. Each instance monitors one sender.
+ * Published failure detectors and Phial's behind one interface, for comparison only. Each instance
+ * monitors one sender.
  */
 @org.jspecify.annotations.NullMarked
 package io.phial.chaos.detectors;

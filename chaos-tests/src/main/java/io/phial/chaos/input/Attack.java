@@ -15,7 +15,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Sends malformed input to a port and counts the outcomes. Hanging connections stay open until {@link #close}. Every step has a timeout. Not thread-safe.
+ * Sends malformed input to a port and counts the outcomes. Hanging connections stay open until
+ * {@link #close}. Every step has a timeout. Not thread-safe.
  */
 public final class Attack implements AutoCloseable {
   private static final int CONNECT_MILLIS_MAX = 2_000;
@@ -26,9 +27,7 @@ public final class Attack implements AutoCloseable {
   private final Map<String, Integer> counts = new TreeMap<>();
   private final ByteBuffer answer = ByteBuffer.allocate(65_536);
 
-  /**
-   * Sends datagrams with short pauses to avoid overflowing the receive buffer.
-   */
+  /** Sends datagrams with short pauses to avoid overflowing the receive buffer. */
   public void datagrams(InetSocketAddress to, List<byte[]> datagrams)
       throws IOException, InterruptedException {
     try (DatagramChannel channel = DatagramChannel.open()) {
@@ -83,9 +82,7 @@ public final class Attack implements AutoCloseable {
     return stays && hanging.size() < HANGING_MAX;
   }
 
-  /**
-   * Writes until done or until the step times out, discarding replies.
-   */
+  /** Writes until done or until the step times out, discarding replies. */
   private void write(SocketChannel channel, ByteBuffer bytes) throws IOException {
     long startNanos = System.nanoTime();
     try (Selector selector = Selector.open()) {

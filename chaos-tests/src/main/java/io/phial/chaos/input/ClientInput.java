@@ -6,11 +6,11 @@ import io.phial.chaos.input.MalformedStream.Ending;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Malformed input for the ports of clients. The formats are in {@code docs/reference/protocol.md}. */
+/**
+ * Malformed input for the ports of clients. The formats are in {@code docs/reference/protocol.md}.
+ */
 public final class ClientInput {
-  /**
-   * The kernel rejects datagrams much larger than this.
-   */
+  /** The kernel rejects datagrams much larger than this. */
   private static final int DATAGRAM_BYTES_MAX = 60_000;
 
   private static final int BEAT_BYTES = 10;
@@ -36,9 +36,7 @@ public final class ClientInput {
     return datagrams;
   }
 
-  /**
-   * Builds a well-formed hello with a fake cookie.
-   */
+  /** Builds a well-formed hello with a fake cookie. */
   private static byte[] hello(Malformed source) {
     byte[] hello = new byte[64];
     byte[] head = {0, 0, 0, 0, 'P', 'H', 1, 1};
@@ -51,9 +49,7 @@ public final class ClientInput {
     return hello;
   }
 
-  /**
-   * Generates streams that contain no complete heartbeat.
-   */
+  /** Generates streams that contain no complete heartbeat. */
   public static List<MalformedStream> streams(Malformed source, int count) {
     byte[] line = ascii("HEARTBEAT stranger interval=1s incarnation=7\n");
     List<MalformedStream> streams = new ArrayList<>();
@@ -86,9 +82,7 @@ public final class ClientInput {
     return ascii("HEARTBEAT");
   }
 
-  /**
-   * Truncates after the space, because HEARTBEAT alone is a valid beat.
-   */
+  /** Truncates after the space, because HEARTBEAT alone is a valid beat. */
   private static byte[] cutBehindWord(Malformed source, byte[] line) {
     int length = 11 + source.below(line.length - 12);
     return java.util.Arrays.copyOf(line, length);

@@ -8,7 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Generates malformed gossip datagrams and streams. Mutates valid frames to reach the deeper checks.
+ * Generates malformed gossip datagrams and streams. Mutates valid frames to reach the deeper
+ * checks.
  */
 public final class GossipInput {
   private static final int FRAME_BYTES_MAX = 1_400;
@@ -17,6 +18,7 @@ public final class GossipInput {
 
   /**
    * Generates invalid datagrams.
+   *
    * @param frames valid frames to truncate, corrupt or extend
    */
   public static List<byte[]> datagrams(Malformed source, List<byte[]> frames, int count) {
@@ -36,9 +38,7 @@ public final class GossipInput {
     return datagrams;
   }
 
-  /**
-   * Generates streams that are empty, contain garbage or declare a wrong length.
-   */
+  /** Generates streams that are empty, contain garbage or declare a wrong length. */
   public static List<MalformedStream> streams(Malformed source, List<byte[]> frames, int count) {
     List<MalformedStream> streams = new ArrayList<>();
     for (int i = 0; i < count; i++) {

@@ -35,9 +35,7 @@ public final class HttpInput {
 
   private HttpInput() {}
 
-  /**
-   * Generates streams with invalid requests.
-   */
+  /** Generates streams with invalid requests. */
   public static List<MalformedStream> streams(Malformed source, int count) {
     List<MalformedStream> streams = new ArrayList<>();
     byte[] request = ascii("GET /v1/clients HTTP/1.1\r\n" + HOST + "\r\n");

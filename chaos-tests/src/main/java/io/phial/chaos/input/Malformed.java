@@ -22,9 +22,7 @@ public final class Malformed {
     this.random = random;
   }
 
-  /**
-   * Returns the initial seed.
-   */
+  /** Returns the initial seed. */
   public long seed() {
     return seed;
   }
@@ -34,27 +32,21 @@ public final class Malformed {
     return new Malformed(seed, random.split());
   }
 
-  /**
-   * Returns 1 to {@code bytesMax} random bytes.
-   */
+  /** Returns 1 to {@code bytesMax} random bytes. */
   public byte[] random(int bytesMax) {
     byte[] bytes = new byte[random.nextInt(1, bytesMax + 1)];
     random.nextBytes(bytes);
     return bytes;
   }
 
-  /**
-   * Returns {@code count} random bytes.
-   */
+  /** Returns {@code count} random bytes. */
   public byte[] randomExactly(int count) {
     byte[] bytes = new byte[count];
     random.nextBytes(bytes);
     return bytes;
   }
 
-  /**
-   * Returns {@code count} printable characters without a line break.
-   */
+  /** Returns {@code count} printable characters without a line break. */
   public byte[] endlessLine(int count) {
     byte[] bytes = new byte[count];
     for (int i = 0; i < count; i++) {
@@ -88,9 +80,7 @@ public final class Malformed {
     return bytes;
   }
 
-  /**
-   * Picks a random element.
-   */
+  /** Picks a random element. */
   @SafeVarargs
   public final <T> T oneOf(T... choices) {
     return choices[random.nextInt(choices.length)];

@@ -4,6 +4,7 @@ import java.util.List;
 
 /**
  * The script for one misbehaving connection.
+ *
  * @param what a few words for a report
  * @param chunks written one after another, each in one write
  * @param ending how the connection ends
@@ -11,9 +12,7 @@ import java.util.List;
 public record MalformedStream(String what, List<byte[]> chunks, Ending ending) {
   /** How a bad connection ends. */
   public enum Ending {
-    /**
-     * Both directions close normally.
-     */
+    /** Both directions close normally. */
     CLOSE,
     /** A reset. */
     RESET,
@@ -23,9 +22,7 @@ public record MalformedStream(String what, List<byte[]> chunks, Ending ending) {
     HANG
   }
 
-  /**
-   * Copies the list and takes ownership of the arrays.
-   */
+  /** Copies the list and takes ownership of the arrays. */
   public MalformedStream {
     chunks = List.copyOf(chunks);
   }

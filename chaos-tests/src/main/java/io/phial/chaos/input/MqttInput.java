@@ -27,6 +27,7 @@ public final class MqttInput {
 
   /**
    * The input for one connection.
+   *
    * @param what the broken rule in a few words
    * @param bytes the packet, preceded by a valid CONNECT if needed
    * @param cut whether the client half-closes in the middle of the packet
@@ -34,7 +35,8 @@ public final class MqttInput {
   public record Case(String what, byte[] bytes, boolean cut) {}
 
   /**
-   * Returns cases without a CONNECT, then cases after a CONNECT of each version. The clients are anonymous, because many named clients disconnecting together would look like a network fault.
+   * Returns cases without a CONNECT, then cases after a CONNECT of each version. The clients are
+   * anonymous, because many named clients disconnecting together would look like a network fault.
    */
   public static List<Case> cases() {
     List<Case> cases = new ArrayList<>(strangers("stranger"));

@@ -15,11 +15,13 @@ import java.util.TreeSet;
 
 /**
  * A snapshot of every node's verdicts for all nodes and clients.
+ *
  * @param entries by observer and subject, the state or verdict; for nodes with the incarnation
  */
 record Census(Map<String, String> entries) {
   /**
    * Queries every running node.
+   *
    * @throws DemoException if a response is missing or partial
    */
   static Census take(DemoCluster cluster) throws InterruptedException {

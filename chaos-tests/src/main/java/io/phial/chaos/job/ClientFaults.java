@@ -11,9 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Client faults: a pause within the grace period, and a kill.
- */
+/** Client faults: a pause within the grace period, and a kill. */
 final class ClientFaults {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -39,9 +37,7 @@ final class ClientFaults {
     this.seedKilled = cluster.startSeedClient(seedNode, INTERVAL);
   }
 
-  /**
-   * Starts the clients. They need a few beats before the first fault.
-   */
+  /** Starts the clients. They need a few beats before the first fault. */
   static ClientFaults start(DemoCluster cluster, DemoNode seedNode) throws IOException {
     return new ClientFaults(cluster, seedNode);
   }
@@ -52,7 +48,8 @@ final class ClientFaults {
   }
 
   /**
-   * Kills two clients and pauses two. Nodes detect the killed TCP client immediately and the UDP client by its silence. The paused clients must not become DEAD.
+   * Kills two clients and pauses two. Nodes detect the killed TCP client immediately and the UDP
+   * client by its silence. The paused clients must not become DEAD.
    */
   void hurt(Sheet sheet) throws InterruptedException {
     Set<String> missing = verdicts.notAlive(ids(), LIMIT);

@@ -11,12 +11,11 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Tests failure detection end to end with three node processes and real sockets. Each run uses a new cluster.
+ * Tests failure detection end to end with three node processes and real sockets. Each run uses a
+ * new cluster.
  */
 public final class JobArea implements Area {
-  /**
-   * The fixed number of runs under CPU load.
-   */
+  /** The fixed number of runs under CPU load. */
   private static final int BUSY_RUNS = 2;
 
   private static final int FLEET_HALF = 60;

@@ -7,6 +7,7 @@ import java.util.List;
 
 /**
  * Claims about end-to-end failure detection.
+ *
  * @param stopUnreachable time until a hung node is routed around
  * @param stopDead time until a hung node is DEAD
  * @param killDead time until a killed node is DEAD
@@ -25,30 +26,33 @@ record JobClaims(
     Claim falseDead) {
   static final String AREA = "job";
 
-  /**
-   * The claims for an idle machine.
-   */
+  /** The claims for an idle machine. */
   static final JobClaims CALM = of("");
 
-  /**
-   * The same claims under full CPU load.
-   */
+  /** The same claims under full CPU load. */
   static final JobClaims BUSY = of(", under full CPU load");
 
   static final Claim SEED_WRONG =
-      exactlyZero("replies other than exactly ACK to a whole, split or coalesced HEARTBEAT", "answers");
+      exactlyZero(
+          "replies other than exactly ACK to a whole, split or coalesced HEARTBEAT", "answers");
   static final Claim SEED_DEAD =
       claim("killed plain TCP client declared DEAD on all nodes", Bound.atMost(1_000), "ms");
   static final Claim UDP_DEAD =
-      claim("killed UDP client (1 s interval) declared DEAD on all nodes", Bound.atMost(15_000), "ms");
+      claim(
+          "killed UDP client (1 s interval) declared DEAD on all nodes",
+          Bound.atMost(15_000),
+          "ms");
   static final Claim CLIENT_PAUSE =
-      exactlyZero("DEAD verdicts for clients that pause and resume within their grace period", "verdicts");
+      exactlyZero(
+          "DEAD verdicts for clients that pause and resume within their grace period", "verdicts");
   static final Claim MALFORMED_CHANGES =
       exactlyZero(
-          "nodes, clients or verdicts changed by malformed input on all ports except" + " Hazelcast's",
+          "nodes, clients or verdicts changed by malformed input on all ports except"
+              + " Hazelcast's",
           "changes");
   static final Claim MALFORMED_SILENT =
-      exactlyZero("nodes that stop serving after malformed input on all ports except Hazelcast's", "nodes");
+      exactlyZero(
+          "nodes that stop serving after malformed input on all ports except Hazelcast's", "nodes");
   static final Claim MALFORMED_UNCOUNTED =
       exactlyZero("port types whose metrics do not count malformed input", "kinds");
 
@@ -58,7 +62,10 @@ record JobClaims(
             "hung node (SIGSTOP) marked UNREACHABLE by all survivors" + condition,
             Bound.atMost(2_000),
             "ms"),
-        claim("hung node (SIGSTOP) declared DEAD by all survivors" + condition, Bound.atMost(6_000), "ms"),
+        claim(
+            "hung node (SIGSTOP) declared DEAD by all survivors" + condition,
+            Bound.atMost(6_000),
+            "ms"),
         claim("killed node declared DEAD by all survivors" + condition, Bound.atMost(1_000), "ms"),
         exactlyZero("DEAD verdicts for nodes when one node pauses for 4 s" + condition, "verdicts"),
         exactlyZero(
@@ -68,17 +75,13 @@ record JobClaims(
         exactlyZero("DEAD verdicts for healthy nodes or clients" + condition, "verdicts"));
   }
 
-  /**
-   * The claims about node faults, in display order.
-   */
+  /** The claims about node faults, in display order. */
   List<Claim> all() {
     return List.of(
         stopUnreachable, stopDead, killDead, pauseDead, clientsOther, clientsLost, falseDead);
   }
 
-  /**
-   * All claims of the area. A quick run omits those under CPU load.
-   */
+  /** All claims of the area. A quick run omits those under CPU load. */
   static List<Claim> announced(boolean quick) {
     List<Claim> claims = new ArrayList<>(CALM.all());
     claims.addAll(List.of(SEED_DEAD, UDP_DEAD, CLIENT_PAUSE, SEED_WRONG));

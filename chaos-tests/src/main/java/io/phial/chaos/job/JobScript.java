@@ -17,15 +17,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
-/**
- * Starts a cluster, injects a series of faults and checks the verdicts.
- */
+/** Starts a cluster, injects a series of faults and checks the verdicts. */
 final class JobScript {
   private static final Duration FLEET_LIMIT = Duration.ofSeconds(30);
 
-  /**
-   * Lets the fleet's estimates warm up before the first fault.
-   */
+  /** Lets the fleet's estimates warm up before the first fault. */
   private static final long WARM_UP_MILLIS = 3_000;
 
   private static final int WRONG_SHOWN_MAX = 5;
@@ -37,6 +33,7 @@ final class JobScript {
 
   /**
    * Creates the scenario.
+   *
    * @param claims those about nodes that this script measures
    * @param fleetHalf how many clients beat over UDP, and how many over TCP
    * @param seed determines loss, delay, victims and malformed input
@@ -50,6 +47,7 @@ final class JobScript {
 
   /**
    * Runs the scenario. If the cluster fails to start, only this run is lost.
+   *
    * @param withClients also measures what is claimed about single clients and malformed input
    * @throws InterruptedException when the area's time is over
    */
@@ -125,9 +123,7 @@ final class JobScript {
         watched(cluster, "the kill", sheet -> faults.kill(sheet, nodes.get(0), fleet)));
   }
 
-  /**
-   * Wraps a step to report the false DEAD verdicts that occur during it.
-   */
+  /** Wraps a step to report the false DEAD verdicts that occur during it. */
   private static Steps.Body watched(DemoCluster cluster, String step, Steps.Body body) {
     return sheet -> {
       long position = cluster.verdicts().position();

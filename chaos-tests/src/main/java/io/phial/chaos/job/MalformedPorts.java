@@ -24,16 +24,17 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Sends malformed input to every node's ports and compares the verdicts before and after. <p>Skips Hazelcast's port, which uses Hazelcast's own protocol and must be reachable only by nodes.
+ * Sends malformed input to every node's ports and compares the verdicts before and after.
+ *
+ * <p>Skips Hazelcast's port, which uses Hazelcast's own protocol and must be reachable only by
+ * nodes.
  */
 final class MalformedPorts {
   private static final int DATAGRAMS = 350;
   private static final int CONNECTIONS = 36;
   private static final long SETTLE_MILLIS = 2_500;
 
-  /**
-   * A port type, its attack, and the counters that must register the attack.
-   */
+  /** A port type, its attack, and the counters that must register the attack. */
   private record Kind(String name, Pattern counters, Attacker attacker) {}
 
   @FunctionalInterface
@@ -52,9 +53,7 @@ final class MalformedPorts {
     this.frames = frames(clusterLabel, cluster.gossipKeys(), seed);
   }
 
-  /**
-   * Attacks the ports of all nodes and records the results.
-   */
+  /** Attacks the ports of all nodes and records the results. */
   void measure(Sheet sheet) throws IOException, InterruptedException {
     sheet.note(source.toString());
     Census before = Census.take(cluster);
@@ -144,9 +143,7 @@ final class MalformedPorts {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }
 
-  /**
-   * Builds valid frames for this cluster from an unknown node. Only corrupted copies are sent.
-   */
+  /** Builds valid frames for this cluster from an unknown node. Only corrupted copies are sent. */
   private static List<byte[]> frames(String clusterLabel, KeyRing keys, long salt) {
     FrameCodec codec =
         new FrameCodec(

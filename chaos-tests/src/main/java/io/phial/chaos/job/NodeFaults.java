@@ -12,13 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Node faults: pause, hang and kill. Each leaves the cluster ready for the next.
- */
+/** Node faults: pause, hang and kill. Each leaves the cluster ready for the next. */
 final class NodeFaults {
-  /**
-   * Exceeds every claimed bound, so that late verdicts are still timed accurately.
-   */
+  /** Exceeds every claimed bound, so that late verdicts are still timed accurately. */
   static final Duration VERDICT_LIMIT = Duration.ofSeconds(20);
 
   private static final Duration HEAL_LIMIT = Duration.ofSeconds(30);
@@ -37,9 +33,7 @@ final class NodeFaults {
     this.claims = claims;
   }
 
-  /**
-   * Pauses a node for four seconds, which must not evict any node.
-   */
+  /** Pauses a node for four seconds, which must not evict any node. */
   void pause(Sheet sheet, DemoNode node) throws InterruptedException {
     long position = cluster.verdicts().position();
     cluster.pause(node);
@@ -58,9 +52,7 @@ final class NodeFaults {
     }
   }
 
-  /**
-   * Pauses a node until it is DEAD, then resumes it and waits for it to rejoin.
-   */
+  /** Pauses a node until it is DEAD, then resumes it and waits for it to rejoin. */
   void stop(Sheet sheet, DemoNode node) throws InterruptedException {
     try {
       long at = cluster.pause(node);
@@ -76,9 +68,7 @@ final class NodeFaults {
     }
   }
 
-  /**
-   * Kills a node and checks the takeover of its clients.
-   */
+  /** Kills a node and checks the takeover of its clients. */
   void kill(Sheet sheet, DemoNode node, List<String> named) throws InterruptedException {
     // Wait for recovery, so that effects of earlier faults are not attributed to this one.
     Set<String> ill = verdicts.notAlive(named, HEAL_LIMIT);

@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 
 /**
  * A snapshot of one node's {@code /metrics}.
+ *
  * @param samples by name with labels, exactly as printed
  */
 public record Scrape(Map<String, Double> samples) {
@@ -23,9 +24,7 @@ public record Scrape(Map<String, Double> samples) {
   private static final Pattern SAMPLE =
       Pattern.compile("([a-zA-Z_:][\\w:]*(?:\\{.*\\})?) ([-+\\w.]+)(?: \\d+)?");
 
-  /**
-   * Scrapes a node.
-   */
+  /** Scrapes a node. */
   public static Scrape of(String url) throws IOException, InterruptedException {
     HttpClient client = HttpClient.newBuilder().connectTimeout(LIMIT).build();
     HttpRequest request =
@@ -57,9 +56,7 @@ public record Scrape(Map<String, Double> samples) {
     };
   }
 
-  /**
-   * Sums the samples whose name and labels contain a match for the pattern.
-   */
+  /** Sums the samples whose name and labels contain a match for the pattern. */
   public double sum(Pattern names) {
     return samples.entrySet().stream()
         .filter(sample -> names.matcher(sample.getKey()).find())

@@ -14,7 +14,8 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A plain socket client that sends {@code HEARTBEAT} and counts replies other than exactly {@code ACK}.
+ * A plain socket client that sends {@code HEARTBEAT} and counts replies other than exactly {@code
+ * ACK}.
  */
 public final class SeedTalk implements AutoCloseable {
   private static final byte[] BEAT = "HEARTBEAT".getBytes(StandardCharsets.US_ASCII);
@@ -34,9 +35,7 @@ public final class SeedTalk implements AutoCloseable {
     out = socket.getOutputStream();
   }
 
-  /**
-   * Sends beats whole, split at every offset, and two to five per write. Counts wrong replies.
-   */
+  /** Sends beats whole, split at every offset, and two to five per write. Counts wrong replies. */
   public static int wrongAnswers(DemoCluster cluster, DemoNode node)
       throws IOException, InterruptedException {
     int wrong = 0;
@@ -56,9 +55,7 @@ public final class SeedTalk implements AutoCloseable {
     return wrong;
   }
 
-  /**
-   * Returns the client id that the node assigns to this connection.
-   */
+  /** Returns the client id that the node assigns to this connection. */
   private String id() {
     return "tcp:" + new Endpoint(NodePorts.HOST, socket.getLocalPort());
   }
@@ -87,9 +84,7 @@ public final class SeedTalk implements AutoCloseable {
     return wrong(1);
   }
 
-  /**
-   * Sends one and a half beats, then the remaining half.
-   */
+  /** Sends one and a half beats, then the remaining half. */
   private int coalescedAcrossACut() throws IOException, InterruptedException {
     out.write("HEARTBEATHEAR".getBytes(StandardCharsets.US_ASCII));
     Thread.sleep(GAP_MILLIS);
@@ -97,9 +92,7 @@ public final class SeedTalk implements AutoCloseable {
     return wrong(2);
   }
 
-  /**
-   * Reads the expected acks and checks for extra bytes.
-   */
+  /** Reads the expected acks and checks for extra bytes. */
   private int wrong(int beats) throws IOException {
     socket.setSoTimeout(ANSWER_MILLIS_MAX);
     byte[] answer;

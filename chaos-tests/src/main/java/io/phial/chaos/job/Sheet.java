@@ -6,9 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Collects the measurements and progress messages of one step.
- */
+/** Collects the measurements and progress messages of one step. */
 public final class Sheet {
   private final Map<Claim, Double> numbers = new HashMap<>();
   private final Ledger ledger;
@@ -17,16 +15,12 @@ public final class Sheet {
     this.ledger = ledger;
   }
 
-  /**
-   * Records a claim's measured value.
-   */
+  /** Records a claim's measured value. */
   public void put(Claim claim, long number) {
     numbers.put(claim, (double) number);
   }
 
-  /**
-   * Records a claim's measured value.
-   */
+  /** Records a claim's measured value. */
   public void put(Claim claim, double number) {
     numbers.put(claim, number);
   }
@@ -36,9 +30,7 @@ public final class Sheet {
     return numbers.get(claim);
   }
 
-  /**
-   * Prints a progress message.
-   */
+  /** Prints a progress message. */
   public void note(String line) {
     ledger.note("  " + line);
   }

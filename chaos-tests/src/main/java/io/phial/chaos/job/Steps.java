@@ -30,9 +30,7 @@ public final class Steps {
   private final Ledger ledger;
   private final Set<Claim> owed;
 
-  /**
-   * Starts a run that must report on these claims.
-   */
+  /** Starts a run that must report on these claims. */
   public Steps(Ledger ledger, Collection<Claim> owed) {
     this.ledger = ledger;
     this.owed = new LinkedHashSet<>(owed);
@@ -40,6 +38,7 @@ public final class Steps {
 
   /**
    * Executes each run of a plan with its own seed.
+   *
    * @throws InterruptedException when the area's time is over
    */
   public static void runs(Area area, Plan plan, Ledger ledger, Run run)
@@ -52,6 +51,7 @@ public final class Steps {
 
   /**
    * Runs a step. Records a failure instead of throwing, so that later steps still run.
+   *
    * @throws InterruptedException when the area's time is over
    */
   public void step(List<Claim> claims, Body body) throws InterruptedException {
@@ -80,6 +80,7 @@ public final class Steps {
 
   /**
    * Runs an independent step if any of its claims is selected.
+   *
    * @throws InterruptedException when the area's time is over
    */
   public void script(List<Claim> claims, Body body) throws InterruptedException {
@@ -88,9 +89,7 @@ public final class Steps {
     }
   }
 
-  /**
-   * Ends the run and marks the remaining claims as unmeasured.
-   */
+  /** Ends the run and marks the remaining claims as unmeasured. */
   public void giveUp(String reason) {
     owed.forEach(claim -> ledger.unmeasured(claim, reason, Duration.ZERO));
     owed.clear();

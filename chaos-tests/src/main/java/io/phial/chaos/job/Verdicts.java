@@ -17,9 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/**
- * Waits for verdicts on all running nodes and counts unexpected ones.
- */
+/** Waits for verdicts on all running nodes and counts unexpected ones. */
 final class Verdicts {
   private static final long POLL_MILLIS = 50;
 
@@ -31,6 +29,7 @@ final class Verdicts {
 
   /**
    * Time from the fault until the slowest survivor printed this state of a node.
+   *
    * @return milliseconds, or the full limit if a survivor never reported the state
    */
   long nodeMillis(Sheet sheet, DemoNode subject, String state, long faultMillis, Duration limit)
@@ -69,7 +68,8 @@ final class Verdicts {
   }
 
   /**
-   * Returns the time from the fault until every running node reports this verdict, in its output or its API.
+   * Returns the time from the fault until every running node reports this verdict, in its output or
+   * its API.
    */
   long clientMillis(Sheet sheet, String id, String verdict, long faultMillis, Duration limit)
       throws InterruptedException {
@@ -115,9 +115,7 @@ final class Verdicts {
     return listed ? Optional.of(System.currentTimeMillis()) : Optional.empty();
   }
 
-  /**
-   * Counts distinct matching events from a log position on, and prints the first few.
-   */
+  /** Counts distinct matching events from a log position on, and prints the first few. */
   int count(Sheet sheet, long position, Predicate<VerdictEvent> unwanted) {
     List<VerdictEvent> found =
         cluster.verdicts().since(position).stream()
@@ -153,9 +151,7 @@ final class Verdicts {
     return true;
   }
 
-  /**
-   * Waits for the clients to be ALIVE on all running nodes and returns those that are not.
-   */
+  /** Waits for the clients to be ALIVE on all running nodes and returns those that are not. */
   Set<String> notAlive(List<String> ids, Duration limit) throws InterruptedException {
     Set<String> missing = new HashSet<>();
     poll(
@@ -183,9 +179,7 @@ final class Verdicts {
         .toList();
   }
 
-  /**
-   * A condition whose check may block.
-   */
+  /** A condition whose check may block. */
   private interface Question {
     boolean ask() throws InterruptedException;
   }

@@ -5,9 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A child process that loads every core until it is closed or times out.
- */
+/** A child process that loads every core until it is closed or times out. */
 public final class BusyCores implements AutoCloseable {
   private static final Duration KILL_LIMIT = Duration.ofSeconds(10);
 
@@ -42,23 +40,17 @@ public final class BusyCores implements AutoCloseable {
             .start());
   }
 
-  /**
-   * Returns whether the load process is running.
-   */
+  /** Returns whether the load process is running. */
   public boolean isBusy() {
     return process.isAlive();
   }
 
-  /**
-   * Waits for the process to exit. Returns false on timeout.
-   */
+  /** Waits for the process to exit. Returns false on timeout. */
   boolean awaitEnd(Duration time) throws InterruptedException {
     return process.waitFor(time.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /**
-   * Kills the process.
-   */
+  /** Kills the process. */
   @Override
   public void close() {
     process.destroyForcibly();

@@ -14,9 +14,7 @@ public final class BusyLoop {
 
   private BusyLoop() {}
 
-  /**
-   * Spins the given number of threads for the given time.
-   */
+  /** Spins the given number of threads for the given time. */
   public static void main(String[] args) throws IOException, InterruptedException {
     int threads = bounded("THREADS", args[0], THREADS_MAX);
     int seconds = bounded("SECONDS", args[1], SECONDS_MAX);

@@ -1,5 +1,3 @@
-/**
- * Generates CPU load for a limited time.
- */
+/** Generates CPU load for a limited time. */
 @org.jspecify.annotations.NullMarked
 package io.phial.chaos.load;

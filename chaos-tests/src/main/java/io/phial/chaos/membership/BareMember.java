@@ -7,7 +7,8 @@ import com.hazelcast.core.HazelcastInstance;
 import java.util.List;
 
 /**
- * Baseline for idle cost: a stock Hazelcast member with the same heartbeat interval as a node's member.
+ * Baseline for idle cost: a stock Hazelcast member with the same heartbeat interval as a node's
+ * member.
  */
 public final class BareMember {
   static final int PORT = 5701;
@@ -18,6 +19,7 @@ public final class BareMember {
 
   /**
    * Joins, prints {@code ready} once all members are present, and runs until killed.
+   *
    * @param args the addresses of all members, its own one first
    */
   public static void main(String[] args) throws InterruptedException {

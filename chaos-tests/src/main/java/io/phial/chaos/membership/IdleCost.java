@@ -24,12 +24,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Compares the idle cost of three default nodes with three bare Hazelcast members. Both clusters run concurrently and settle before the measurement.
+ * Compares the idle cost of three default nodes with three bare Hazelcast members. Both clusters
+ * run concurrently and settle before the measurement.
  */
 final class IdleCost {
   static final Claim TRAFFIC =
       claim(
-          "extra traffic per node in an idle three-node cluster, compared with bare Hazelcast", 1_000, "B/s");
+          "extra traffic per node in an idle three-node cluster, compared with bare Hazelcast",
+          1_000,
+          "B/s");
   static final Claim PROCESSOR =
       claim(
           "extra CPU usage per node in an idle three-node cluster, compared with bare Hazelcast",
@@ -45,6 +48,7 @@ final class IdleCost {
 
   /**
    * The cumulative resource usage of a process.
+   *
    * @param bytes received and sent, halved: each byte on the wire is counted once in a cluster
    */
   private record Use(double bytes, double seconds) {

@@ -9,9 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Measures how nodes detect each other's failures.
- */
+/** Measures how nodes detect each other's failures. */
 public final class MembershipArea implements Area {
   private static final Duration QUICK_LIMIT = Duration.ofMinutes(5);
   private static final Duration LIMIT = Duration.ofMinutes(45);

@@ -19,7 +19,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Starts a node with the wrong gossip key and a node with a duplicate id next to two healthy nodes. The cluster must be unaffected, and both sides must report the problem.
+ * Starts a node with the wrong gossip key and a node with a duplicate id next to two healthy nodes.
+ * The cluster must be unaffected, and both sides must report the problem.
  */
 final class MisconfiguredNodes {
   static final Claim VIEWS =
@@ -28,9 +29,16 @@ final class MisconfiguredNodes {
           Bound.exactly(0),
           "changes");
   static final Claim DEAD =
-      claim("killed client declared DEAD on both healthy nodes after two misconfigured" + " nodes start", Bound.atMost(5_000), "ms");
+      claim(
+          "killed client declared DEAD on both healthy nodes after two misconfigured"
+              + " nodes start",
+          Bound.atMost(5_000),
+          "ms");
   static final Claim UNNAMED =
-      claim("nodes that do not name the setting to check after a key mismatch or duplicate id", Bound.exactly(0), "nodes");
+      claim(
+          "nodes that do not name the setting to check after a key mismatch or duplicate id",
+          Bound.exactly(0),
+          "nodes");
 
   private static final List<Claim> ALL = List.of(VIEWS, DEAD, UNNAMED);
   private static final int HEALTHY = 2;
@@ -38,9 +46,7 @@ final class MisconfiguredNodes {
   private static final Duration VERDICT_LIMIT = Duration.ofSeconds(30);
   private static final Duration NAMED_LIMIT = Duration.ofSeconds(60);
 
-  /**
-   * Longer than a node spends looking for peers for the shared store.
-   */
+  /** Longer than a node spends looking for peers for the shared store. */
   private static final long BESIDE_MILLIS = 30_000;
 
   private final Ledger ledger;
@@ -59,6 +65,7 @@ final class MisconfiguredNodes {
 
   /**
    * Runs the scenario.
+   *
    * @throws InterruptedException when the area's time is over
    */
   void play() throws InterruptedException {
@@ -97,9 +104,7 @@ final class MisconfiguredNodes {
     living.kill();
   }
 
-  /**
-   * Returns a wrong key with the correct cluster id, which Hazelcast alone would accept.
-   */
+  /** Returns a wrong key with the correct cluster id, which Hazelcast alone would accept. */
   private static String otherKey(String keys) {
     byte[] id = HexFormat.of().parseHex(KeyRing.parse(keys).clusterId());
     return KeyRing.of(1, new byte[32]).withCluster(id).text().strip();
@@ -150,9 +155,7 @@ final class MisconfiguredNodes {
     return bench;
   }
 
-  /**
-   * Kills a client and returns the time until it is DEAD on every healthy node.
-   */
+  /** Kills a client and returns the time until it is DEAD on every healthy node. */
   private static long dead(NetCluster cluster, String prefix)
       throws IOException, InterruptedException {
     ChildProcess client = client(cluster, "n1", prefix, 1);
@@ -174,9 +177,7 @@ final class MisconfiguredNodes {
     return System.currentTimeMillis() - killed;
   }
 
-  /**
-   * Healthy nodes must report both problems. Each misconfigured node must report its own.
-   */
+  /** Healthy nodes must report both problems. Each misconfigured node must report its own. */
   private long unnamed(NetCluster cluster, ChildProcess otherKey, ChildProcess sameId)
       throws IOException, InterruptedException {
     long unnamed = 0;

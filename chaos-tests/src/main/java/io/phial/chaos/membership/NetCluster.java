@@ -33,7 +33,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs nodes with encrypted gossip on separate {@link NetLab} hosts and collects their events. All processes stop on close or when this process dies. Not thread-safe.
+ * Runs nodes with encrypted gossip on separate {@link NetLab} hosts and collects their events. All
+ * processes stop on close or when this process dies. Not thread-safe.
  */
 public final class NetCluster implements AutoCloseable {
   private static final Duration END_LIMIT = Duration.ofSeconds(3);
@@ -74,6 +75,7 @@ public final class NetCluster implements AutoCloseable {
 
   /**
    * Starts nodes with additional settings.
+   *
    * @param spareHosts empty hosts that are also on every node's join list
    */
   static NetCluster start(int nodes, int spareHosts, boolean hazelcast, List<String> settings)
@@ -106,9 +108,7 @@ public final class NetCluster implements AutoCloseable {
     return keys;
   }
 
-  /**
-   * Starts a misconfigured node on a spare host, without tracking it as a member.
-   */
+  /** Starts a misconfigured node on a spare host, without tracking it as a member. */
   ChildProcess startSpare(int number, String id, String otherKeys) throws IOException {
     Host host = lab.hosts().get(number - 1);
     ChildProcess node = startNode("spare" + number, id, host, otherKeys);
@@ -134,9 +134,7 @@ public final class NetCluster implements AutoCloseable {
         child, command, environment, logs.resolve(child + ".log"), lines, warden);
   }
 
-  /**
-   * Starts {@code phial-chaos bench} on a node's host, with that node as its target.
-   */
+  /** Starts {@code phial-chaos bench} on a node's host, with that node as its target. */
   public ChildProcess startBench(String id, List<String> args, Consumer<String> lines)
       throws IOException {
     Host host = host(id);
@@ -188,23 +186,17 @@ public final class NetCluster implements AutoCloseable {
     return processes.get(id);
   }
 
-  /**
-   * Returns the node ids in start order.
-   */
+  /** Returns the node ids in start order. */
   List<String> ids() {
     return List.copyOf(processes.keySet());
   }
 
-  /**
-   * Returns all node ids except this one.
-   */
+  /** Returns all node ids except this one. */
   List<String> others(String id) {
     return ids().stream().filter(other -> !other.equals(id)).toList();
   }
 
-  /**
-   * Waits until these nodes see each other as ALIVE and none is impaired.
-   */
+  /** Waits until these nodes see each other as ALIVE and none is impaired. */
   public void awaitAll(List<String> up, Duration limit) throws InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();
     for (String id : up) {
@@ -231,9 +223,7 @@ public final class NetCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * Queries a node's API.
-   */
+  /** Queries a node's API. */
   public JsonNode ask(String id, String path) throws IOException, InterruptedException {
     return JSON.readTree(lab.get(host(id), HTTP_PORT, path));
   }
@@ -258,9 +248,7 @@ public final class NetCluster implements AutoCloseable {
     return row(observer, subject).path("incarnation").asLong(-1);
   }
 
-  /**
-   * Returns the subject's state as the observer sees it, or empty if unknown.
-   */
+  /** Returns the subject's state as the observer sees it, or empty if unknown. */
   String state(String observer, String subject) throws IOException, InterruptedException {
     return row(observer, subject).path("state").asText();
   }
@@ -328,9 +316,7 @@ public final class NetCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns when the slowest observer first reported this state, or empty if one never did.
-   */
+  /** Returns when the slowest observer first reported this state, or empty if one never did. */
   Optional<Long> lastToSay(
       List<String> observers, String subject, String word, long sinceMillis, Duration limit)
       throws InterruptedException {

@@ -8,7 +8,10 @@ import java.util.List;
 /** What Phial claims about real node processes, each on a host of its own. */
 final class ProcessClaims {
   static final Claim STOP_UNREACHABLE =
-      claim("hung node (SIGSTOP) marked UNREACHABLE by all four survivors", Bound.atMost(2_000), "ms");
+      claim(
+          "hung node (SIGSTOP) marked UNREACHABLE by all four survivors",
+          Bound.atMost(2_000),
+          "ms");
   static final Claim STOP_DEAD =
       claim("hung node (SIGSTOP) declared DEAD by all four survivors", Bound.atMost(6_000), "ms");
   static final Claim KILL_DEAD =
@@ -31,7 +34,8 @@ final class ProcessClaims {
       claim(
           "peers that still consider a node reachable after a minute of 80 % loss each way",
           Bound.exactly(0), "nodes");
-  static final Claim FRAIL_DECLARES = zero("DEAD verdicts issued by a node with 80 % loss each way");
+  static final Claim FRAIL_DECLARES =
+      zero("DEAD verdicts issued by a node with 80 % loss each way");
   static final Claim PAUSE_EVICTS =
       zero("UNREACHABLE or DEAD verdicts issued by a node that resumes after a 45 s pause");
   static final Claim PAUSE_INCARNATION =
@@ -60,16 +64,11 @@ final class ProcessClaims {
           Bound.atMost(6_000),
           "ms");
   static final Claim HAZELCAST_KILL =
-      claim(
-          "killed node declared DEAD by both survivors, with Hazelcast",
-          Bound.atMost(500),
-          "ms");
+      claim("killed node declared DEAD by both survivors, with Hazelcast", Bound.atMost(500), "ms");
 
   private ProcessClaims() {}
 
-  /**
-   * All claims. A quick run omits those that need long waits or Hazelcast.
-   */
+  /** All claims. A quick run omits those that need long waits or Hazelcast. */
   static List<Claim> announced(boolean quick) {
     List<Claim> claims =
         new ArrayList<>(

@@ -37,7 +37,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Injects a series of faults into five nodes in network namespaces. Records each claim once, with its value or the reason it was not measured.
+ * Injects a series of faults into five nodes in network namespaces. Records each claim once, with
+ * its value or the reason it was not measured.
  */
 final class ProcessScript {
   private static final int NODES = 5;
@@ -73,6 +74,7 @@ final class ProcessScript {
 
   /**
    * Runs the scenario.
+   *
    * @throws InterruptedException when the area's time is over
    */
   void play() throws InterruptedException {
@@ -164,9 +166,7 @@ final class ProcessScript {
     return cluster;
   }
 
-  /**
-   * Prints the gossip traffic for comparison with the simulator. This is not a claim.
-   */
+  /** Prints the gossip traffic for comparison with the simulator. This is not a claim. */
   private void bytes(NetCluster cluster) throws IOException, InterruptedException {
     String metric = "phial_gossip_bytes_out_total{transport=\"udp\"}";
     double before = cluster.metric("n1", metric);
@@ -174,7 +174,8 @@ final class ProcessScript {
     Thread.sleep(SETTLE_MILLIS);
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     double rate = (cluster.metric("n1", metric) - before) / seconds;
-    ledger.note("  an idle node sends " + Math.round(rate) + " bytes per second, including headers");
+    ledger.note(
+        "  an idle node sends " + Math.round(rate) + " bytes per second, including headers");
   }
 
   private void step(List<Claim> claims, Body body) throws InterruptedException {
@@ -314,9 +315,7 @@ final class ProcessScript {
     enter(dead, elapsed(cluster, others, id, "DEAD", at));
   }
 
-  /**
-   * After heavy loss, observers wait for more beats. Detection is slower but must stay bounded.
-   */
+  /** After heavy loss, observers wait for more beats. Detection is slower but must stay bounded. */
   private void stopAfterLosses(NetCluster cluster) throws IOException, InterruptedException {
     long at = cluster.process("n5").pause();
     long unreachable = elapsed(cluster, living(cluster, "n5"), "n5", "UNREACHABLE", at);
@@ -335,7 +334,8 @@ final class ProcessScript {
       throws InterruptedException {
     return cluster
             .lastToSay(observers, subject, word, sinceMillis, VERDICT_LIMIT)
-            .orElseThrow(() -> new DemoException(subject + " was not " + word + " on all nodes within 20 s"))
+            .orElseThrow(
+                () -> new DemoException(subject + " was not " + word + " on all nodes within 20 s"))
         - sinceMillis;
   }
 

@@ -9,9 +9,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Claims about simulated clusters. Timings use virtual time and are exact.
- */
+/** Claims about simulated clusters. Timings use virtual time and are exact. */
 final class SimClaims {
   private static final String AREA = "membership";
   private static final String SIMULATED = "simulated: ";
@@ -49,15 +47,28 @@ final class SimClaims {
     for (int nodes : quick ? HANG_NODES_QUICK : HANG_NODES) {
       unreachable.put(
           nodes,
-          atMost("hung node in a cluster of " + nodes + " marked UNREACHABLE by all survivors, median", 1_500, "ms"));
+          atMost(
+              "hung node in a cluster of " + nodes + " marked UNREACHABLE by all survivors, median",
+              1_500,
+              "ms"));
       dead.put(
-          nodes, atMost("hung node in a cluster of " + nodes + " declared DEAD by all survivors, median", 5_000, "ms"));
+          nodes,
+          atMost(
+              "hung node in a cluster of " + nodes + " declared DEAD by all survivors, median",
+              5_000,
+              "ms"));
     }
     int most = quick ? 50 : 500;
     growth = atMost("increase in time to UNREACHABLE and to DEAD from 5 nodes to " + most, 15, "%");
-    bytes = atMost("gossip traffic per node, including headers and encryption overhead", 640, "B/s");
-    bytesGrowth = atMost("change in gossip traffic per node as the cluster grows beyond 10 nodes", 20, "%");
-    large = atMost("nodes in a cluster of 5,000 that have not declared a hung node DEAD after 30 s", 0, "nodes");
+    bytes =
+        atMost("gossip traffic per node, including headers and encryption overhead", 640, "B/s");
+    bytesGrowth =
+        atMost("change in gossip traffic per node as the cluster grows beyond 10 nodes", 20, "%");
+    large =
+        atMost(
+            "nodes in a cluster of 5,000 that have not declared a hung node DEAD after 30 s",
+            0,
+            "nodes");
     String minutes = SimScript.enduredSeconds(plan) / 60 + " minutes with ";
     for (Hardship hardship : Hardship.values()) {
       hardships.put(
@@ -69,27 +80,35 @@ final class SimClaims {
             "peers that still consider a node reachable after a minute of 80 % loss each way",
             "nodes");
     cutOffDeclares = zero("DEAD verdicts issued by a node with 80 % loss each way", "verdicts");
-    pauseEvicts = zero("DEAD verdicts issued by a node that resumes after a 45 s pause", "verdicts");
+    pauseEvicts =
+        zero("DEAD verdicts issued by a node that resumes after a 45 s pause", "verdicts");
     pauseReturns =
         new Claim(
             AREA,
-            SIMULATED + "share of nodes that rejoin all peers with a new incarnation after a 45 s pause",
+            SIMULATED
+                + "share of nodes that rejoin all peers with a new incarnation after a 45 s pause",
             Bound.exactly(1),
             "of 1");
     pauseSlowdown =
         atMost(
-            "median time to UNREACHABLE after an earlier 45 s hang, relative to that first hang", 1.15, "times");
+            "median time to UNREACHABLE after an earlier 45 s hang, relative to that first hang",
+            1.15,
+            "times");
     planUnreachable = atMost("error in the predicted time to UNREACHABLE", 20, "%");
     planDead = atMost("error in the predicted time to DEAD", 20, "%");
     planBytes = atMost("error in the predicted gossip traffic", 20, "%");
     planMistakes =
         atMost(
-            "error in the predicted false suspicions per year at " + (quick ? "10 %" : "1 to 20 %") + " loss",
+            "error in the predicted false suspicions per year at "
+                + (quick ? "10 %" : "1 to 20 %")
+                + " loss",
             20,
             "%");
     planMistakenVerdicts =
         atMost(
-            "false UNREACHABLE verdicts with phi thresholds 1 and 2 at 30 % loss, relative" + " to the predicted maximum", 1, "times");
+            "false UNREACHABLE verdicts with phi thresholds 1 and 2 at 30 % loss, relative"
+                + " to the predicted maximum",
+            1, "times");
   }
 
   List<Claim> announced() {

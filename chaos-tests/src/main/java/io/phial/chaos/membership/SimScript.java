@@ -20,9 +20,7 @@ final class SimScript {
   private static final int NODES_MIN = 5;
   private static final int NODES_MAX = 50;
 
-  /**
-   * This sample size gives a statistical error of about 4 %.
-   */
+  /** This sample size gives a statistical error of about 4 %. */
   private static final int MISTAKES = 600;
 
   private final Plan plan;
@@ -44,9 +42,7 @@ final class SimScript {
     return plan.quick() ? 120 : 3_600;
   }
 
-  /**
-   * Runs each scenario once with the given seed.
-   */
+  /** Runs each scenario once with the given seed. */
   void play(long seed) throws InterruptedException {
     sinceNanos = System.nanoTime();
     if (wants(claims.violations, claims.falseDead)) {

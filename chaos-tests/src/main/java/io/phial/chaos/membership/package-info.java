@@ -1,4 +1,2 @@
-/**
- * Claims about node failure detection.
- */
+/** Claims about node failure detection. */
 package io.phial.chaos.membership;

@@ -15,9 +15,7 @@ public record Host(String namespace, int number) {
     return NetLab.NETWORK + number;
   }
 
-  /**
-   * Wraps a command to run on this host. The program keeps the wrapper's process id.
-   */
+  /** Wraps a command to run on this host. The program keeps the wrapper's process id. */
   public List<String> command(List<String> program) {
     List<String> command = new ArrayList<>(List.of("ip", "netns", "exec", namespace));
     command.addAll(program);

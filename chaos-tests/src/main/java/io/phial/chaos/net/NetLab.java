@@ -10,15 +10,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * An isolated test network with link faults. Hosts are network namespaces, connected by veth pairs to a bridge in its own namespace. Requires Linux, root, {@code ip} and {@code iptables}. <p>Namespace names contain the creator's process id, so the next lab can clean up after a crash. Packets are dropped at the receiver, because a drop at the sender would cause a send error. Not thread-safe.
+ * An isolated test network with link faults. Hosts are network namespaces, connected by veth pairs
+ * to a bridge in its own namespace. Requires Linux, root, {@code ip} and {@code iptables}.
+ *
+ * <p>Namespace names contain the creator's process id, so the next lab can clean up after a crash.
+ * Packets are dropped at the receiver, because a drop at the sender would cause a send error. Not
+ * thread-safe.
  */
 public final class NetLab implements AutoCloseable {
   /** The first three parts of every address. */
   static final String NETWORK = "10.77.0.";
 
-  /**
-   * The maximum number of hosts.
-   */
+  /** The maximum number of hosts. */
   public static final int HOSTS_MAX = 50;
 
   private static final Pattern NAME = Pattern.compile("phial-(\\d+)-\\d+-\\w+");
@@ -31,9 +34,7 @@ public final class NetLab implements AutoCloseable {
     this.label = label;
   }
 
-  /**
-   * Returns why this machine cannot run a lab, or empty if it can.
-   */
+  /** Returns why this machine cannot run a lab, or empty if it can. */
   public static Optional<String> obstacle() throws InterruptedException {
     if (!System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("linux")) {
       return Optional.of("network namespaces need Linux");
@@ -55,6 +56,7 @@ public final class NetLab implements AutoCloseable {
 
   /**
    * Creates a fully connected network.
+   *
    * @param count 1 to {@value #HOSTS_MAX}
    * @throws IOException if setup fails, after cleaning up
    */
@@ -99,24 +101,21 @@ public final class NetLab implements AutoCloseable {
     return label + "-hub";
   }
 
-  /**
-   * Returns the hosts in order.
-   */
+  /** Returns the hosts in order. */
   public List<Host> hosts() {
     return List.copyOf(hosts);
   }
 
   /**
    * Randomly drops a share of a host's inbound packets, except on loopback.
+   *
    * @param share more than 0, less than 1
    */
   public void loss(Host host, double share) throws IOException, InterruptedException {
     lose(host, share, "-i", "eth0");
   }
 
-  /**
-   * Randomly drops a share of the packets from one host to another, in that direction only.
-   */
+  /** Randomly drops a share of the packets from one host to another, in that direction only. */
   public void loss(Host from, Host to, double share) throws IOException, InterruptedException {
     lose(to, share, "-s", from.address());
   }
@@ -130,23 +129,17 @@ public final class NetLab implements AutoCloseable {
     drop(at, option, value, "-m", "statistic", "--mode", "random", "--probability", probability);
   }
 
-  /**
-   * Blocks traffic from one host to another, in that direction only.
-   */
+  /** Blocks traffic from one host to another, in that direction only. */
   public void block(Host from, Host to) throws IOException, InterruptedException {
     drop(to, "-s", from.address());
   }
 
-  /**
-   * Blocks a host's inbound traffic, except on loopback.
-   */
+  /** Blocks a host's inbound traffic, except on loopback. */
   public void deafen(Host host) throws IOException, InterruptedException {
     drop(host, "-i", "eth0");
   }
 
-  /**
-   * Brings a host's link up or down.
-   */
+  /** Brings a host's link up or down. */
   public void plug(Host host, boolean in) throws IOException, InterruptedException {
     Tool.run("ip", "-n", hub(), "link", "set", "v" + host.number(), in ? "up" : "down");
   }
@@ -158,18 +151,14 @@ public final class NetLab implements AutoCloseable {
     Tool.run(at.command(rule));
   }
 
-  /**
-   * Removes all drop rules. Links that are down stay down.
-   */
+  /** Removes all drop rules. Links that are down stay down. */
   public void heal() throws IOException, InterruptedException {
     for (Host host : hosts) {
       Tool.run(host.command(List.of("iptables", "-w", "-F", "INPUT")));
     }
   }
 
-  /**
-   * Sends an HTTP GET to a server from its own host.
-   */
+  /** Sends an HTTP GET to a server from its own host. */
   public String get(Host host, int port, String path) throws IOException, InterruptedException {
     String script =
         "exec 3<>/dev/tcp/%s/%d; printf 'GET %s HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3"
@@ -182,9 +171,7 @@ public final class NetLab implements AutoCloseable {
     return answer.substring(body + 4);
   }
 
-  /**
-   * Returns the first three seconds of a streaming response.
-   */
+  /** Returns the first three seconds of a streaming response. */
   public String stream(Host host, int port, String path) throws IOException, InterruptedException {
     String script =
         "exec 3<>/dev/tcp/%s/%d; printf 'GET %s HTTP/1.0\\r\\n\\r\\n' >&3; timeout 3 cat <&3; true"
@@ -202,9 +189,7 @@ public final class NetLab implements AutoCloseable {
     hosts.clear();
   }
 
-  /**
-   * Removes the namespaces of labs whose owner has exited, and kills the processes in them.
-   */
+  /** Removes the namespaces of labs whose owner has exited, and kills the processes in them. */
   static void sweep() throws IOException, InterruptedException {
     for (String line : Tool.run("ip", "netns", "list").split("\n", -1)) {
       Matcher name = NAME.matcher(line.split(" ", 2)[0]);

@@ -5,9 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Runs system commands.
- */
+/** Runs system commands. */
 public final class Tool {
   private static final String LIMIT_SECONDS = "20";
   private static final int OUTPUT_BYTES_MAX = 1 << 20;
@@ -36,9 +34,7 @@ public final class Tool {
     return text;
   }
 
-  /**
-   * Runs a command and returns its combined output.
-   */
+  /** Runs a command and returns its combined output. */
   public static String run(String... command) throws IOException, InterruptedException {
     return run(List.of(command));
   }

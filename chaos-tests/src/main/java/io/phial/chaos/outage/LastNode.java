@@ -10,16 +10,15 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Kills two of three nodes, so that all clients fail over to a node without a majority. Then restarts both and kills one again.
+ * Kills two of three nodes, so that all clients fail over to a node without a majority. Then
+ * restarts both and kills one again.
  */
 final class LastNode {
   private static final int CLIENTS = 200;
   private static final int VICTIMS = 20;
   private static final String PREFIX = "last-";
 
-  /**
-   * Time to wait for late verdicts.
-   */
+  /** Time to wait for late verdicts. */
   private static final long AFTER_MILLIS = 10_000;
 
   private final long seed;

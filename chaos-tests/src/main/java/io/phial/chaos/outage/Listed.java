@@ -9,9 +9,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 
-/**
- * Counts the clients that nodes list, including in partial responses.
- */
+/** Counts the clients that nodes list, including in partial responses. */
 final class Listed {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 200;
@@ -25,6 +23,7 @@ final class Listed {
 
   /**
    * Waits until a node lists the expected number of clients with this verdict.
+   *
    * @param prefix the client id prefix
    * @return how many are missing after a minute
    */

@@ -9,17 +9,13 @@ import io.phial.demo.DemoNode;
 import java.io.IOException;
 import java.util.List;
 
-/**
- * Kills one of three nodes and some TCP clients. The node's surviving clients fail over.
- */
+/** Kills one of three nodes and some TCP clients. The node's surviving clients fail over. */
 final class LostConnections {
   private static final int CLIENTS = 300;
   private static final int VICTIMS = 30;
   private static final String PREFIX = "connected-";
 
-  /**
-   * Time to wait for late verdicts.
-   */
+  /** Time to wait for late verdicts. */
   private static final long AFTER_MILLIS = 10_000;
 
   private final DemoCluster cluster;
@@ -27,6 +23,7 @@ final class LostConnections {
 
   /**
    * Creates the scenario.
+   *
    * @param cluster of three nodes that are all up
    */
   LostConnections(DemoCluster cluster) {

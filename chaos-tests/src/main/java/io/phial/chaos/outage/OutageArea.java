@@ -9,9 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Tests partitions and the simultaneous loss of all nodes, or all but one.
- */
+/** Tests partitions and the simultaneous loss of all nodes, or all but one. */
 public final class OutageArea implements Area {
   private static final Duration RUN_LIMIT = Duration.ofMinutes(12);
 

@@ -4,42 +4,41 @@ import io.phial.chaos.claim.Bound;
 import io.phial.chaos.claim.Claim;
 import java.util.List;
 
-/**
- * Claims about partitions and cluster outages.
- */
+/** Claims about partitions and cluster outages. */
 final class OutageClaims {
   static final String AREA = "outage";
 
-  /**
-   * A majority of three nodes is split from the other two.
-   */
+  /** A majority of three nodes is split from the other two. */
   static final SplitClaims UNEVEN = SplitClaims.of("a 3:2 partition");
 
   /** Two nodes and two: no side has a majority. */
   static final SplitClaims EVEN = SplitClaims.of("a 2:2 partition");
 
-  /**
-   * One node and its clients are split from the other two nodes.
-   */
+  /** One node and its clients are split from the other two nodes. */
   static final SplitClaims LONE = SplitClaims.of("a 1:2 partition");
 
   static final Claim RESTART_FORGOTTEN =
       zero("clients forgotten after all nodes are killed and restarted", "clients");
   static final Claim RESTART_CONFUSED =
-      zero(
-          "clients with the wrong verdict after all nodes are killed and restarted",
-          "clients");
+      zero("clients with the wrong verdict after all nodes are killed and restarted", "clients");
   static final Claim RESTART_FALSE =
-      zero("DEAD verdicts for healthy clients after all nodes are killed and restarted", "verdicts");
+      zero(
+          "DEAD verdicts for healthy clients after all nodes are killed and restarted", "verdicts");
 
   static final Claim LAST_UNJUDGED =
       zero(
-          "healthy or crashed clients with the wrong verdict after two of three nodes are" + " killed",
+          "healthy or crashed clients with the wrong verdict after two of three nodes are"
+              + " killed",
           "clients");
   static final Claim LAST_FALSE =
-      zero("DEAD verdicts for healthy clients while two of three nodes are killed and restarted", "verdicts");
+      zero(
+          "DEAD verdicts for healthy clients while two of three nodes are killed and restarted",
+          "verdicts");
   static final Claim LAST_UNLISTED =
-      zero("DEAD clients missing from a node's list after two of three nodes are killed" + " and restarted", "clients");
+      zero(
+          "DEAD clients missing from a node's list after two of three nodes are killed"
+              + " and restarted",
+          "clients");
 
   static final Claim CONNECTED_UNJUDGED =
       zero(

@@ -17,7 +17,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Partitions two nodes and their clients from a Hazelcast cluster, kills some clients on each side, then heals the partition. Requires root for network namespaces.
+ * Partitions two nodes and their clients from a Hazelcast cluster, kills some clients on each side,
+ * then heals the partition. Requires root for network namespaces.
  */
 final class Partition {
   private static final int CLIENTS = 200;
@@ -29,14 +30,10 @@ final class Partition {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 300;
 
-  /**
-   * Long enough for the majority to declare the clients on the other side DEAD.
-   */
+  /** Long enough for the majority to declare the clients on the other side DEAD. */
   private static final long SPLIT_MILLIS = 20_000;
 
-  /**
-   * Time to wait for late verdicts after recovery.
-   */
+  /** Time to wait for late verdicts after recovery. */
   private static final long AFTER_MILLIS = 10_000;
 
   private final SplitClaims claims;
@@ -47,9 +44,7 @@ final class Partition {
   /** One node of the side that is cut off. */
   private final String cut;
 
-  /**
-   * Creates the scenario for 3 to 5 nodes.
-   */
+  /** Creates the scenario for 3 to 5 nodes. */
   Partition(int nodes, SplitClaims claims) {
     this.claims = claims;
     this.all = IntStream.rangeClosed(1, nodes).mapToObj(i -> "n" + i).toList();
@@ -163,9 +158,7 @@ final class Partition {
     }
   }
 
-  /**
-   * Checks that each side sees its own clients as ALIVE and detects those that are then killed.
-   */
+  /** Checks that each side sees its own clients as ALIVE and detects those that are then killed. */
   private void judgedBothSides(Sheet sheet, NetCluster cluster, List<ChildProcess> benches, long at)
       throws IOException, InterruptedException {
     long begun = System.nanoTime();

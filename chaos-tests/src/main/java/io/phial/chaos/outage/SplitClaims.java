@@ -6,6 +6,7 @@ import java.util.List;
 
 /**
  * Claims about one kind of partition.
+ *
  * @param falseDead no node declares healthy clients on its side DEAD
  * @param unjudged each side monitors its own clients
  * @param sure verdicts for the other side's clients are marked partial
@@ -23,27 +24,25 @@ record SplitClaims(
 
   static SplitClaims of(String partition) {
     return new SplitClaims(
+        zero("DEAD verdicts for healthy clients on a node's own side of " + partition, "verdicts"),
         zero(
-            "DEAD verdicts for healthy clients on a node's own side of " + partition ,
-            "verdicts"),
-        zero(
-            "healthy or crashed clients without the correct verdict on their own side of " + partition ,
+            "healthy or crashed clients without the correct verdict on their own side of "
+                + partition,
             "clients"),
         zero(
-            "DEAD verdicts not marked partial for clients on the other side of " + partition ,
+            "DEAD verdicts not marked partial for clients on the other side of " + partition,
             "verdicts"),
         zero(
-            "DEAD verdicts for healthy clients or nodes after "
-                + partition
-                + " heals",
-            "verdicts"),
+            "DEAD verdicts for healthy clients or nodes after " + partition + " heals", "verdicts"),
         new Claim(
             OutageClaims.AREA,
             "time until all healthy clients are ALIVE after " + partition + " heals",
             Bound.atMost(60),
             "s"),
         zero(
-            "healthy clients whose latest event on some node is not ALIVE after " + partition + " heals",
+            "healthy clients whose latest event on some node is not ALIVE after "
+                + partition
+                + " heals",
             "clients"));
   }
 

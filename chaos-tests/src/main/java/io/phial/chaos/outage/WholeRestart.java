@@ -25,7 +25,8 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /**
- * Kills and restarts all three nodes, which have data directories. LEFT and DEAD clients must keep their verdict. Other clients are UNKNOWN until they beat.
+ * Kills and restarts all three nodes, which have data directories. LEFT and DEAD clients must keep
+ * their verdict. Other clients are UNKNOWN until they beat.
  */
 final class WholeRestart {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -33,9 +34,7 @@ final class WholeRestart {
   private static final long CHECKPOINT_SECONDS = 1;
   private static final int ROWS_MAX = 1_000;
 
-  /**
-   * These clients beat twice a second. Half are killed before the nodes.
-   */
+  /** These clients beat twice a second. Half are killed before the nodes. */
   private static final String QUICK = "quick-";
 
   private static final int QUICK_CLIENTS = 40;

@@ -1,5 +1,3 @@
-/**
- * The {@code outage} area: partitions and full cluster restarts.
- */
+/** The {@code outage} area: partitions and full cluster restarts. */
 @org.jspecify.annotations.NullMarked
 package io.phial.chaos.outage;

@@ -14,28 +14,29 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Compares speed and memory with other detectors. Runs the {@code detector/bench} jar in a separate process and reads its JSON output.
+ * Compares speed and memory with other detectors. Runs the {@code detector/bench} jar in a separate
+ * process and reads its JSON output.
  */
 final class BenchClaims implements ClaimGroup {
-  /**
-   * The jar's path, relative to the project root.
-   */
+  /** The jar's path, relative to the project root. */
   static final Path JAR = Path.of("detector/bench/target/phial-bench.jar");
 
   private static final Duration LIMIT = Duration.ofMinutes(20);
   private static final int MANY = 100_000;
   private static final int MILLION = 1_000_000;
 
-  /**
-   * The benchmark operations: one call per beat, or one per batch of 64.
-   */
+  /** The benchmark operations: one call per beat, or one per batch of 64. */
   private static final String ONE = "handle";
 
   private static final String TOGETHER = "batch";
 
   private static final Claim GARBAGE = claim("bytes allocated per beat and query", 0.05, "B");
   private static final Claim HOT =
-      claim("time per beat and query with a single-client detector object, relative to" + " Cassandra's detector", 1, "times");
+      claim(
+          "time per beat and query with a single-client detector object, relative to"
+              + " Cassandra's detector",
+          1,
+          "times");
   private static final Claim SHUFFLED = shuffled("100000");
   private static final Claim SHUFFLED_MILLION = shuffled("1000000");
   private static final Claim STATE =
@@ -60,7 +61,8 @@ final class BenchClaims implements ClaimGroup {
   @Override
   public void measure(long seed, Ledger ledger) throws IOException, InterruptedException {
     if (!Files.isRegularFile(JAR)) {
-      throw new IOException("there is no " + JAR + " in the working directory; build the project first");
+      throw new IOException(
+          "there is no " + JAR + " in the working directory; build the project first");
     }
     long start = System.nanoTime();
     JsonNode compared = compare();
@@ -88,9 +90,7 @@ final class BenchClaims implements ClaimGroup {
     return result.path("detector").asText().startsWith("phial");
   }
 
-  /**
-   * Returns Phial's speedup. A missing result gives NaN, which fails any claim.
-   */
+  /** Returns Phial's speedup. A missing result gives NaN, which fails any claim. */
   private static double faster(JsonNode compared, int clients, String operation) {
     return nanos(compared, "cassandra", clients, ONE)
         / nanos(compared, "phial", clients, operation);

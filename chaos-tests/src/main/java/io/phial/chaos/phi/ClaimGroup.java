@@ -6,13 +6,9 @@ import java.util.List;
 
 /** Claims that are measured together. */
 interface ClaimGroup {
-  /**
-   * All claims, in display order.
-   */
+  /** All claims, in display order. */
   List<Claim> claims();
 
-  /**
-   * Measures each claim once.
-   */
+  /** Measures each claim once. */
   void measure(long seed, Ledger ledger) throws Exception;
 }

@@ -21,19 +21,24 @@ final class CommonCauseClaims implements ClaimGroup {
   private static final Claim SUSPECT =
       claim("half a cohort goes silent: time to SUSPECT, relative to the prediction", 1.1, "times");
   private static final Claim SLOWED =
-      claim("half a cohort goes silent: clients declared DEAD at most 1 s later than a" + " single silent client would be", 10, "%");
+      claim(
+          "half a cohort goes silent: clients declared DEAD at most 1 s later than a"
+              + " single silent client would be",
+          10,
+          "%");
   private static final Claim RELEASED =
       claim("half a cohort goes silent: time until all silent clients are DEAD", 600, "s");
   private static final Claim ALONE =
-      claim("one client in a cohort goes silent: time to DEAD, relative to the prediction", 1.1, "times");
+      claim(
+          "one client in a cohort goes silent: time to DEAD, relative to the prediction",
+          1.1,
+          "times");
 
   private static Claim claim(String text, double most, String unit) {
     return new Claim(PhiArea.NAME, text, Bound.atMost(most), unit);
   }
 
-  /**
-   * The predicted verdict times of a silent client.
-   */
+  /** The predicted verdict times of a silent client. */
   private record Foretold(long silentNanos, long suspectNanos, long deadNanos) {}
 
   @Override
@@ -86,9 +91,7 @@ final class CommonCauseClaims implements ClaimGroup {
     return world;
   }
 
-  /**
-   * Silences the first {@code count} clients.
-   */
+  /** Silences the first {@code count} clients. */
   private static Map<String, Foretold> silence(VirtualShard world, int count) {
     Map<String, Foretold> silent = new HashMap<>();
     for (VirtualShard.Beater beater : world.beaters.subList(0, count)) {
@@ -104,7 +107,8 @@ final class CommonCauseClaims implements ClaimGroup {
   }
 
   /**
-   * Returns the worst ratio of actual to predicted verdict time, or infinity if a verdict is missing.
+   * Returns the worst ratio of actual to predicted verdict time, or infinity if a verdict is
+   * missing.
    */
   private static double worstRatio(
       VirtualShard world, Map<String, Foretold> silent, Verdict verdict) {

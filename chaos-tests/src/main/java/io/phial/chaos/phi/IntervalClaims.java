@@ -35,13 +35,18 @@ final class IntervalClaims implements ClaimGroup {
 
   /**
    * Clients that change their interval without announcing it.
+   *
    * @param declaredNanos the declared interval, or 0 for none
    */
   private record Unannounced(
       Claim slower, Claim faster, Transport transport, long declaredNanos, double loss) {
     static Unannounced of(String who, Transport transport, long declaredNanos, double loss) {
       return new Unannounced(
-          claim("30 s, " + who, 3), claim("1 s from 30 s, " + who, 5), transport, declaredNanos, loss);
+          claim("30 s, " + who, 3),
+          claim("1 s from 30 s, " + who, 5),
+          transport,
+          declaredNanos,
+          loss);
     }
 
     private static Claim claim(String change, int beatsMax) {
@@ -100,9 +105,7 @@ final class IntervalClaims implements ClaimGroup {
     return world;
   }
 
-  /**
-   * Counts the beats at 30 s until false suspicions stop.
-   */
+  /** Counts the beats at 30 s until false suspicions stop. */
   private static int beatsUntilSlower(long seed, Unannounced change) {
     VirtualShard world = beating(seed, change);
     world.beaters.forEach(beater -> world.pace(beater, LONG));
@@ -120,9 +123,7 @@ final class IntervalClaims implements ClaimGroup {
     return beats;
   }
 
-  /**
-   * Counts the beats at 1 s until detection is about as fast as before.
-   */
+  /** Counts the beats at 1 s until detection is about as fast as before. */
   private static int beatsUntilFaster(long seed, Unannounced change, Ledger ledger) {
     double before = worstDetectionNanos(beating(seed, change), BEATS);
     int slow = 0;
@@ -145,9 +146,7 @@ final class IntervalClaims implements ClaimGroup {
     return String.format(Locale.ROOT, "%.2f s", nanos / VirtualShard.SECOND);
   }
 
-  /**
-   * Silences each client after this many beats and returns the longest time to SUSPECT.
-   */
+  /** Silences each client after this many beats and returns the longest time to SUSPECT. */
   private static double worstDetectionNanos(VirtualShard world, int beats) {
     for (VirtualShard.Beater beater : world.beaters) {
       beater.heard = 0;

@@ -18,9 +18,15 @@ final class ModelClaims implements ClaimGroup {
   private static final double[] THRESHOLDS = {0.5, 1, 2, 3, 4, 6, 8, 12, 16, 30};
 
   private static final Claim FALLS =
-      claim("cases where phi decreases or is not finite during up to 10^6 intervals of silence", 0, "cases");
+      claim(
+          "cases where phi decreases or is not finite during up to 10^6 intervals of silence",
+          0,
+          "cases");
   private static final Claim AGREES =
-      claim("difference between a threshold and phi at the computed deadline, in millionths", 1, "10^-6");
+      claim(
+          "difference between a threshold and phi at the computed deadline, in millionths",
+          1,
+          "10^-6");
   private static final Claim RESTORES =
       claim("deadlines that change when an estimate is exported and restored", 0, "deadlines");
   private static final Claim BYTES =
@@ -50,9 +56,7 @@ final class ModelClaims implements ClaimGroup {
     ledger.measured(BYTES, findings.bytes, took);
   }
 
-  /**
-   * The worst values observed.
-   */
+  /** The worst values observed. */
   private static final class Findings {
     long falls;
     double off;
@@ -100,7 +104,8 @@ final class ModelClaims implements ClaimGroup {
     }
 
     /**
-     * Returns the distance between phi at a deadline and the threshold. Deadlines are whole nanoseconds, so this allows for the rise of phi over two nanoseconds.
+     * Returns the distance between phi at a deadline and the threshold. Deadlines are whole
+     * nanoseconds, so this allows for the rise of phi over two nanoseconds.
      */
     private double off(long deadline, double threshold) {
       double phi = model.phi(state, 0, deadline);

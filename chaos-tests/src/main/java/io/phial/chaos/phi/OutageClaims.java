@@ -11,9 +11,7 @@ import java.util.SplittableRandom;
 import java.util.function.DoubleSupplier;
 import java.util.function.ToDoubleFunction;
 
-/**
- * Checks that a long outage does not distort a client's estimate.
- */
+/** Checks that a long outage does not distort a client's estimate. */
 final class OutageClaims implements ClaimGroup {
   private static final long SECOND = 1_000_000_000L;
   private static final int OUTAGE_BEATS = 600;
@@ -83,7 +81,8 @@ final class OutageClaims implements ClaimGroup {
     }
 
     /**
-     * Gives clients an outage one at a time. Compares each with the mean of the others after the same beat, because the cohort keeps learning during the outage.
+     * Gives clients an outage one at a time. Compares each with the mean of the others after the
+     * same beat, because the cohort keeps learning during the outage.
      */
     double changeOfOnePerCent() {
       int sequence = 0;
@@ -111,9 +110,7 @@ final class OutageClaims implements ClaimGroup {
       return sum / (CLIENTS - 1);
     }
 
-    /**
-     * Sends this beat from every client and returns the resulting mean detection time.
-     */
+    /** Sends this beat from every client and returns the resulting mean detection time. */
     private double beat(int sequence) {
       double sum = 0;
       for (Detector detector : detectors) {

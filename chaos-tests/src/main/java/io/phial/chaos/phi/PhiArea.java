@@ -52,9 +52,7 @@ public final class PhiArea implements Area {
     }
   }
 
-  /**
-   * Measures a group. A failure does not stop the other groups.
-   */
+  /** Measures a group. A failure does not stop the other groups. */
   private static void measure(ClaimGroup group, long seed, Ledger ledger)
       throws InterruptedException {
     try {
@@ -87,9 +85,7 @@ public final class PhiArea implements Area {
     return groups;
   }
 
-  /**
-   * Adapts a measurement from another package.
-   */
+  /** Adapts a measurement from another package. */
   private interface Measurement {
     void measure(long seed, Ledger ledger) throws Exception;
   }

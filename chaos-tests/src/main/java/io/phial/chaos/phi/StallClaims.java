@@ -7,9 +7,7 @@ import io.phial.core.registry.Transport;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * Checks that event loop stalls cause no verdicts while beats wait in the sockets.
- */
+/** Checks that event loop stalls cause no verdicts while beats wait in the sockets. */
 final class StallClaims implements ClaimGroup {
   private static final int CLIENTS = 50;
   private static final long JITTER = 20 * VirtualShard.MILLI;

@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/**
- * Black-box checks of a shard's timing wheel and client table.
- */
+/** Black-box checks of a shard's timing wheel and client table. */
 final class TableClaims implements ClaimGroup {
   private static final long SECOND = VirtualShard.SECOND;
   private static final int OPERATIONS = 100_000;
@@ -30,15 +28,21 @@ final class TableClaims implements ClaimGroup {
   private static final Claim LATE =
       new Claim(
           PhiArea.NAME,
-          "delay of SUSPECT past its deadline, for 1,000 clients with intervals of 0.1 s" + " to 60 s, jitter, loss and interval changes",
+          "delay of SUSPECT past its deadline, for 1,000 clients with intervals of 0.1 s"
+              + " to 60 s, jitter, loss and interval changes",
           Bound.atMost(ShardOptions.defaults().tickNanos() / 1e6),
           "ms");
   private static final Claim EARLY =
-      new Claim(PhiArea.NAME, "SUSPECT verdicts issued before their deadline", Bound.exactly(0), "verdicts");
+      new Claim(
+          PhiArea.NAME,
+          "SUSPECT verdicts issued before their deadline",
+          Bound.exactly(0),
+          "verdicts");
   private static final Claim DIFFERS =
       new Claim(
           PhiArea.NAME,
-          "differences between the client table and a reference map in 100,000 random" + " operations",
+          "differences between the client table and a reference map in 100,000 random"
+              + " operations",
           Bound.exactly(0),
           "answers");
 
@@ -58,9 +62,7 @@ final class TableClaims implements ClaimGroup {
     return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
-  /**
-   * Uses one shard per client, so that other clients' beats cannot move its deadline.
-   */
+  /** Uses one shard per client, so that other clients' beats cannot move its deadline. */
   private static void measureWheel(long seed, Ledger ledger, long start) {
     SplittableRandom random = new SplittableRandom(seed);
     double late = 0;
@@ -74,9 +76,7 @@ final class TableClaims implements ClaimGroup {
     ledger.measured(EARLY, early, since(start));
   }
 
-  /**
-   * Returns the delay between a client's deadline and its SUSPECT verdict.
-   */
+  /** Returns the delay between a client's deadline and its SUSPECT verdict. */
   private static double offMillis(SplittableRandom random, int number) {
     VirtualShard world = new VirtualShard(random.nextLong(), JITTER);
     long interval = intervalNanos(random);

@@ -10,9 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/**
- * A shard and its clients in virtual time, with optional event loop stalls.
- */
+/** A shard and its clients in virtual time, with optional event loop stalls. */
 final class VirtualShard {
   static final long MILLI = 1_000_000L;
   static final long SECOND = 1_000 * MILLI;
@@ -30,14 +28,10 @@ final class VirtualShard {
     /** Share of its beats that get lost. */
     double loss;
 
-    /**
-     * Beats received since the last call to {@link #pace}.
-     */
+    /** Beats received since the last call to {@link #pace}. */
     int heard;
 
-    /**
-     * The client goes silent after this many received beats.
-     */
+    /** The client goes silent after this many received beats. */
     int heardMax = Integer.MAX_VALUE;
 
     /** When the last one arrived. */
@@ -86,9 +80,7 @@ final class VirtualShard {
     }
   }
 
-  /**
-   * Announces and applies a new interval by registering again.
-   */
+  /** Announces and applies a new interval by registering again. */
   void announce(Beater beater, long intervalNanos) {
     ClientSpec old = shard.spec(beater.row);
     shard.register(
@@ -99,9 +91,7 @@ final class VirtualShard {
     beater.nextNanos = nowNanos + intervalNanos;
   }
 
-  /**
-   * Changes a client's interval from its last beat on, without announcing it.
-   */
+  /** Changes a client's interval from its last beat on, without announcing it. */
   void pace(Beater beater, long intervalNanos) {
     beater.nextNanos += intervalNanos - beater.intervalNanos;
     beater.intervalNanos = intervalNanos;
@@ -113,9 +103,7 @@ final class VirtualShard {
     return beaters.get(Integer.parseInt(change.id().substring(ID.length())));
   }
 
-  /**
-   * Advances time, delivering ticks and beats.
-   */
+  /** Advances time, delivering ticks and beats. */
   void run(long nanos) {
     long end = nowNanos + nanos;
     while (end - nowNanos > 0) {
@@ -125,9 +113,7 @@ final class VirtualShard {
     }
   }
 
-  /**
-   * Stalls the loop, then delivers the queued beats before or after a tick.
-   */
+  /** Stalls the loop, then delivers the queued beats before or after a tick. */
   void stall(long nanos, boolean isTickFirst) {
     nowNanos += nanos;
     if (isTickFirst) {
@@ -160,16 +146,12 @@ final class VirtualShard {
     beater.nextNanos = due + late;
   }
 
-  /**
-   * Counts changes to this verdict, starting at index {@code from}.
-   */
+  /** Counts changes to this verdict, starting at index {@code from}. */
   long changesTo(Verdict verdict, int from) {
     return changes.subList(from, changes.size()).stream().filter(c -> c.to() == verdict).count();
   }
 
-  /**
-   * Counts changes to SUSPECT or DEAD, starting at index {@code from}.
-   */
+  /** Counts changes to SUSPECT or DEAD, starting at index {@code from}. */
   long worse(int from) {
     return changesTo(Verdict.SUSPECT, from) + changesTo(Verdict.DEAD, from);
   }

@@ -14,7 +14,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Compares observed and predicted mistake rates on every trace, with the same settings. The reported factor is the larger rate divided by the smaller.
+ * Compares observed and predicted mistake rates on every trace, with the same settings. The
+ * reported factor is the larger rate divided by the smaller.
  */
 public final class CalibrationClaims {
   private static final long JUDGED_MIN = 1_000_000;
@@ -27,27 +28,27 @@ public final class CalibrationClaims {
   private final Map<TraceKind, Claim> alone = new EnumMap<>(TraceKind.class);
   private final Claim shifted;
 
-  /**
-   * Creates the claims for an area.
-   */
+  /** Creates the claims for an area. */
   public CalibrationClaims(String area) {
     for (TraceKind kind : TraceKind.values()) {
-      String where = kind == TraceKind.SHIFT ? "after the first 100 beats following a network change" : kind.label() + " trace";
+      String where =
+          kind == TraceKind.SHIFT
+              ? "after the first 100 beats following a network change"
+              : kind.label() + " trace";
       alone.put(kind, new Claim(area, TEXT + where, Bound.atMost(3), "times"));
     }
     String first = "first 100 beats after a network change that follows 750 quiet beats";
     shifted = new Claim(area, TEXT + first, Bound.atMost(10), "times");
   }
 
-  /**
-   * All claims, in display order.
-   */
+  /** All claims, in display order. */
   public List<Claim> claims() {
     return Stream.concat(alone.values().stream(), Stream.of(shifted)).toList();
   }
 
   /**
-   * Returns how many beats to send to score a million. Lost and overtaken beats do not count, nor do beats before a network change.
+   * Returns how many beats to send to score a million. Lost and overtaken beats do not count, nor
+   * do beats before a network change.
    */
   private static long sent(TraceKind kind) {
     return switch (kind) {
@@ -57,9 +58,7 @@ public final class CalibrationClaims {
     };
   }
 
-  /**
-   * Measures each claim over a million beats, or fewer for the period right after a change.
-   */
+  /** Measures each claim over a million beats, or fewer for the period right after a change. */
   public void measure(long seed, Ledger ledger) throws IOException, InterruptedException {
     try (QosRun run = new QosRun(Runtime.getRuntime().availableProcessors())) {
       for (TraceKind kind : TraceKind.values()) {

@@ -8,13 +8,9 @@ import java.util.Optional;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
-/**
- * Queries on one detector's scores across thresholds, for one trace.
- */
+/** Queries on one detector's scores across thresholds, for one trace. */
 final class Curves {
-  /**
-   * The thresholds at which calibration is checked.
-   */
+  /** The thresholds at which calibration is checked. */
   static final double[] PROMISES = {2, 3, 4};
 
   private static final int FINER = 10;
@@ -22,7 +18,8 @@ final class Curves {
   private Curves() {}
 
   /**
-   * Returns the setting with the lowest mean detection time within this mistake rate. This tunes the detector in hindsight.
+   * Returns the setting with the lowest mean detection time within this mistake rate. This tunes
+   * the detector in hindsight.
    */
   static Optional<Score> soonest(List<Score> curve, double mistakeRate) {
     return curve.stream()
@@ -31,7 +28,9 @@ final class Curves {
   }
 
   /**
-   * Returns finer thresholds just below the best one for each mistake rate. When the loss rate is close to the mistake rate, a change of 0.01 decides whether the detector waits for another beat.
+   * Returns finer thresholds just below the best one for each mistake rate. When the loss rate is
+   * close to the mistake rate, a change of 0.01 decides whether the detector waits for another
+   * beat.
    */
   static double[] finer(List<Score> curve, double[] mistakeRates) {
     List<Score> ascending =
@@ -60,9 +59,7 @@ final class Curves {
         .anyMatch(kind -> kind.label().equals(detector) && kind.isPhi());
   }
 
-  /**
-   * Returns -log10 of the mistake rate. Zero mistakes count as half a mistake.
-   */
+  /** Returns -log10 of the mistake rate. Zero mistakes count as half a mistake. */
   static double observedPhi(Score score) {
     return -Math.log10(Math.max(0.5, (double) score.mistakes()) / Math.max(1, score.beats()));
   }

@@ -17,7 +17,8 @@ import java.util.function.Supplier;
 import java.util.stream.DoubleStream;
 
 /**
- * Compares detection times at equal mistake rates. Each classic detector uses its best threshold for the trace, chosen in hindsight.
+ * Compares detection times at equal mistake rates. Each classic detector uses its best threshold
+ * for the trace, chosen in hindsight.
  */
 public final class DetectionClaims {
   private static final long BEATS = 1_000_000;
@@ -29,9 +30,7 @@ public final class DetectionClaims {
       List.of(TraceKind.LAN, TraceKind.BURSTS, TraceKind.MOBILE, TraceKind.MIXED, TraceKind.SHIFT);
   private static final double WORST_MAX = 1.5;
 
-  /**
-   * The classic detectors have many settings, so their detection time is sampled.
-   */
+  /** The classic detectors have many settings, so their detection time is sampled. */
   private static final int CRASH_EVERY = 7;
 
   private final boolean quick;
@@ -40,6 +39,7 @@ public final class DetectionClaims {
 
   /**
    * Creates the claims for an area.
+   *
    * @param quick fewer beats and traces, and only the share of 10^-3
    */
   public DetectionClaims(String area, boolean quick) {
@@ -61,21 +61,18 @@ public final class DetectionClaims {
         new Claim(area, worst.formatted("bursts of loss"), Bound.atMost(WORST_MAX), "times"));
     worsts.put(
         TraceKind.PAUSES,
-        new Claim(area, worst.formatted("bursts of queued beats"), Bound.atMost(WORST_MAX), "times"));
+        new Claim(
+            area, worst.formatted("bursts of queued beats"), Bound.atMost(WORST_MAX), "times"));
   }
 
-  /**
-   * All claims, in display order.
-   */
+  /** All claims, in display order. */
   public List<Claim> claims() {
     List<Claim> claims = new ArrayList<>(ratios.values());
     claims.addAll(worsts.values());
     return claims;
   }
 
-  /**
-   * Measures all claims.
-   */
+  /** Measures all claims. */
   public void measure(long seed, Ledger ledger) throws IOException, InterruptedException {
     try (QosRun run = new QosRun(Runtime.getRuntime().availableProcessors())) {
       for (Map.Entry<TraceKind, Claim> entry : ratios.entrySet()) {
@@ -96,9 +93,7 @@ public final class DetectionClaims {
     return quick ? RATES_QUICK : RATES;
   }
 
-  /**
-   * Returns dense thresholds around the target rates, plus a few much higher ones.
-   */
+  /** Returns dense thresholds around the target rates, plus a few much higher ones. */
   private double[] ownThresholds() {
     double least = quick ? 2.5 : 2.3;
     double most = quick ? 3.52 : 5.02;
@@ -146,9 +141,7 @@ public final class DetectionClaims {
     return Curves.finer(QosReport.byDetector(scores).get(own), rates());
   }
 
-  /**
-   * Divides Phial's detection time by the best competitor's. Infinite if Phial misses the rate.
-   */
+  /** Divides Phial's detection time by the best competitor's. Infinite if Phial misses the rate. */
   private static double ratio(List<Score> scores, double rate, Ledger ledger) {
     Map<String, List<Score>> curves = QosReport.byDetector(scores);
     String own = DetectorKind.CALIBRATED_PHI.label();
@@ -191,9 +184,7 @@ public final class DetectionClaims {
     enter(ledger, claim, worst, start);
   }
 
-  /**
-   * Records a result. Infinity means that no threshold met the rate, which fails the claim.
-   */
+  /** Records a result. Infinity means that no threshold met the rate, which fails the claim. */
   private static void enter(Ledger ledger, Claim claim, double measured, long startNanos) {
     ledger.measured(claim, measured, Duration.ofNanos(System.nanoTime() - startNanos));
   }

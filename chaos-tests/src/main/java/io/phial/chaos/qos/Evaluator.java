@@ -37,17 +37,13 @@ final class Evaluator {
     this.suspicions = suspicions;
   }
 
-  /**
-   * Evaluates independent detectors at all thresholds in one pass.
-   */
+  /** Evaluates independent detectors at all thresholds in one pass. */
   static Evaluator ofEach(
       String detector, DetectorKind.Fleet fleet, double[] thresholds, int clients) {
     return new Evaluator(detector, fleet, thresholds, clients, null);
   }
 
-  /**
-   * Evaluates detectors that share statistics, at a single threshold.
-   */
+  /** Evaluates detectors that share statistics, at a single threshold. */
   static Evaluator ofFleet(
       String detector, DetectorKind.Fleet fleet, double threshold, int clients) {
     double[] one = {threshold};
@@ -55,7 +51,8 @@ final class Evaluator {
   }
 
   /**
-   * Creates the evaluators for a sweep. The calibrated detector needs one per threshold, because the threshold affects what it learns.
+   * Creates the evaluators for a sweep. The calibrated detector needs one per threshold, because
+   * the threshold affects what it learns.
    */
   static List<Evaluator> of(DetectorKind kind, double[] thresholds, int clients) {
     List<Evaluator> evaluators = new ArrayList<>();
@@ -69,9 +66,7 @@ final class Evaluator {
     return evaluators;
   }
 
-  /**
-   * Simulates a crash only after every nth beat, to estimate means faster.
-   */
+  /** Simulates a crash only after every nth beat, to estimate means faster. */
   Evaluator withCrashEvery(int beats) {
     crashEvery = beats;
     return this;
@@ -136,9 +131,7 @@ final class Evaluator {
     }
   }
 
-  /**
-   * Returns when a client becomes suspect, never earlier than its last beat.
-   */
+  /** Returns when a client becomes suspect, never earlier than its last beat. */
   private long deadlineNanos(int client) {
     Detector known = detectors[client];
     return known == null

@@ -12,9 +12,7 @@ import org.jspecify.annotations.Nullable;
  * same seed gives the same beats whatever else is run.
  */
 final class GeneratedTrace implements BeatSource {
-  /**
-   * Unscored beats per sender.
-   */
+  /** Unscored beats per sender. */
   static final int WARM_UP_BEATS = 500;
 
   private static final int SHIFTED_BEATS = 100;
@@ -44,9 +42,7 @@ final class GeneratedTrace implements BeatSource {
     }
   }
 
-  /**
-   * An arrival, or a send if {@code arrives} is null.
-   */
+  /** An arrival, or a send if {@code arrives} is null. */
   private record Event(long atNanos, long order, int client, @Nullable Beat arrives)
       implements Comparable<Event> {
     @Override
@@ -109,9 +105,7 @@ final class GeneratedTrace implements BeatSource {
     return batch.size() > 0;
   }
 
-  /**
-   * Schedules a client's next send, if any.
-   */
+  /** Schedules a client's next send, if any. */
   private void send(int client) {
     Sender sender = senders[client];
     if (sender.sent < WARM_UP_BEATS + shape.beatsEach()) {

@@ -3,9 +3,7 @@ package io.phial.chaos.qos;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/**
- * The network path from one sender to the observer.
- */
+/** The network path from one sender to the observer. */
 @FunctionalInterface
 interface Network {
   /** The delay of a lost beat. */
@@ -23,7 +21,8 @@ interface Network {
   }
 
   /**
-   * A heavy-tailed WAN: 125 ms plus a lognormal 17 ms, with 0.4 % loss. One beat in 50 gets an extra Pareto delay (minimum 60 ms, exponent 1.5, capped at 30 s).
+   * A heavy-tailed WAN: 125 ms plus a lognormal 17 ms, with 0.4 % loss. One beat in 50 gets an
+   * extra Pareto delay (minimum 60 ms, exponent 1.5, capped at 30 s).
    */
   static Network wan() {
     Network usual = lognormal(125, 17, 1);
@@ -67,9 +66,7 @@ interface Network {
     return random -> (sent[0]++ < beats ? before : after).delayNanos(random);
   }
 
-  /**
-   * Adds independent loss to a network.
-   */
+  /** Adds independent loss to a network. */
   static Network lossy(double share, Network delay) {
     return random -> random.nextDouble() < share ? LOST : delay.delayNanos(random);
   }

@@ -9,9 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.DoubleStream;
 
-/**
- * Checks the simulator against the closed form of NFD-S.
- */
+/** Checks the simulator against the closed form of NFD-S. */
 public final class NfdSClaims {
   private static final long BEATS = 20_000_000;
   private static final long BEATS_QUICK = 2_000_000;
@@ -23,6 +21,7 @@ public final class NfdSClaims {
 
   /**
    * Creates the claims for an area.
+   *
    * @param quick fewer beats, and only the steps of the staircase that they resolve
    */
   public NfdSClaims(String area, boolean quick) {
@@ -33,18 +32,14 @@ public final class NfdSClaims {
     detection = new Claim(area, "detection time" + of, Bound.atMost(3), "%");
   }
 
-  /**
-   * All claims, in display order.
-   */
+  /** All claims, in display order. */
   public List<Claim> claims() {
     // Mistake duration is too noisy in a quick run: most mistakes are short, a few last an
     // interval.
     return quick ? List.of(recurrence, detection) : List.of(recurrence, duration, detection);
   }
 
-  /**
-   * Measures all claims.
-   */
+  /** Measures all claims. */
   public void measure(long seed, Ledger ledger) throws IOException, InterruptedException {
     long start = System.nanoTime();
     long beats = quick ? BEATS_QUICK : BEATS;

@@ -1,20 +1,14 @@
 package io.phial.chaos.qos;
 
-/**
- * Parts of a trace that are scored separately.
- */
+/** Parts of a trace that are scored separately. */
 enum Part {
   /** The detectors learn; nothing is counted. */
   WARM_UP(""),
-  /**
-   * The steady state.
-   */
+  /** The steady state. */
   STEADY(""),
   /** A sender's first hundred beats after its network changed. */
   SHIFTED("-first-100"),
-  /**
-   * The beats after {@link #SHIFTED}.
-   */
+  /** The beats after {@link #SHIFTED}. */
   SETTLED("-later");
 
   private final String suffix;
@@ -23,9 +17,7 @@ enum Part {
     this.suffix = suffix;
   }
 
-  /**
-   * The suffix to append to the trace name.
-   */
+  /** The suffix to append to the trace name. */
   String suffix() {
     return suffix;
   }

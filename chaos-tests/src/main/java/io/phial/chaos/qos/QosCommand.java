@@ -24,7 +24,9 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description = {
       "Compares all detectors on the same generated or recorded beats.",
-      "Reports detection time, mistakes, query accuracy and calibration for a range" + " of thresholds. The same seed gives identical output. Progress goes to" + " standard error, results to standard output."
+      "Reports detection time, mistakes, query accuracy and calibration for a range"
+          + " of thresholds. The same seed gives identical output. Progress goes to"
+          + " standard error, results to standard output."
     },
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {"0:done", "2:bad usage, or the recorded trace cannot be read"})

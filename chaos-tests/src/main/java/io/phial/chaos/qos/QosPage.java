@@ -6,17 +6,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/**
- * Renders a self-contained HTML page with inline SVG plots and no scripts.
- */
+/** Renders a self-contained HTML page with inline SVG plots and no scripts. */
 final class QosPage {
   private static final double DETECTION_MIN_MS = 500;
   private static final double DETECTION_MAX_MS = 60_000;
   private static final double RATE_MAX = 0.3;
 
-  /**
-   * A palette for color-blind readers. Phial has the strongest color.
-   */
+  /** A palette for color-blind readers. Phial has the strongest color. */
   private static final Map<String, String> COLOURS = colours();
 
   private QosPage() {}
@@ -53,7 +49,8 @@ final class QosPage {
         .append("vertical-align:middle}</style></head><body>\n")
         .append("<h1>Failure detectors: quality of service</h1>\n<p>")
         .append(Svg.escaped(origin))
-        .append(". Every detector sees the same beats. A mistake is a gap in which a healthy sender")
+        .append(
+            ". Every detector sees the same beats. A mistake is a gap in which a healthy sender")
         .append(" is suspected. Detection time runs from a crash right after a beat to the first")
         .append(" suspicion.</p>\n");
     page.append(key());

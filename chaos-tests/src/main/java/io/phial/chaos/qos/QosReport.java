@@ -12,13 +12,9 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/**
- * Formats scores as text or JSON.
- */
+/** Formats scores as text or JSON. */
 final class QosReport {
-  /**
-   * The mistake rates at which detectors are compared.
-   */
+  /** The mistake rates at which detectors are compared. */
   static final double[] RATES = {1e-2, 1e-3, 1e-4};
 
   private static final int DIGITS = 6;
@@ -62,9 +58,7 @@ final class QosReport {
         .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()));
   }
 
-  /**
-   * Formats the comparison at equal mistake rates, followed by the observed calibration.
-   */
+  /** Formats the comparison at equal mistake rates, followed by the observed calibration. */
   static String table(List<Score> scores) {
     StringBuilder out = new StringBuilder();
     byTrace(scores)
@@ -79,7 +73,8 @@ final class QosReport {
 
   private static String heading(String trace, long beats) {
     return format(
-        "%n%s, %d beats: the fastest setting with at most this mistake rate%n%-16s %-7s" + " %10s %10s %10s %11s %11s %11s %12s%n",
+        "%n%s, %d beats: the fastest setting with at most this mistake rate%n%-16s %-7s"
+            + " %10s %10s %10s %11s %11s %11s %12s%n",
         trace,
         beats,
         "detector",

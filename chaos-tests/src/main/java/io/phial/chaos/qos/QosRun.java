@@ -39,6 +39,7 @@ final class QosRun implements AutoCloseable {
 
   /**
    * Scores of these detectors over the sweep, in the order of trace part, detector, threshold.
+   *
    * @param again reopens the trace for a second pass with finer calibrated-phi thresholds
    */
   List<Score> sweep(BeatSource source, Opening again, List<DetectorKind> kinds)

@@ -18,26 +18,18 @@ import org.jspecify.annotations.Nullable;
  * beats, unless it is given.
  */
 final class RecordedTrace implements BeatSource {
-  /**
-   * The maximum number of senders.
-   */
+  /** The maximum number of senders. */
   static final int CLIENTS_MAX = 100_000;
 
-  /**
-   * The maximum number of rows.
-   */
+  /** The maximum number of rows. */
   static final long ROWS_MAX = 200_000_000L;
 
-  /**
-   * The maximum number of rows if the file is not sorted by arrival time.
-   */
+  /** The maximum number of rows if the file is not sorted by arrival time. */
   static final int UNSORTED_ROWS_MAX = 4_000_000;
 
   private static final int STEPS = 32;
 
-  /**
-   * Per-sender data from the first pass.
-   */
+  /** Per-sender data from the first pass. */
   private static final class Sender {
     final int number;
     long sequence;

@@ -2,9 +2,7 @@ package io.phial.chaos.qos;
 
 import java.util.random.RandomGenerator;
 
-/**
- * The send times of one sender.
- */
+/** The send times of one sender. */
 interface Schedule {
   /** Nanoseconds in a second. */
   long SECOND = 1_000_000_000L;
@@ -22,6 +20,7 @@ interface Schedule {
 
   /**
    * A clock with a constant rate error plus random drift.
+   *
    * @param wander standard deviation of the rate change per interval
    */
   static Schedule drifting(long intervalNanos, long startNanos, double share, double wander) {

@@ -4,12 +4,11 @@ import java.util.PriorityQueue;
 import java.util.function.IntToLongFunction;
 
 /**
- * Tracks suspicions for detectors that share statistics. Deadlines can move while a client is silent, so each is rechecked when due, as in a shard. Later statistics never revoke a suspicion.
+ * Tracks suspicions for detectors that share statistics. Deadlines can move while a client is
+ * silent, so each is rechecked when due, as in a shard. Later statistics never revoke a suspicion.
  */
 final class Suspicions {
-  /**
-   * The deadline that follows a given beat of a client.
-   */
+  /** The deadline that follows a given beat of a client. */
   private record Deadline(long atNanos, int client, long beat) implements Comparable<Deadline> {
     @Override
     public int compareTo(Deadline other) {
@@ -29,9 +28,7 @@ final class Suspicions {
     isSuspect = new boolean[clients];
   }
 
-  /**
-   * Records a beat and the next deadline.
-   */
+  /** Records a beat and the next deadline. */
   void heard(int client, long deadlineNanos) {
     beats[client]++;
     isSuspect[client] = false;
@@ -40,6 +37,7 @@ final class Suspicions {
 
   /**
    * Processes the deadlines that are due.
+   *
    * @param deadlineNanos returns a client's current deadline
    */
   void pass(long nowNanos, IntToLongFunction deadlineNanos) {

@@ -89,9 +89,7 @@ final class Svg {
     }
   }
 
-  /**
-   * Draws a polyline, omitting points outside the plot.
-   */
+  /** Draws a polyline, omitting points outside the plot. */
   void line(List<double[]> points, String colour, double width) {
     StringBuilder path = new StringBuilder();
     boolean down = false;

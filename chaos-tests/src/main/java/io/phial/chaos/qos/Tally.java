@@ -1,8 +1,6 @@
 package io.phial.chaos.qos;
 
-/**
- * One detector's statistics per threshold, for one part of a trace.
- */
+/** One detector's statistics per threshold, for one part of a trace. */
 final class Tally {
   private long beats;
   private long crashes;
@@ -35,9 +33,7 @@ final class Tally {
     mistakeNanos[threshold] += durationNanos;
   }
 
-  /**
-   * Counts a simulated crash. Each threshold then records its detection time.
-   */
+  /** Counts a simulated crash. Each threshold then records its detection time. */
   void crash() {
     crashes++;
   }

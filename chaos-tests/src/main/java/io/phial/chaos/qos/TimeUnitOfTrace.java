@@ -2,9 +2,7 @@ package io.phial.chaos.qos;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * The time unit of a recorded trace.
- */
+/** The time unit of a recorded trace. */
 enum TimeUnitOfTrace {
   NS("ns", "nanoseconds", 1, "nanos"),
   US("us", "microseconds", 1_000, "micros"),

@@ -16,9 +16,7 @@ import org.jspecify.annotations.Nullable;
  * may end in the unit (ns, us, ms, s). An empty arrival time is a lost beat.
  */
 final class TraceLines implements Closeable {
-  /**
-   * The maximum line length, in characters.
-   */
+  /** The maximum line length, in characters. */
   static final int LINE_CHARS_MAX = 512;
 
   private static final int FIELDS = 4;

@@ -13,12 +13,12 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /**
- * Runs the real SDK against a real shard in seeded virtual time. The network drops, delays, duplicates and reorders datagrams. Clients switch to and from background mode, change source ports and pause briefly.
+ * Runs the real SDK against a real shard in seeded virtual time. The network drops, delays,
+ * duplicates and reorders datagrams. Clients switch to and from background mode, change source
+ * ports and pause briefly.
  */
 public final class ClientTrials {
-  /**
-   * A network with 30 % loss each way, about 30 ms of delay, reordering and duplicates.
-   */
+  /** A network with 30 % loss each way, about 30 ms of delay, reordering and duplicates. */
   private static final Climate ROUGH =
       new Climate("rough", 20 * World.MILLI, 10 * World.MILLI, 0.03, 0.3, 0, 0.05, 1e8);
 
@@ -49,7 +49,9 @@ public final class ClientTrials {
   private long fingerprint;
 
   /**
-   * A DEAD verdict for a healthy client that has received its welcome. Earlier verdicts do not count, because a client whose welcome was lost does not beat yet.
+   * A DEAD verdict for a healthy client that has received its welcome. Earlier verdicts do not
+   * count, because a client whose welcome was lost does not beat yet.
+   *
    * @param atNanos in virtual time
    */
   public record Mistake(String id, long atNanos, String reason) {
@@ -61,6 +63,7 @@ public final class ClientTrials {
 
   /**
    * The result of a trial.
+   *
    * @param mistakes DEAD verdicts for healthy clients
    * @param suspectShare of the living clients' time, 0 to 1
    * @param unnoticed clients that died and are not DEAD
@@ -77,16 +80,12 @@ public final class ClientTrials {
       Map<String, Long> beats,
       long told,
       long fingerprint) {
-    /**
-     * Counts the mistakes for clients with this id prefix.
-     */
+    /** Counts the mistakes for clients with this id prefix. */
     public long mistakesAbout(String idPrefix) {
       return mistakes.stream().filter(mistake -> mistake.id().startsWith(idPrefix)).count();
     }
 
-    /**
-     * Counts the beats of clients with this id prefix.
-     */
+    /** Counts the beats of clients with this id prefix. */
     public long beatsOf(String idPrefix) {
       return beats.entrySet().stream()
           .filter(client -> client.getKey().startsWith(idPrefix))
@@ -109,7 +108,9 @@ public final class ClientTrials {
   }
 
   /**
-   * Runs the clients under all faults, then kills a tenth of them one by one while packet loss continues.
+   * Runs the clients under all faults, then kills a tenth of them one by one while packet loss
+   * continues.
+   *
    * @param options shard options with the profiles {@code game} and {@code service}
    */
   public static Outcome play(long seed, int clients, double seconds, ShardOptions options) {
@@ -170,9 +171,7 @@ public final class ClientTrials {
     return random.nextLong((long) (seconds * World.SECOND));
   }
 
-  /**
-   * Repeats an action at random times with this mean period, while faults are active.
-   */
+  /** Repeats an action at random times with this mean period, while faults are active. */
   private void again(double seconds, Runnable what) {
     time.later(
         within(2 * seconds),

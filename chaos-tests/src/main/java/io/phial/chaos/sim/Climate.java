@@ -4,6 +4,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Baseline network conditions, without injected faults.
+ *
  * @param name for the narration
  * @param delayNanosMin the minimum delay
  * @param delayNanosMean the mean of the additional exponential delay

@@ -24,9 +24,7 @@ final class Cluster {
     }
   }
 
-  /**
-   * Starts all nodes within a second and runs until the cluster is stable.
-   */
+  /** Starts all nodes within a second and runs until the cluster is stable. */
   static Cluster formed(long seed, int nodes, MemberOptions options, Climate climate) {
     Cluster cluster = new Cluster(seed, nodes, options, climate, 1);
     for (SimNode node : cluster.world.nodes()) {
@@ -41,9 +39,7 @@ final class Cluster {
     return cluster;
   }
 
-  /**
-   * Starts every node with the full roster, as in a long-running cluster.
-   */
+  /** Starts every node with the full roster, as in a long-running cluster. */
   static Cluster preloaded(long seed, int nodes, MemberOptions options, Climate climate) {
     Cluster cluster = new Cluster(seed, nodes, options, climate, 3);
     World world = cluster.world;
@@ -66,7 +62,8 @@ final class Cluster {
   }
 
   /**
-   * Creates a stable cluster. Large clusters are preloaded, because the gossip from hundreds of simultaneous starts takes a minute to settle.
+   * Creates a stable cluster. Large clusters are preloaded, because the gossip from hundreds of
+   * simultaneous starts takes a minute to settle.
    */
   static Cluster calm(long seed, int nodes, MemberOptions options, Climate climate) {
     if (nodes <= FORMED_MAX) {
@@ -89,18 +86,14 @@ final class Cluster {
     return world.nodes().stream().mapToLong(node -> node.sentBytes).sum();
   }
 
-  /**
-   * Runs for the given time and returns the bytes per second per node.
-   */
+  /** Runs for the given time and returns the bytes per second per node. */
   double bytesPerSecond(double seconds) {
     long before = sentBytes();
     world.run(seconds);
     return (sentBytes() - before) / seconds / world.nodes().size();
   }
 
-  /**
-   * Pauses a node for the given time and measures how fast the others detect it.
-   */
+  /** Pauses a node for the given time and measures how fast the others detect it. */
   HangTimer hang(SimNode victim, double seconds) {
     HangTimer timer = new HangTimer(world, victim);
     victim.impair();

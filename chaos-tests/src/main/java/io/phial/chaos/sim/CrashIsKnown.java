@@ -5,11 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Every healthy node declares a crashed or hung node DEAD in bounded time. The timer runs only while crashes are the sole faults, and restarts whenever a fault begins or ends.
+ * Every healthy node declares a crashed or hung node DEAD in bounded time. The timer runs only
+ * while crashes are the sole faults, and restarts whenever a fault begins or ends.
  */
 final class CrashIsKnown implements Invariant {
   /**
-   * Allows for all observers failing with their subject: 5 s until they are DEAD, 5 s (10 intervals) for new observers to await a first beat, 5 s until the subject is DEAD, and 5 s for lost frames.
+   * Allows for all observers failing with their subject: 5 s until they are DEAD, 5 s (10
+   * intervals) for new observers to await a first beat, 5 s until the subject is DEAD, and 5 s for
+   * lost frames.
    */
   static final long BOUND_NANOS = 20 * World.SECOND;
 

@@ -3,9 +3,7 @@ package io.phial.chaos.sim;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberState;
 
-/**
- * A DEAD or LEFT node can return only with a new incarnation.
- */
+/** A DEAD or LEFT node can return only with a new incarnation. */
 final class DeathIsFinal implements Invariant {
   private final World world;
 

@@ -3,9 +3,7 @@ package io.phial.chaos.sim;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A heap of events ordered by time, then by insertion.
- */
+/** A heap of events ordered by time, then by insertion. */
 final class EventQueue {
   private long[] at = new long[1024];
   private long[] order = new long[1024];
@@ -36,9 +34,7 @@ final class EventQueue {
     return size == 0;
   }
 
-  /**
-   * Returns the time of the next event. The queue must not be empty.
-   */
+  /** Returns the time of the next event. The queue must not be empty. */
   long nextNanos() {
     return at[0];
   }

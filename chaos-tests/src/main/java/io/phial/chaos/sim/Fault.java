@@ -2,6 +2,7 @@ package io.phial.chaos.sim;
 
 /**
  * A temporary fault.
+ *
  * @param text for the narration
  * @param start injects the fault
  * @param end ends it; killed nodes come back

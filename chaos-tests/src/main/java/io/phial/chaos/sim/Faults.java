@@ -11,9 +11,7 @@ final class Faults {
   private final World world;
   private final SplittableRandom random;
 
-  /**
-   * A separate generator for newer choices, so that known seeds keep their faults.
-   */
+  /** A separate generator for newer choices, so that known seeds keep their faults. */
   private final SplittableRandom added;
 
   private final Processes processes;
@@ -30,6 +28,7 @@ final class Faults {
 
   /**
    * Draws a fault.
+   *
    * @param alone true if no other fault is active; a short pause must then evict no node
    */
   Fault draw(boolean alone) {

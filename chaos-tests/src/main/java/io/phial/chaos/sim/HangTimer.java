@@ -7,9 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/**
- * Measures the time until all other nodes mark a node UNREACHABLE, and then DEAD.
- */
+/** Measures the time until all other nodes mark a node UNREACHABLE, and then DEAD. */
 final class HangTimer implements BiConsumer<SimNode, MemberEvent> {
   private final World world;
   private final SimNode subject;
@@ -46,9 +44,7 @@ final class HangTimer implements BiConsumer<SimNode, MemberEvent> {
     }
   }
 
-  /**
-   * Returns the nodes that have not declared the subject DEAD.
-   */
+  /** Returns the nodes that have not declared the subject DEAD. */
   List<SimNode> unaware() {
     return world.nodes().stream()
         .filter(node -> node.up && node != subject && !dead.contains(node))
@@ -59,16 +55,12 @@ final class HangTimer implements BiConsumer<SimNode, MemberEvent> {
     world.unlisten(this);
   }
 
-  /**
-   * Time until all others reported UNREACHABLE or DEAD; NaN if some never did.
-   */
+  /** Time until all others reported UNREACHABLE or DEAD; NaN if some never did. */
   double unreachableMillis() {
     return unreachableMillis;
   }
 
-  /**
-   * Time until all others reported DEAD; NaN if some never did.
-   */
+  /** Time until all others reported DEAD; NaN if some never did. */
   double deadMillis() {
     return deadMillis;
   }

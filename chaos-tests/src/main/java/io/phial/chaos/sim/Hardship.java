@@ -8,31 +8,19 @@ import java.util.SplittableRandom;
 
 /** Conditions under which no node but the impaired one may be declared DEAD. */
 public enum Hardship {
-  /**
-   * All links lose 30 % of packets.
-   */
+  /** All links lose 30 % of packets. */
   LOSS_EVERYWHERE(10),
-  /**
-   * One node loses 60 % of inbound packets.
-   */
+  /** One node loses 60 % of inbound packets. */
   INBOUND_60(10),
-  /**
-   * One node loses 80 % of inbound packets.
-   */
+  /** One node loses 80 % of inbound packets. */
   INBOUND_80(10),
-  /**
-   * Inbound traffic of one node in 100 is blocked for 20 s every 40 s.
-   */
+  /** Inbound traffic of one node in 100 is blocked for 20 s every 40 s. */
   FLIP_FLOP_IN(100),
-  /**
-   * Outbound traffic of one node in 100 is blocked for 20 s every 40 s.
-   */
+  /** Outbound traffic of one node in 100 is blocked for 20 s every 40 s. */
   FLIP_FLOP_OUT(100),
   /** The nodes of one machine run in short slices with long gaps. */
   STARVATION(12),
-  /**
-   * A random node pauses for 0.5 to 4 s every minute. Even that node must not become DEAD.
-   */
+  /** A random node pauses for 0.5 to 4 s every minute. Even that node must not become DEAD. */
   SHORT_PAUSES(10);
 
   private static final double PERIOD_SECONDS = 20;
@@ -47,9 +35,7 @@ public enum Hardship {
     return nodes;
   }
 
-  /**
-   * Returns the description used in claim names.
-   */
+  /** Returns the description used in claim names. */
   public String text() {
     return switch (this) {
       case LOSS_EVERYWHERE -> "30 % loss on all links";
@@ -62,9 +48,7 @@ public enum Hardship {
     };
   }
 
-  /**
-   * Starts the condition and returns the impaired nodes.
-   */
+  /** Starts the condition and returns the impaired nodes. */
   Set<SimNode> begin(Cluster cluster, double seconds) {
     World world = cluster.world;
     Links links = new Links(world);

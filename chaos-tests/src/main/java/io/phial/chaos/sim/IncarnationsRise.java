@@ -2,9 +2,7 @@ package io.phial.chaos.sim;
 
 import io.phial.core.member.MemberEvent;
 
-/**
- * Incarnations never decrease, either on the node itself or in an observer's view.
- */
+/** Incarnations never decrease, either on the node itself or in an observer's view. */
 final class IncarnationsRise implements Invariant {
   private final World world;
   private long[] own = new long[0];

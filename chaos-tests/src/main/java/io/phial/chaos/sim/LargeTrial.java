@@ -7,7 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * Simulates one hang among thousands of nodes for 60 s of virtual time. Every node tracks every other, so this runs in a separate JVM with a large heap.
+ * Simulates one hang among thousands of nodes for 60 s of virtual time. Every node tracks every
+ * other, so this runs in a separate JVM with a large heap.
  */
 public final class LargeTrial {
   private static final int HEAP_GIGABYTES = 7;
@@ -16,6 +17,7 @@ public final class LargeTrial {
 
   /**
    * Counts the nodes that have not declared a hung node DEAD after 30 s.
+   *
    * @throws IOException if the machine has too little memory or the simulation fails
    */
   public static int unaware(long seed, int nodes) throws IOException, InterruptedException {
@@ -51,9 +53,7 @@ public final class LargeTrial {
     return text.lines().findFirst().orElse("no output");
   }
 
-  /**
-   * Runs the simulation and prints the count.
-   */
+  /** Runs the simulation and prints the count. */
   public static void main(String[] args) {
     int nodes = Integer.parseInt(args[1]);
     System.out.println(nodes - 1 - Trials.large(Long.parseLong(args[0]), nodes));

@@ -11,16 +11,12 @@ interface LinkRule {
    */
   double loss(int from, int to, long nowNanos);
 
-  /**
-   * True if blocked connections are refused, as by a firewall with REJECT.
-   */
+  /** True if blocked connections are refused, as by a firewall with REJECT. */
   default boolean rejects() {
     return false;
   }
 
-  /**
-   * Returns a copy of this rule that refuses blocked connections.
-   */
+  /** Returns a copy of this rule that refuses blocked connections. */
   default LinkRule rejecting() {
     LinkRule dropping = this;
     return new LinkRule() {

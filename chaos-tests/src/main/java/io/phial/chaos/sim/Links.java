@@ -29,9 +29,7 @@ final class Links {
     return rule("loss of " + Faults.percent(loss) + " everywhere", (f, t, n) -> loss, List.of());
   }
 
-  /**
-   * Drops a share of a node's inbound packets, and optionally its outbound packets.
-   */
+  /** Drops a share of a node's inbound packets, and optionally its outbound packets. */
   Fault deafen(SimNode victim, double loss, boolean both) {
     int index = victim.index;
     return rule(
@@ -68,6 +66,7 @@ final class Links {
 
   /**
    * Partitions the cluster.
+   *
    * @param side true for the members of the smaller side
    * @param size the size of the smaller side
    * @param both both directions, or only one

@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**
- * Counts false verdicts for healthy nodes. SUSPECT counts per observer. UNREACHABLE spreads by gossip, so reports about the same node within a second count once.
+ * Counts false verdicts for healthy nodes. SUSPECT counts per observer. UNREACHABLE spreads by
+ * gossip, so reports about the same node within a second count once.
  */
 final class MistakeCounter implements BiConsumer<SimNode, MemberEvent> {
   private final World world;

@@ -6,9 +6,7 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Prints one readable line per simulated event.
- */
+/** Prints one readable line per simulated event. */
 final class Narrator {
   private final @Nullable Consumer<String> out;
 
@@ -16,9 +14,7 @@ final class Narrator {
     this.out = out;
   }
 
-  /**
-   * Returns a narrator that prints nothing.
-   */
+  /** Returns a narrator that prints nothing. */
   static Narrator silent() {
     return new Narrator(null);
   }

@@ -6,7 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A responsive node that a majority can reach is never declared DEAD. A correct DEAD verdict may still spread for a while after the node recovers.
+ * A responsive node that a majority can reach is never declared DEAD. A correct DEAD verdict may
+ * still spread for a while after the node recovers.
  */
 final class NoFalseDeath implements Invariant {
   private static final long AFTERMATH_NANOS = 10 * World.SECOND;

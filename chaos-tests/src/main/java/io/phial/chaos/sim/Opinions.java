@@ -5,12 +5,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that each observer last published for each subject. Tracks at most {@link #NODES_MAX} nodes.
+ * The state that each observer last published for each subject. Tracks at most {@link #NODES_MAX}
+ * nodes.
  */
 final class Opinions {
-  /**
-   * Larger tables cost too much.
-   */
+  /** Larger tables cost too much. */
   static final int NODES_MAX = 1_200;
 
   private @Nullable MemberState[][] states = new @Nullable MemberState[0][];
@@ -33,9 +32,7 @@ final class Opinions {
     incarnations = newIncarnations;
   }
 
-  /**
-   * Clears the row of a restarted observer.
-   */
+  /** Clears the row of a restarted observer. */
   void forget(int observer) {
     if (observer < states.length) {
       Arrays.fill(states[observer], null);

@@ -7,16 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 
-/**
- * Checks the formulas of {@link PerformanceForecast} against simulated clusters.
- */
+/** Checks the formulas of {@link PerformanceForecast} against simulated clusters. */
 public final class PlanTrials {
   private static final MemberOptions DEFAULTS = MemberOptions.defaults();
   private static final double YEAR_SECONDS = 365.25 * 86_400;
 
-  /**
-   * Time for observers to learn the loss pattern, as they would in a long-running cluster.
-   */
+  /** Time for observers to learn the loss pattern, as they would in a long-running cluster. */
   private static final double LEARNING_SECONDS = 3_600;
 
   private static final int MISTAKEN_NODES = 10;
@@ -75,6 +71,7 @@ public final class PlanTrials {
 
   /**
    * Returns the relative error of the predicted false suspicions per year.
+   *
    * @param loss share of datagrams lost
    * @param expected the number of predicted mistakes to simulate; more reduces noise
    */
@@ -86,7 +83,8 @@ public final class PlanTrials {
   }
 
   /**
-   * Returns false UNREACHABLE verdicts relative to the predicted maximum. The defaults produce none, so this uses phi thresholds 1 and 2 with 30 % loss.
+   * Returns false UNREACHABLE verdicts relative to the predicted maximum. The defaults produce
+   * none, so this uses phi thresholds 1 and 2 with 30 % loss.
    */
   public static double unreachable(long seed, double seconds) {
     MemberOptions hasty =

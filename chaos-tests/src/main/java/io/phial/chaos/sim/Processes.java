@@ -56,9 +56,7 @@ final class Processes {
         });
   }
 
-  /**
-   * Pauses a node until the fault ends.
-   */
+  /** Pauses a node until the fault ends. */
   Fault hang(SimNode victim) {
     int life = victim.life;
     return new Fault(
@@ -77,9 +75,7 @@ final class Processes {
         true);
   }
 
-  /**
-   * Kills nodes and restarts them when the fault ends, sometimes with the clock set back.
-   */
+  /** Kills nodes and restarts them when the fault ends, sometimes with the clock set back. */
   Fault kill(List<SimNode> victims) {
     boolean wrongClock = random.nextInt(4) == 0;
     return new Fault(
@@ -102,9 +98,7 @@ final class Processes {
     victim.repair();
   }
 
-  /**
-   * Powers off a node's host until the fault ends.
-   */
+  /** Powers off a node's host until the fault ends. */
   Fault powerLoss(SimNode victim) {
     return new Fault(
         "power loss at " + victim,
@@ -117,9 +111,7 @@ final class Processes {
         true);
   }
 
-  /**
-   * Kills a node permanently and gives its address to a new node.
-   */
+  /** Kills a node permanently and gives its address to a new node. */
   Fault addressReuse(SimNode victim, String newcomer) {
     return new Fault(
         "kill of " + victim + ", its address goes to " + newcomer,
@@ -136,9 +128,7 @@ final class Processes {
         true);
   }
 
-  /**
-   * Kills all nodes and restarts them within seconds.
-   */
+  /** Kills all nodes and restarts them within seconds. */
   Fault fleetRestart() {
     List<SimNode> all = world.nodes().stream().filter(node -> node.up).toList();
     return new Fault(
@@ -154,9 +144,7 @@ final class Processes {
         () -> all.forEach(node -> restart(node, false)));
   }
 
-  /**
-   * Makes a node leave gracefully and restart later.
-   */
+  /** Makes a node leave gracefully and restart later. */
   Fault leave(SimNode victim) {
     return new Fault(
         "leave of " + victim,
@@ -192,9 +180,7 @@ final class Processes {
         () -> starve(node, life, endNanos));
   }
 
-  /**
-   * Advances a node's clock, as after a VM suspension.
-   */
+  /** Advances a node's clock, as after a VM suspension. */
   @Nullable Fault clockJump(@Nullable SimNode victim, int seconds) {
     return victim == null
         ? null

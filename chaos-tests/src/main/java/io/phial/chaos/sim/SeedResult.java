@@ -4,6 +4,7 @@ import java.util.List;
 
 /**
  * The result of one seed.
+ *
  * @param seed the seed
  * @param nodes how many nodes it started with
  * @param unreachableMillis time until all others marked the hung node UNREACHABLE, or NaN

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Generates a cluster, a network and a series of faults from a seed, and checks every invariant throughout. The same seed reproduces every event.
+ * Generates a cluster, a network and a series of faults from a seed, and checks every invariant
+ * throughout. The same seed reproduces every event.
  */
 final class SeedRun {
   private static final int EPISODES_MIN = 2;
@@ -16,9 +17,7 @@ final class SeedRun {
   private final World world;
   private final SplittableRandom random;
 
-  /**
-   * A separate generator for newer choices, so that known seeds keep their faults.
-   */
+  /** A separate generator for newer choices, so that known seeds keep their faults. */
   private final SplittableRandom added;
 
   private final Faults faults;
@@ -91,9 +90,7 @@ final class SeedRun {
     return world.nodes().stream().mapToLong(node -> node.sentBytes).sum();
   }
 
-  /**
-   * Starts the nodes, either together or staggered.
-   */
+  /** Starts the nodes, either together or staggered. */
   private void start() {
     world.disturb("start of all nodes", false);
     long spread = random.nextBoolean() ? World.SECOND / 10 : 5 * World.SECOND;
@@ -112,9 +109,7 @@ final class SeedRun {
     world.run(8 + 8 * random.nextDouble());
   }
 
-  /**
-   * Times the detection of one hang without other faults.
-   */
+  /** Times the detection of one hang without other faults. */
   private HangTimer hang() {
     SimNode victim = world.nodes().get(random.nextInt(size));
     world.say("fault: measured hang of " + victim);

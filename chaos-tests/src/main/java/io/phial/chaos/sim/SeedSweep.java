@@ -9,9 +9,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
-/**
- * Runs seeds in parallel and returns the results in seed order.
- */
+/** Runs seeds in parallel and returns the results in seed order. */
 final class SeedSweep {
   private SeedSweep() {}
 

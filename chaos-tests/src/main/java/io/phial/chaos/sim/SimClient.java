@@ -9,26 +9,20 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/**
- * A simulated SDK client with a bad network and occasional pauses.
- */
+/** A simulated SDK client with a bad network and occasional pauses. */
 final class SimClient {
   private static final List<Endpoint> NODES =
       IntStream.range(0, SimIngress.NODES)
           .mapToObj(node -> new Endpoint("10.0.0." + (node + 1), 7070))
           .toList();
 
-  /**
-   * Carries the client's datagrams, along with their source port.
-   */
+  /** Carries the client's datagrams, along with their source port. */
   @FunctionalInterface
   interface Path {
     void send(SimClient from, int port, int node, byte[] datagram);
   }
 
-  /**
-   * The network index. Nodes have the lowest indexes.
-   */
+  /** The network index. Nodes have the lowest indexes. */
   final int index;
 
   final String id;
@@ -66,23 +60,17 @@ final class SimClient {
     return sdk.status().beats();
   }
 
-  /**
-   * Returns whether the client has received a welcome.
-   */
+  /** Returns whether the client has received a welcome. */
   boolean isWelcomed() {
     return sdk.status().registrations() > 0;
   }
 
-  /**
-   * Stops the client permanently.
-   */
+  /** Stops the client permanently. */
   void die() {
     dead = true;
   }
 
-  /**
-   * Simulates NAT rebinding: datagrams to the old port are lost.
-   */
+  /** Simulates NAT rebinding: datagrams to the old port are lost. */
   void rebind() {
     port++;
   }
@@ -91,16 +79,12 @@ final class SimClient {
     input(client -> client.background(value, time.now()));
   }
 
-  /**
-   * Pauses the client. It reads queued input afterwards.
-   */
+  /** Pauses the client. It reads queued input afterwards. */
   void pause(long nanos) {
     pausedUntilNanos = time.now() + nanos;
   }
 
-  /**
-   * Delivers a datagram unless it targets an old port.
-   */
+  /** Delivers a datagram unless it targets an old port. */
   void receive(int toPort, int node, byte[] data) {
     if (toPort == port) {
       input(client -> client.receive(node, data, data.length, time.now()));

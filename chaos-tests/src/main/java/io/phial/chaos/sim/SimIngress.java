@@ -28,7 +28,8 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * Simulates the UDP ingress of a few nodes. The first node owns all slots and runs a real shard. Production code makes the decisions.
+ * Simulates the UDP ingress of a few nodes. The first node owns all slots and runs a real shard.
+ * Production code makes the decisions.
  */
 final class SimIngress {
   static final int NODES = 3;
@@ -45,9 +46,7 @@ final class SimIngress {
   private final PhaseSpreader phases = new PhaseSpreader();
   private final List<PendingIntervals> told = new ArrayList<>();
 
-  /**
-   * Per node, the sessions that must register again.
-   */
+  /** Per node, the sessions that must register again. */
   private final List<Set<Integer>> strangers = new ArrayList<>();
 
   SimIngress(Timeline time, RandomGenerator random, ShardOptions options, VerdictSink sink) {
@@ -173,9 +172,7 @@ final class SimIngress {
         });
   }
 
-  /**
-   * Simulates the hop between a node and the owner.
-   */
+  /** Simulates the hop between a node and the owner. */
   private void between(int node, Runnable what) {
     if (node == 0) {
       what.run();

@@ -13,9 +13,7 @@ import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/**
- * A simulated node: its process, sockets, clock and actual health.
- */
+/** A simulated node: its process, sockets, clock and actual health. */
 final class SimNode implements MembershipActions {
   /** A socket buffer of the usual 212,992 bytes holds about this many small datagrams. */
   private static final int WAITING_MAX = 300;
@@ -28,14 +26,10 @@ final class SimNode implements MembershipActions {
   final NodeInfo info;
   Membership membership;
 
-  /**
-   * The process exists, though it may be paused.
-   */
+  /** The process exists, though it may be paused. */
   boolean up;
 
-  /**
-   * The host is down, so connection attempts time out.
-   */
+  /** The host is down, so connection attempts time out. */
   boolean hostDown;
 
   boolean left;
@@ -43,9 +37,7 @@ final class SimNode implements MembershipActions {
   /** Grows with every start and every death of the process. */
   int life;
 
-  /**
-   * When the process started.
-   */
+  /** When the process started. */
   long startedNanos;
 
   /** The incarnation with which its process started. */
@@ -57,14 +49,10 @@ final class SimNode implements MembershipActions {
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
   private Map<String, Endpoint> subjects = Map.of();
 
-  /**
-   * The number of active faults that justify a DEAD verdict.
-   */
+  /** The number of active faults that justify a DEAD verdict. */
   private int impairments;
 
-  /**
-   * When the last impairment ended. Meaningless during an impairment.
-   */
+  /** When the last impairment ended. Meaningless during an impairment. */
   private long wellSinceNanos;
 
   /** When it last woke from a pause; far in the past when never. */
@@ -90,16 +78,12 @@ final class SimNode implements MembershipActions {
         world.options(), info, incarnation, new SplittableRandom(world.random().nextLong()), this);
   }
 
-  /**
-   * Returns the node's monotonic time, with its own offset and drift.
-   */
+  /** Returns the node's monotonic time, with its own offset and drift. */
   long clock() {
     return clockOffsetNanos + world.now() + (long) (drift * world.now());
   }
 
-  /**
-   * Advances the clock, as after a VM suspension.
-   */
+  /** Advances the clock, as after a VM suspension. */
   void jump(long nanos) {
     clockOffsetNanos += nanos;
   }
@@ -153,9 +137,7 @@ final class SimNode implements MembershipActions {
     return up && !left && pauses == 0 && impairments == 0;
   }
 
-  /**
-   * Returns the time since the last impairment, or -1 during one.
-   */
+  /** Returns the time since the last impairment, or -1 during one. */
   long wellNanos() {
     return isWell() || impairments == 0 ? world.now() - wellSinceNanos : -1;
   }
@@ -177,16 +159,12 @@ final class SimNode implements MembershipActions {
     return impairments > 0;
   }
 
-  /**
-   * Like SIGSTOP: input is queued.
-   */
+  /** Like SIGSTOP: input is queued. */
   void pause() {
     pauses++;
   }
 
-  /**
-   * Like SIGCONT: processes queued input before or after the first tick.
-   */
+  /** Like SIGCONT: processes queued input before or after the first tick. */
   void resume() {
     if (--pauses > 0 || !up) {
       return;
@@ -223,9 +201,7 @@ final class SimNode implements MembershipActions {
     }
   }
 
-  /**
-   * Like a power failure: the host stops responding.
-   */
+  /** Like a power failure: the host stops responding. */
   void vanish() {
     end();
     hostDown = true;

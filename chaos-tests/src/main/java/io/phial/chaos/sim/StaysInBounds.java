@@ -7,14 +7,10 @@ import java.util.Arrays;
 final class StaysInBounds implements Invariant {
   private static final long WINDOW_NANOS = 10 * World.SECOND;
 
-  /**
-   * A node's maximum send rate, averaged over a window.
-   */
+  /** A node's maximum send rate, averaged over a window. */
   static final int BYTES_PER_SECOND_MAX = 8_000;
 
-  /**
-   * The extra allowance per cluster member, because nodes exchange full rosters.
-   */
+  /** The extra allowance per cluster member, because nodes exchange full rosters. */
   static final int BYTES_PER_SECOND_AND_NODE_MAX = 200;
 
   private final World world;

@@ -4,9 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/**
- * Summarizes the results of many seeds.
- */
+/** Summarizes the results of many seeds. */
 final class SweepReport {
   private SweepReport() {}
 
@@ -18,9 +16,7 @@ final class SweepReport {
     return results.stream().mapToInt(SeedResult::falseDead).sum();
   }
 
-  /**
-   * Returns the lower median, ignoring NaN values; NaN if no value remains.
-   */
+  /** Returns the lower median, ignoring NaN values; NaN if no value remains. */
   static double median(List<SeedResult> results, ToDoubleFunction<SeedResult> of) {
     double[] sorted =
         results.stream().mapToDouble(of).filter(x -> !Double.isNaN(x)).sorted().toArray();
@@ -43,9 +39,7 @@ final class SweepReport {
         number(median(results, SeedResult::bytesPerNodePerSecond)));
   }
 
-  /**
-   * Formats a readable summary.
-   */
+  /** Formats a readable summary. */
   static String text(List<SeedResult> results, int nodesMin, int nodesMax) {
     return String.format(
         Locale.ROOT,

@@ -25,6 +25,7 @@ public final class Trials {
 
   /**
    * Median times to detect a hang, in ms.
+   *
    * @param unreachableMillis until all others report UNREACHABLE
    * @param deadMillis until all others report DEAD
    */
@@ -32,6 +33,7 @@ public final class Trials {
 
   /**
    * The result of impairing a node.
+   *
    * @param others how many other nodes there were
    * @param unreachableAt how many others considered it UNREACHABLE or DEAD at the end
    * @param declared how many nodes it declared DEAD itself
@@ -40,6 +42,7 @@ public final class Trials {
 
   /**
    * The result of a 45 s pause.
+   *
    * @param evicted DEAD verdicts issued by the resumed node
    * @param returned 1 when it is ALIVE at all others with a higher incarnation
    * @param firstMillis until all others marked it UNREACHABLE
@@ -72,16 +75,12 @@ public final class Trials {
         median(Arrays.stream(millis).mapToDouble(row -> row[1]).toArray()));
   }
 
-  /**
-   * Returns a node's send rate in a stable cluster, including headers and encryption overhead.
-   */
+  /** Returns a node's send rate in a stable cluster, including headers and encryption overhead. */
   public static double bytesPerSecond(long seed, int nodes) {
     return Cluster.calm(seed, nodes, DEFAULTS, Climate.LAN).bytesPerSecond(20);
   }
 
-  /**
-   * Runs for 30 s, pauses a node, and counts the nodes that declare it DEAD in the next 30 s.
-   */
+  /** Runs for 30 s, pauses a node, and counts the nodes that declare it DEAD in the next 30 s. */
   static int large(long seed, int nodes) {
     Cluster cluster = Cluster.preloaded(seed, nodes, DEFAULTS, Climate.LAN);
     World world = cluster.world;
@@ -102,6 +101,7 @@ public final class Trials {
 
   /**
    * Runs a cluster under a condition that must not evict healthy nodes.
+   *
    * @return DEAD verdicts about nodes that are not impaired
    */
   public static int endure(Hardship hardship, long seed, double seconds) {
@@ -119,9 +119,7 @@ public final class Trials {
     return wrong.get();
   }
 
-  /**
-   * Gives one node 80 % loss each way for a minute and reports how the others see it then.
-   */
+  /** Gives one node 80 % loss each way for a minute and reports how the others see it then. */
   public static Impaired mostlyCutOff(long seed, int nodes) {
     Cluster cluster = Cluster.formed(seed, nodes, DEFAULTS, Climate.LAN);
     SimNode victim = cluster.any();

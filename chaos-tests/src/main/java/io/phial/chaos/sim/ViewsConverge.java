@@ -5,9 +5,7 @@ import io.phial.core.member.MemberState;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * After all faults end, every view converges to the actual state.
- */
+/** After all faults end, every view converges to the actual state. */
 final class ViewsConverge implements Invariant {
   private final World world;
 
@@ -20,9 +18,7 @@ final class ViewsConverge implements Invariant {
     return "views converge after healing";
   }
 
-  /**
-   * Returns whether every healthy node has a correct view.
-   */
+  /** Returns whether every healthy node has a correct view. */
   boolean isReached() {
     for (SimNode node : world.nodes()) {
       if (node.isWell() && !faults(node).isEmpty()) {
@@ -41,9 +37,7 @@ final class ViewsConverge implements Invariant {
     }
   }
 
-  /**
-   * Describes the errors in a node's view.
-   */
+  /** Describes the errors in a node's view. */
   private List<String> faults(SimNode node) {
     List<String> faults = new ArrayList<>();
     if (node.membership.isImpaired()) {

@@ -3,9 +3,7 @@ package io.phial.chaos.sim;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberState;
 
-/**
- * A paused node evicts no healthy peers when it resumes.
- */
+/** A paused node evicts no healthy peers when it resumes. */
 final class WakesGently implements Invariant {
   private static final long WAKING_NANOS = 15 * World.SECOND;
 

@@ -19,9 +19,7 @@ import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A cluster in seeded virtual time. Single-threaded, and never reads a real clock.
- */
+/** A cluster in seeded virtual time. Single-threaded, and never reads a real clock. */
 final class World {
   static final long MILLI = 1_000_000;
   static final long SECOND = 1_000_000_000;
@@ -154,9 +152,7 @@ final class World {
     time.later(nanos, what);
   }
 
-  /**
-   * Advances time and runs the events that are due.
-   */
+  /** Advances time and runs the events that are due. */
   void run(long nanos) {
     time.run(nanos);
   }
@@ -181,6 +177,7 @@ final class World {
 
   /**
    * Marks the start of a fault, which suspends the detection time bounds.
+   *
    * @param crash true if the fault only removes nodes; the bounds then still apply
    */
   void disturb(String what, boolean crash) {
@@ -195,9 +192,7 @@ final class World {
     say("over: " + what);
   }
 
-  /**
-   * Returns when the fault-free period began, or {@code Long.MAX_VALUE} during a fault.
-   */
+  /** Returns when the fault-free period began, or {@code Long.MAX_VALUE} during a fault. */
   long calmSinceNanos() {
     return faults > 0 ? Long.MAX_VALUE : calmSinceNanos;
   }
@@ -257,9 +252,7 @@ final class World {
     }
   }
 
-  /**
-   * Checks the invariants after each input to a node.
-   */
+  /** Checks the invariants after each input to a node. */
   void after(SimNode node) {
     for (int i = 0; i < invariants.size(); i++) {
       invariants.get(i).after(node);
@@ -270,9 +263,7 @@ final class World {
     invariants.forEach(Invariant::atEnd);
   }
 
-  /**
-   * Returns the subject's state as the observer sees it, or null if unknown.
-   */
+  /** Returns the subject's state as the observer sees it, or null if unknown. */
   @Nullable MemberState opinion(SimNode observer, SimNode subject) {
     return opinions.state(observer.index, subject.index);
   }

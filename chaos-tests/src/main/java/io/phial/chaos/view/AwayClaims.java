@@ -6,6 +6,7 @@ import java.util.List;
 
 /**
  * Claims about a one-minute Hazelcast outage.
+ *
  * @param beats nodes still acknowledge beats
  * @param verdicts nodes still detect silent clients
  * @param heap the backlog for Hazelcast is bounded
@@ -13,13 +14,11 @@ import java.util.List;
  */
 record AwayClaims(Claim beats, Claim verdicts, Claim heap, Claim lost) {
 
-  /**
-   * Creates the claims for one kind of outage, described by a clause that follows "while".
-   */
+  /** Creates the claims for one kind of outage, described by a clause that follows "while". */
   static AwayClaims of(String cause) {
     return new AwayClaims(
-        claim("share of beats acknowledged while " + cause , Bound.atLeast(99), "%"),
-        claim("killed clients not declared DEAD in time while " + cause , zero(), "clients"),
+        claim("share of beats acknowledged while " + cause, Bound.atLeast(99), "%"),
+        claim("killed clients not declared DEAD in time while " + cause, zero(), "clients"),
         claim("heap growth per node while " + cause, Bound.atMost(32), "MB"),
         claim(
             "verdicts issued while " + cause + " that the event log loses or duplicates",

@@ -10,7 +10,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks that killed clients are declared DEAD in time. Slots must not move during the check, because each new owner restarts the grace period.
+ * Checks that killed clients are declared DEAD in time. Slots must not move during the check,
+ * because each new owner restarts the grace period.
  */
 final class Deaths {
   private static final long POLL_MILLIS = 200;
@@ -18,17 +19,13 @@ final class Deaths {
   private final DemoCluster cluster;
   private final Duration limit;
 
-  /**
-   * Creates a check with a time limit from kill to verdict.
-   */
+  /** Creates a check with a time limit from kill to verdict. */
   Deaths(DemoCluster cluster, Duration limit) {
     this.cluster = cluster;
     this.limit = limit;
   }
 
-  /**
-   * Waits for the verdicts and records how many are missing at the deadline.
-   */
+  /** Waits for the verdicts and records how many are missing at the deadline. */
   void measure(Sheet sheet, Claim claim, Set<String> ids, long atMillis)
       throws InterruptedException {
     long ends = atMillis + limit.toMillis();
@@ -42,9 +39,7 @@ final class Deaths {
     sheet.put(claim, (long) ids.size() - dead.size());
   }
 
-  /**
-   * Returns the detection time of each client declared DEAD within the limit.
-   */
+  /** Returns the detection time of each client declared DEAD within the limit. */
   private Map<String, Long> found(Set<String> ids, long atMillis) {
     Map<String, Long> dead = new HashMap<>();
     for (Sighting sighting :

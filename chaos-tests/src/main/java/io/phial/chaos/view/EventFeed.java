@@ -17,9 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Reads the event log from a node.
- */
+/** Reads the event log from a node. */
 final class EventFeed {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final HttpClient HTTP =
@@ -52,9 +50,7 @@ final class EventFeed {
     return last[0];
   }
 
-  /**
-   * Receives the stream's events.
-   */
+  /** Receives the stream's events. */
   @FunctionalInterface
   private interface Reader {
     void take(String place, String data) throws IOException;

@@ -21,9 +21,7 @@ final class HazelcastAway {
   private static final long CATCH_UP_MILLIS = 120_000;
   private static final long TURN_MILLIS = 500;
 
-  /**
-   * Time to wait for duplicates, which would appear when the Hazelcast partitions merge.
-   */
+  /** Time to wait for duplicates, which would appear when the Hazelcast partitions merge. */
   private static final long AFTER_MILLIS = 20_000;
 
   private final DemoCluster cluster;
@@ -63,9 +61,7 @@ final class HazelcastAway {
     sheet.put(claims.lost(), lostOrDoubled(sheet, witness, before, killed));
   }
 
-  /**
-   * Runs the one-minute outage and returns the killed clients.
-   */
+  /** Runs the one-minute outage and returns the killed clients. */
   private Set<String> live(Sheet sheet, Load load, AwayClaims claims) throws InterruptedException {
     long beats = load.number("beats");
     long acknowledged = load.number("acknowledged");
@@ -100,9 +96,7 @@ final class HazelcastAway {
     return (long) killed.size() - told.size() + doubled;
   }
 
-  /**
-   * Counts the logged DEAD verdicts per killed client.
-   */
+  /** Counts the logged DEAD verdicts per killed client. */
   private static Map<String, Integer> told(DemoNode witness, String before, Set<String> killed)
       throws IOException, InterruptedException {
     Map<String, Integer> told = new HashMap<>();

@@ -5,15 +5,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/**
- * Runs {@code jcmd} against a node's JVM.
- */
+/** Runs {@code jcmd} against a node's JVM. */
 final class Jcmd {
   private Jcmd() {}
 
-  /**
-   * Returns the command's output.
-   */
+  /** Returns the command's output. */
   static String run(DemoNode node, String command) throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(

@@ -11,9 +11,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * A {@code phial-chaos bench} process and its latest status.
- */
+/** A {@code phial-chaos bench} process and its latest status. */
 final class Load implements AutoCloseable {
   static final String PREFIX = "bench-";
 
@@ -66,9 +64,7 @@ final class Load implements AutoCloseable {
     return status;
   }
 
-  /**
-   * Stops these clients without a goodbye.
-   */
+  /** Stops these clients without a goodbye. */
   void abandon(int from, int until) {
     process.tell("abandon " + from + " " + until);
   }

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Drops Hazelcast traffic between nodes without affecting gossip or clients. Requires permission to run {@code iptables}.
+ * Drops Hazelcast traffic between nodes without affecting gossip or clients. Requires permission to
+ * run {@code iptables}.
  */
 final class PortsCut implements HazelcastFault {
   private final DemoCluster cluster;

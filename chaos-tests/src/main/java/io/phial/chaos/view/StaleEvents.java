@@ -8,7 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds client events that a node logs under an outdated view after being declared DEAD. Poll often, because the log keeps only recent events.
+ * Finds client events that a node logs under an outdated view after being declared DEAD. Poll
+ * often, because the log keeps only recent events.
  */
 final class StaleEvents {
   private final DemoNode witness;
@@ -17,9 +18,7 @@ final class StaleEvents {
   private final List<JsonNode> found = new ArrayList<>();
   private String last;
 
-  /**
-   * Starts at the end of the log. Events from {@code judge} up to {@code epoch} are stale.
-   */
+  /** Starts at the end of the log. Events from {@code judge} up to {@code epoch} are stale. */
   StaleEvents(DemoNode witness, String judge, long epoch) throws IOException, InterruptedException {
     this.witness = witness;
     this.judge = judge;

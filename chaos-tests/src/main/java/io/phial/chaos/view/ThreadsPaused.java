@@ -16,12 +16,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Simulates a Hazelcast hang by suspending only its threads with a debugger on every node. Connections stay open and the kernel keeps accepting data.
+ * Simulates a Hazelcast hang by suspending only its threads with a debugger on every node.
+ * Connections stay open and the kernel keeps accepting data.
  */
 final class ThreadsPaused implements HazelcastFault {
-  /**
-   * The JVM option that nodes need for this fault.
-   */
+  /** The JVM option that nodes need for this fault. */
   static final String JVM_OPTION =
       "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:0,onjcmd=y,quiet=y";
 
@@ -54,9 +53,7 @@ final class ThreadsPaused implements HazelcastFault {
     }
   }
 
-  /**
-   * Detaches from all nodes, which resumes their threads.
-   */
+  /** Detaches from all nodes, which resumes their threads. */
   @Override
   public void end() {
     nodes.forEach(VirtualMachine::dispose);

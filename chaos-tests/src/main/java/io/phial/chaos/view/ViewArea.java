@@ -13,9 +13,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * Tests slots, takeovers and the event log with four node processes and a UDP load generator.
- */
+/** Tests slots, takeovers and the event log with four node processes and a UDP load generator. */
 public final class ViewArea implements Area {
   private static final int CLIENTS = 100_000;
   private static final int CLIENTS_QUICK = 5_000;
@@ -23,9 +21,7 @@ public final class ViewArea implements Area {
   private static final Duration INTERVAL_QUICK = Duration.ofSeconds(2);
   private static final Duration RUN_LIMIT = Duration.ofMinutes(15);
 
-  /**
-   * Settings for reading the event stream repeatedly. The log keeps its default size.
-   */
+  /** Settings for reading the event stream repeatedly. The log keeps its default size. */
   private static final List<String> SETTINGS =
       List.of("http.query-timeout=10s", "http.event-keep-alive=1s");
 

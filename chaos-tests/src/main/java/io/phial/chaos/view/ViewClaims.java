@@ -5,9 +5,7 @@ import io.phial.chaos.claim.Claim;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Claims about client distribution and takeover.
- */
+/** Claims about client distribution and takeover. */
 final class ViewClaims {
   static final String AREA = "view";
 
@@ -19,7 +17,10 @@ final class ViewClaims {
           Bound.atMost(2),
           "intervals");
   static final Claim LOAD =
-      claim("clients on the busiest of three nodes, relative to the mean", Bound.atMost(1.25), "times");
+      claim(
+          "clients on the busiest of three nodes, relative to the mean",
+          Bound.atMost(1.25),
+          "times");
   static final Claim JOIN_MOVED =
       claim("slots that move when a fourth node joins", Bound.atMost(30), "%");
   static final Claim KILL_AGAIN =
@@ -29,17 +30,20 @@ final class ViewClaims {
           "intervals");
   static final Claim KILL_WITH =
       claim(
-          "clients killed with their node and not declared DEAD within the grace period" + " plus detection time",
+          "clients killed with their node and not declared DEAD within the grace period"
+              + " plus detection time",
           Bound.exactly(0),
           "clients");
   static final Claim STOP_AGAIN =
       claim(
-          "time from declaring a hung node (SIGSTOP) DEAD until all its clients are ALIVE" + " on other nodes",
+          "time from declaring a hung node (SIGSTOP) DEAD until all its clients are ALIVE"
+              + " on other nodes",
           Bound.atMost(2),
           "intervals");
   static final Claim STOP_WITH =
       zero(
-          "clients killed as their node hangs (SIGSTOP) and not declared DEAD within the" + " grace period plus detection time",
+          "clients killed as their node hangs (SIGSTOP) and not declared DEAD within the"
+              + " grace period plus detection time",
           "clients");
   static final Claim STALE =
       zero("stale client events logged by a node that resumes after SIGSTOP", "events");
@@ -51,9 +55,7 @@ final class ViewClaims {
   /** The packets between the nodes' Hazelcast ports are dropped. */
   static final AwayClaims CUT = AwayClaims.of("Hazelcast traffic is blocked");
 
-  /**
-   * Hazelcast's threads are suspended on all nodes.
-   */
+  /** Hazelcast's threads are suspended on all nodes. */
   static final AwayClaims HUNG = AwayClaims.of("Hazelcast hangs");
 
   private ViewClaims() {}

@@ -27,9 +27,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Drains a node, adds clients, rejoins the node, then kills one node and pauses another.
- */
+/** Drains a node, adds clients, rejoins the node, then kills one node and pauses another. */
 final class ViewScript {
   private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
   private static final long POLL_MILLIS = 50;
@@ -40,9 +38,7 @@ final class ViewScript {
   private static final int ROWS_MAX = 10_000;
   private static final int SLOTS_PERCENT = 100;
 
-  /**
-   * Intervals to DEAD after a takeover: node detection, spread, grace period and suspicion.
-   */
+  /** Intervals to DEAD after a takeover: node detection, spread, grace period and suspicion. */
   private static final int DEAD_INTERVALS = 8;
 
   private static final Duration DEAD_SLACK = Duration.ofSeconds(10);
@@ -273,9 +269,7 @@ final class ViewScript {
     return count("ALIVE") - notFoundOut >= victims;
   }
 
-  /**
-   * Returns the common id prefix of the stopped clients.
-   */
+  /** Returns the common id prefix of the stopped clients. */
   private String silentPrefix() {
     String first = Load.PREFIX + victims;
     String last = Load.PREFIX + (clients - 1);

@@ -32,9 +32,7 @@ class ClientTimingWheelTest {
     return woken;
   }
 
-  /**
-   * Covers clock overflow and deadlines several rotations ahead.
-   */
+  /** Covers clock overflow and deadlines several rotations ahead. */
   @Property(tries = 200)
   void shouldWakeEverybodyInTimeAndOnce(
       @ForAll @Size(max = 50) List<@IntRange(max = 200_000) Integer> millis) {

@@ -17,16 +17,12 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * The fleet survives arbitrary replies from a node.
- */
+/** The fleet survives arbitrary replies from a node. */
 class UdpFleetFuzzTest {
   private static final int SESSION = 77;
   private static final SessionKey KEY = SessionMasterSecret.of(new byte[16]).keyOf(SESSION);
 
-  /**
-   * Builds plausible replies to any datagram.
-   */
+  /** Builds plausible replies to any datagram. */
   private static List<byte[]> answers(byte[] datagram) {
     if (RegistrationMessage.decode(datagram, datagram.length)
         instanceof RegistrationMessage.Hello hello) {

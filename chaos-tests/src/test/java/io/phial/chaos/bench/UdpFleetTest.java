@@ -29,9 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests the fleet against a UDP socket that imitates a node.
- */
+/** Tests the fleet against a UDP socket that imitates a node. */
 @Timeout(60)
 class UdpFleetTest {
   private static final int CLIENTS = 300;

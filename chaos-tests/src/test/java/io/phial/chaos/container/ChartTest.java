@@ -17,9 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests the charts with a real Helm: lint, rendering, validation, cross-checks and bad values.
- */
+/** Tests the charts with a real Helm: lint, rendering, validation, cross-checks and bad values. */
 class ChartTest {
   private static final int STACKS_AND_JVM_MEBIBYTES = 64;
 
@@ -104,9 +102,7 @@ class ChartTest {
         .contains("- namespaceSelector: {}", "clients.redirect: false");
   }
 
-  /**
-   * If this test fails, copy the expected value into the schema.
-   */
+  /** If this test fails, copy the expected value into the schema. */
   @Test
   void shouldKnowTheSettingsThatTheNodeKnows() throws IOException {
     Object schema = Manifests.parse(Files.readString(Path.of("../helm/phial/values.schema.json")));
@@ -166,9 +162,7 @@ class ChartTest {
         .orElseThrow();
   }
 
-  /**
-   * The limits for heap, buffers, classes and code must together fit the container's limit.
-   */
+  /** The limits for heap, buffers, classes and code must together fit the container's limit. */
   @Test
   void shouldGiveANodeTheMemoryThatJavaMayTake() throws IOException {
     Map<String, Object> pod =

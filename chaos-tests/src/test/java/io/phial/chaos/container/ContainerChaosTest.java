@@ -13,9 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Injects faults into the charts' pods. Each test restores the pods afterwards.
- */
+/** Injects faults into the charts' pods. Each test restores the pods afterwards. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(value = 480, unit = TimeUnit.SECONDS)
 class ContainerChaosTest {

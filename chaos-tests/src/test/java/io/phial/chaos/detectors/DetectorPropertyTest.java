@@ -12,9 +12,7 @@ import net.jqwik.api.constraints.LongRange;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Properties that hold for every detector and any sequence of gaps.
- */
+/** Properties that hold for every detector and any sequence of gaps. */
 class DetectorPropertyTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long DAY = 86_400 * SECOND;

@@ -47,9 +47,7 @@ class MalformedTest {
     assertThat(new Malformed(seed).endlessLine(1_000)).hasSize(1_000).doesNotContain('\n', '\r');
   }
 
-  /**
-   * A valid heartbeat in the input would correctly register a new client.
-   */
+  /** A valid heartbeat in the input would correctly register a new client. */
   @Property(tries = 100)
   void shouldNeverSayAHeartbeatOnAConnection(@ForAll long seed) {
     for (MalformedStream stream : ClientInput.streams(new Malformed(seed), 40)) {

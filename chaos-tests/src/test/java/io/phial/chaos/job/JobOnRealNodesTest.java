@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Runs part of the area on three real nodes. Checks verdicts rather than speed, so that it passes on slow machines.
+ * Runs part of the area on three real nodes. Checks verdicts rather than speed, so that it passes
+ * on slow machines.
  */
 @Timeout(180)
 class JobOnRealNodesTest {

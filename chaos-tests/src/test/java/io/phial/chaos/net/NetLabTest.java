@@ -11,9 +11,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Uses real network namespaces. Skipped if they are unavailable.
- */
+/** Uses real network namespaces. Skipped if they are unavailable. */
 @Timeout(120)
 class NetLabTest {
   @BeforeAll

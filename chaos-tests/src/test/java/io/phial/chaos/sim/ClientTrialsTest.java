@@ -44,9 +44,7 @@ class ClientTrialsTest {
         .isNotEqualTo(first.fingerprint());
   }
 
-  /**
-   * Proves that the faults matter: a shard with aggressive settings makes mistakes.
-   */
+  /** Proves that the faults matter: a shard with aggressive settings makes mistakes. */
   @Test
   void shouldNoticeMistakes() throws ConfigException {
     Map<String, String> hasty =

@@ -54,7 +54,21 @@ class SimTest {
   }
 
   /**
-   * Replays seeds that once violated an invariant. <ul> <li>3: the first nodes to reconnect after a partition formed a majority and evicted the rest. <li>16: a refutation was still in flight at the end. <li>39: a resumed seed node answered every queued join with its roster. <li>63, 167: non-observers never learned that a node was reachable again. <li>87: nodes that missed a call were never retried. <li>2010, 3014, 3020: some nodes observed no peer, so no beat brought them refutations. <li>3006: a lagging node waited half a minute for the next roster comparison. <li>227: a partition healed during the last round of a reachability check. <li>268: frames across a one-way partition counted as replies to a reachability check. <li>696, 20757: a second partition began while a reachability check still counted older replies. </ul>
+   * Replays seeds that once violated an invariant.
+   *
+   * <ul>
+   *   <li>3: the first nodes to reconnect after a partition formed a majority and evicted the rest.
+   *   <li>16: a refutation was still in flight at the end.
+   *   <li>39: a resumed seed node answered every queued join with its roster.
+   *   <li>63, 167: non-observers never learned that a node was reachable again.
+   *   <li>87: nodes that missed a call were never retried.
+   *   <li>2010, 3014, 3020: some nodes observed no peer, so no beat brought them refutations.
+   *   <li>3006: a lagging node waited half a minute for the next roster comparison.
+   *   <li>227: a partition healed during the last round of a reachability check.
+   *   <li>268: frames across a one-way partition counted as replies to a reachability check.
+   *   <li>696, 20757: a second partition began while a reachability check still counted older
+   *       replies.
+   * </ul>
    */
   @ParameterizedTest
   @CsvSource({
@@ -142,9 +156,7 @@ class SimTest {
     assertThat(cluster.world.violations()).isEmpty();
   }
 
-  /**
-   * A seed node must not send hundreds of rows to every joining node at the same time.
-   */
+  /** A seed node must not send hundreds of rows to every joining node at the same time. */
   @Test
   void shouldStayInBoundsWhenHundredsStartAtOnce() {
     Cluster cluster = Cluster.formed(1, 250, MemberOptions.defaults(), Climate.LAN);

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The validated settings of an agent. Immutable.
+ *
  * @param nodes 1 to 64 cluster nodes
  * @param group the program's peer group; may be empty
  * @param name the program's name
@@ -128,7 +129,8 @@ record AgentConfig(
       String id = group.isEmpty() ? name : group + "/" + name;
       if (!ClientIds.isValid(id) || id.indexOf('=') >= 0) {
         problems.add(
-            "--group and --name must form an id of 1 to 128 printable characters without" + " spaces or =, was '"
+            "--group and --name must form an id of 1 to 128 printable characters without"
+                + " spaces or =, was '"
                 + id
                 + "'");
       }

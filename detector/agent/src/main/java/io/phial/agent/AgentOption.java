@@ -6,23 +6,28 @@ import java.util.Locale;
 enum AgentOption {
   NODES(
       "",
-      "Comma-separated nodes as HOST[:TCP-PORT[:HTTP-PORT]]. The ports default to" + " 7070 and 8080. All addresses of a host name are used. Required."),
+      "Comma-separated nodes as HOST[:TCP-PORT[:HTTP-PORT]]. The ports default to"
+          + " 7070 and 8080. All addresses of a host name are used. Required."),
   NAME("", "Name of the program, such as the pod name. Default: the host name."),
   GROUP("", "Peer group, such as namespace/app. The client id is GROUP/NAME, or just NAME."),
   PROFILE(
       "",
-      "Profile whose thresholds apply, such as service. Default: the profile that" + " matches the id, otherwise the cluster's general thresholds."),
+      "Profile whose thresholds apply, such as service. Default: the profile that"
+          + " matches the id, otherwise the cluster's general thresholds."),
   ZONE(
       "",
-      "Failure domain, such as a host or rack name. DEAD verdicts are delayed when" + " many clients in one zone fall silent together. Default: none."),
+      "Failure domain, such as a host or rack name. DEAD verdicts are delayed when"
+          + " many clients in one zone fall silent together. Default: none."),
   INTERVAL("1s", "Time between beats, 100ms to 1h."),
   HTTP("", "Local PORT/PATH that must return 200 to 399, such as 8080/healthz."),
   TCP("", "Local PORT that must accept connections."),
   PROCESS("", "Base name of the program, or of one of its arguments, in this PID namespace."),
   TIMEOUT(
       "",
-      "Timeout of each check, 10ms to 30s and at most --interval. Default: 1s, or the" + " interval if that is shorter."),
-  REFUSED("gone", "How to treat a refused connection on a port that worked before: gone or silent."),
+      "Timeout of each check, 10ms to 30s and at most --interval. Default: 1s, or the"
+          + " interval if that is shorter."),
+  REFUSED(
+      "gone", "How to treat a refused connection on a port that worked before: gone or silent."),
   PAYLOAD("", "Payload of the first beat, up to 64 printable characters."),
   PORT("7171", "Port of the local API, on 127.0.0.1 only."),
   HEALTH_BIND("127.0.0.1", "Address of the health port."),

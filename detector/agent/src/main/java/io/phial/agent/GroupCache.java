@@ -10,7 +10,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the members of requested groups and the program's own verdict. Entries are refreshed every poll interval while in use, and less often otherwise. Thread-safe. <p>If an entry is older than {@value #FRESH_MILLIS} ms, a caller waits up to {@value #PATIENCE_MILLIS} ms for a refresh. If that fails, callers get the entry marked stale, without waiting, until a node answers. <p>Holds {@value #GROUPS_MAX} groups and evicts the least recently used. Each group has at most one query in flight. Callers trigger no query while the entry is fresh.
+ * Caches the members of requested groups and the program's own verdict. Entries are refreshed every
+ * poll interval while in use, and less often otherwise. Thread-safe.
+ *
+ * <p>If an entry is older than {@value #FRESH_MILLIS} ms, a caller waits up to {@value
+ * #PATIENCE_MILLIS} ms for a refresh. If that fails, callers get the entry marked stale, without
+ * waiting, until a node answers.
+ *
+ * <p>Holds {@value #GROUPS_MAX} groups and evicts the least recently used. Each group has at most
+ * one query in flight. Callers trigger no query while the entry is fresh.
  */
 final class GroupCache {
   static final int GROUPS_MAX = 16;
@@ -74,6 +82,7 @@ final class GroupCache {
 
   /**
    * A cached result.
+   *
    * @param group the last answer
    * @param ageNanos the age of that answer
    * @param stale true if no node has confirmed it in time
@@ -82,6 +91,7 @@ final class GroupCache {
 
   /**
    * Creates the cache.
+   *
    * @param own the program's group, which is never evicted
    * @param id the program's id
    * @param pollNanos the time between two calls of {@link #poll}
@@ -118,6 +128,7 @@ final class GroupCache {
 
   /**
    * Returns a group, waiting briefly for a refresh if needed.
+   *
    * @return null when no node has ever answered for it
    */
   synchronized @Nullable Known of(String group) throws InterruptedException {
@@ -127,6 +138,7 @@ final class GroupCache {
 
   /**
    * Returns the program's own entry, waiting at most {@value #PATIENCE_MILLIS} ms for a refresh.
+   *
    * @return null if no node has ever answered; an empty group if the program is unknown
    */
   synchronized @Nullable Known self() throws InterruptedException {

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A group member as last reported by a node.
+ *
  * @param id its id
  * @param verdict the cluster's verdict
  * @param phi suspicion

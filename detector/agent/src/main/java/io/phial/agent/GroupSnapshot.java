@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The last answer about a group.
+ *
  * @param peers the members, ALIVE first
  * @param total the group's size, including unlisted members
  * @param partial true if a node that may hold members did not answer
@@ -18,6 +19,7 @@ record GroupSnapshot(
     List<GroupMember> peers, long total, boolean partial, long atNanos, String node) {
   /**
    * Merges a newer list of ALIVE members into the front of this truncated snapshot.
+   *
    * @param max the maximum number of members to list
    */
   GroupSnapshot led(GroupSnapshot living, int max) {

@@ -7,7 +7,8 @@ import java.net.InetAddress;
 import java.util.function.LongSupplier;
 
 /**
- * Serves {@code /livez} and {@code /metrics}. There is no readiness endpoint, because the agent must never take the watched program out of service.
+ * Serves {@code /livez} and {@code /metrics}. There is no readiness endpoint, because the agent
+ * must never take the watched program out of service.
  */
 final class HealthServer {
   private static final String TEXT = "text/plain; version=0.0.4; charset=utf-8";
@@ -18,6 +19,7 @@ final class HealthServer {
 
   /**
    * Creates the server; {@link #bind} opens the port.
+   *
    * @param sinceTurnNanos the time since the watch loop last ran
    * @param stuckNanos the time after which the loop counts as stuck
    */

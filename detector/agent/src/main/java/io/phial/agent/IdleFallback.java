@@ -6,13 +6,15 @@ import java.net.InetAddress;
 import java.util.List;
 
 /**
- * Keeps a misconfigured agent running in a pod. A crash-looping sidecar makes its pod unready, which would take the program out of service.
+ * Keeps a misconfigured agent running in a pod. A crash-looping sidecar makes its pod unready,
+ * which would take the program out of service.
  */
 final class IdleFallback {
   private IdleFallback() {}
 
   /**
    * Logs the problems and serves {@code /livez} for the given time.
+   *
    * @param config the partly valid settings, used for the health port
    */
   static void stay(List<String> problems, AgentConfig config, PrintStream err, long millis)

@@ -6,7 +6,12 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports watch results to the cluster: beats while the program is alive, nothing while it is silent, a goodbye on a clean exit, and GONE on any other exit. <p>An exit is clean if the program ({@link #leave}) or its supervisor ({@link #ending}) announced it. Call {@link #look} and {@link #glance} from one thread; the other methods are thread-safe. They may block while a final message is sent, but never wait for a check.
+ * Reports watch results to the cluster: beats while the program is alive, nothing while it is
+ * silent, a goodbye on a clean exit, and GONE on any other exit.
+ *
+ * <p>An exit is clean if the program ({@link #leave}) or its supervisor ({@link #ending}) announced
+ * it. Call {@link #look} and {@link #glance} from one thread; the other methods are thread-safe.
+ * They may block while a final message is sent, but never wait for a check.
  */
 final class LivenessReporter {
   /** The state of the program. */
@@ -39,6 +44,7 @@ final class LivenessReporter {
 
   /**
    * Creates the reporter without sending anything.
+   *
    * @param watches all must see the program alive; one that sees it gone is enough
    * @param push the push watch in {@code watches}, or null
    * @param senders creates a sender for each start of the program, given the start count
@@ -59,6 +65,7 @@ final class LivenessReporter {
 
   /**
    * A snapshot of the reporter's state.
+   *
    * @param phase the state of the program
    * @param detail the latest observation
    * @param leaving whether an exit was announced
@@ -103,7 +110,9 @@ final class LivenessReporter {
   synchronized void push(String payload) {
     if (push == null || stopped) {
       throw new IllegalStateException(
-          stopped ? "the agent is stopping" : "cannot push beats: the agent watches the program itself");
+          stopped
+              ? "the agent is stopping"
+              : "cannot push beats: the agent watches the program itself");
     }
     push.onPush();
     alive(WatchResult.alive("beat pushed", 0), 0, payload);
@@ -194,7 +203,8 @@ final class LivenessReporter {
   }
 
   /**
-   * Records that the program announced its own exit. In push mode it becomes LEFT immediately, because the agent cannot observe the exit.
+   * Records that the program announced its own exit. In push mode it becomes LEFT immediately,
+   * because the agent cannot observe the exit.
    */
   synchronized void leave() {
     leaving = true;
@@ -206,7 +216,8 @@ final class LivenessReporter {
   }
 
   /**
-   * Records that a supervisor is about to stop the program or the agent. Beats continue, and any later exit counts as clean.
+   * Records that a supervisor is about to stop the program or the agent. Beats continue, and any
+   * later exit counts as clean.
    */
   synchronized void ending() {
     ending = true;
@@ -219,7 +230,8 @@ final class LivenessReporter {
   }
 
   /**
-   * Stops reporting. If the program is still healthy, the cluster waits for the next agent to take over. In push mode the program's state is unknown, so it is LEFT until its next push.
+   * Stops reporting. If the program is still healthy, the cluster waits for the next agent to take
+   * over. In push mode the program's state is unknown, so it is LEFT until its next push.
    */
   synchronized void stop() {
     stopped = true;

@@ -14,7 +14,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The program's API, on loopback only: GET {@code /v1/self} and {@code /v1/peers?group=…}, PUT {@code /v1/beat}, {@code /v1/leave} and {@code /v1/ending}.
+ * The program's API, on loopback only: GET {@code /v1/self} and {@code /v1/peers?group=…}, PUT
+ * {@code /v1/beat}, {@code /v1/leave} and {@code /v1/ending}.
  */
 final class LocalApi {
   private static final JsonFactory JSON = new JsonFactory();

@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 
 /**
  * The host and ports of a node, or of all nodes behind a DNS name.
+ *
  * @param host a name or a numeric address
  * @param tcpPort the port for beats
  * @param httpPort the HTTP API
@@ -25,6 +26,7 @@ record NodeAddress(String host, int tcpPort, int httpPort) {
 
   /**
    * Parses a comma-separated list.
+   *
    * @throws IllegalArgumentException if the list is malformed
    */
   static List<NodeAddress> parse(String text) {

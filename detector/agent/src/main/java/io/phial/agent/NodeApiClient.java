@@ -16,7 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queries the nodes' HTTP API. Tries the last working node first, then the other addresses. Blocking and not thread-safe.
+ * Queries the nodes' HTTP API. Tries the last working node first, then the other addresses.
+ * Blocking and not thread-safe.
  */
 class NodeApiClient {
   /** The maximum number of members listed per group. */
@@ -42,7 +43,9 @@ class NodeApiClient {
   }
 
   /**
-   * Fetches a group's members. If there are more than {@value #PEERS_MAX}, a second query fetches the ALIVE ones so they can be listed first.
+   * Fetches a group's members. If there are more than {@value #PEERS_MAX}, a second query fetches
+   * the ALIVE ones so they can be listed first.
+   *
    * @throws IOException when no node answered
    */
   GroupSnapshot ask(String group) throws IOException {
@@ -59,6 +62,7 @@ class NodeApiClient {
 
   /**
    * Fetches one client. The snapshot is empty if the client is unknown.
+   *
    * @throws IOException when no node answered
    */
   GroupSnapshot askFor(String id) throws IOException {

@@ -12,7 +12,11 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches a loopback port. Within the timeout, the port must accept a connection and, if a path is set, answer {@code GET} with a status of 200 to 399. <p>A refused connection on a port that worked before is stronger evidence than a timeout, because it comes from the kernel. A second check confirms it.
+ * Watches a loopback port. Within the timeout, the port must accept a connection and, if a path is
+ * set, answer {@code GET} with a status of 200 to 399.
+ *
+ * <p>A refused connection on a port that worked before is stronger evidence than a timeout, because
+ * it comes from the kernel. A second check confirms it.
  */
 final class PortWatch implements ProgramWatch {
   private static final int STATUS_LINE_BYTES_MAX = 256;
@@ -26,8 +30,10 @@ final class PortWatch implements ProgramWatch {
 
   /**
    * Creates the watch.
+   *
    * @param path begins with a slash; null for a plain connection
-   * @param refusedIsGone whether a refused connection, after good ones, means that the program is gone
+   * @param refusedIsGone whether a refused connection, after good ones, means that the program is
+   *     gone
    */
   PortWatch(int port, @Nullable String path, Duration timeout, boolean refusedIsGone) {
     this.port = port;

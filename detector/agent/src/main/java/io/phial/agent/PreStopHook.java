@@ -7,7 +7,9 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The agent's preStop hook. Notifies the agent that the pod is stopping, so the program's exit counts as clean. It runs as a separate process because an HTTP hook cannot reach the loopback interface.
+ * The agent's preStop hook. Notifies the agent that the pod is stopping, so the program's exit
+ * counts as clean. It runs as a separate process because an HTTP hook cannot reach the loopback
+ * interface.
  */
 public final class PreStopHook {
   private static final int MILLIS = 3000;

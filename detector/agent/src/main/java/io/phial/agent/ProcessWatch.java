@@ -10,7 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches a process in the same PID namespace through {@code /proc}; see proc(5), "stat", fields 3 (state) and 22 (start time). Picks the oldest process with the given name, and uses its start time to detect PID reuse.
+ * Watches a process in the same PID namespace through {@code /proc}; see proc(5), "stat", fields 3
+ * (state) and 22 (start time). Picks the oldest process with the given name, and uses its start
+ * time to detect PID reuse.
  */
 final class ProcessWatch implements ProgramWatch {
   private static final int STATE = 0;
@@ -27,6 +29,7 @@ final class ProcessWatch implements ProgramWatch {
 
   /**
    * Creates the watch.
+   *
    * @param proc where the proc file system is mounted
    * @param name the base name of the program or of one of its arguments, as in {@code app.jar}
    * @param ownPid the agent's PID, which never matches

@@ -3,7 +3,8 @@ package io.phial.agent;
 import java.util.function.LongSupplier;
 
 /**
- * Tracks when the program last pushed a beat. The reporter forwards each push immediately, so the cluster sees the program's own timing. Thread-safe.
+ * Tracks when the program last pushed a beat. The reporter forwards each push immediately, so the
+ * cluster sees the program's own timing. Thread-safe.
  */
 final class PushWatch implements ProgramWatch {
   private final LongSupplier clock;
@@ -13,6 +14,7 @@ final class PushWatch implements ProgramWatch {
 
   /**
    * Creates the watch.
+   *
    * @param patienceNanos the time without a push after which the program counts as silent
    */
   PushWatch(LongSupplier clock, long patienceNanos) {

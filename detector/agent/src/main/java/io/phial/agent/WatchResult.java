@@ -2,6 +2,7 @@ package io.phial.agent;
 
 /**
  * The result of one check. Immutable.
+ *
  * @param state the observed state
  * @param detail a short human-readable description
  * @param birth increases with every start of the program; 0 if unknown

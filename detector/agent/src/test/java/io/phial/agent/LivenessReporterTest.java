@@ -143,7 +143,9 @@ class LivenessReporterTest {
     bothAlive(6);
     assertThat(drain())
         .containsExactly(
-            "1 beat ip=10.0.0.1", "1 gone replaced by another process with the same name", "2 beat ip=10.0.0.1");
+            "1 beat ip=10.0.0.1",
+            "1 gone replaced by another process with the same name",
+            "2 beat ip=10.0.0.1");
   }
 
   @Test

@@ -18,7 +18,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures one beat plus one phi query, for one client or many in random order. Each client beats once per virtual second with a few milliseconds of jitter. Queries cycle through eight offsets in the following second. {@code Main compare} tabulates the results.
+ * Measures one beat plus one phi query, for one client or many in random order. Each client beats
+ * once per virtual second with a few milliseconds of jitter. Queries cycle through eight offsets in
+ * the following second. {@code Main compare} tabulates the results.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -9,6 +9,7 @@ import java.util.stream.Collectors;
 final class Comparison {
   /**
    * The time of one operation.
+   *
    * @param detector the detector's name, or {@code limit} for the bare record
    * @param clients the number of clients
    * @param operation the benchmark method
@@ -26,6 +27,7 @@ final class Comparison {
 
   /**
    * Retained memory per client.
+   *
    * @param detector the detector's name
    * @param clients the number of clients
    * @param bytesPerClient the size of all objects, excluding the characters of ids

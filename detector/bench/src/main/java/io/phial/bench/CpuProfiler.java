@@ -12,7 +12,8 @@ import org.openjdk.jmh.results.IterationResult;
 import org.openjdk.jmh.results.ScalarResult;
 
 /**
- * Measures the process's CPU time per operation, including garbage collection. On a shared machine, wall time mostly reflects other load.
+ * Measures the process's CPU time per operation, including garbage collection. On a shared machine,
+ * wall time mostly reflects other load.
  */
 public final class CpuProfiler implements InternalProfiler {
   /** Name of its result. */

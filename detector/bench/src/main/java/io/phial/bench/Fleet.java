@@ -5,7 +5,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * One failure detector's state for many clients, accessed by direct handle or by id through a concurrent map. Not thread-safe.
+ * One failure detector's state for many clients, accessed by direct handle or by id through a
+ * concurrent map. Not thread-safe.
+ *
  * @param <D> the detector of one client
  */
 abstract class Fleet<D> {

@@ -16,7 +16,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures the hardware limit by updating two words of a 64-byte record, in random order. No detector with per-client state can be faster.
+ * Measures the hardware limit by updating two words of a 64-byte record, in random order. No
+ * detector with per-client state can be faster.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -6,7 +6,8 @@ import java.nio.charset.StandardCharsets;
 import org.openjdk.jol.info.GraphLayout;
 
 /**
- * Measures retained memory per client by walking the object graph of a shard, or of a map of detectors with full windows. Excludes the characters of ids.
+ * Measures retained memory per client by walking the object graph of a shard, or of a map of
+ * detectors with full windows. Excludes the characters of ids.
  */
 final class Memory {
   private static final long SECOND_NANOS = 1_000_000_000L;

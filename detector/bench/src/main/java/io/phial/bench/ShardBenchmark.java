@@ -20,7 +20,9 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures one shard's beats per second on one thread, including ticks. Each client beats once per virtual second, in a fixed random order. A thousand clients fit in the CPU cache; with a million, every beat is a cache miss.
+ * Measures one shard's beats per second on one thread, including ticks. Each client beats once per
+ * virtual second, in a fixed random order. A thousand clients fit in the CPU cache; with a million,
+ * every beat is a cache miss.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.Throughput)

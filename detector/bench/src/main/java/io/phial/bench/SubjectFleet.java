@@ -11,6 +11,7 @@ final class SubjectFleet extends Fleet<SingleSubjectPhi> {
 
   /**
    * Creates the detector.
+   *
    * @param ids exactly one client id
    */
   SubjectFleet(String[] ids, long nowNanos) {

@@ -11,7 +11,8 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
- * Finds a shard's slowest operation while a million clients register and 99% of them leave. Uses thread CPU time, which excludes garbage collection and other processes.
+ * Finds a shard's slowest operation while a million clients register and 99% of them leave. Uses
+ * thread CPU time, which excludes garbage collection and other processes.
  */
 final class WorstOperation {
   private static final int CLIENTS = 1_000_000;

@@ -4,7 +4,10 @@ import io.phial.core.wire.BeatCodec;
 import java.util.function.LongSupplier;
 
 /**
- * A silence announced by the program. The client repeats the announcement until the cluster acknowledges it. Confined to the loop thread. <p>The end is a wall-clock time, because the monotonic clock stops while a device sleeps.
+ * A silence announced by the program. The client repeats the announcement until the cluster
+ * acknowledges it. Confined to the loop thread.
+ *
+ * <p>The end is a wall-clock time, because the monotonic clock stops while a device sleeps.
  */
 final class AnnouncedSilence {
   private final long untilEpochMillis;
@@ -15,6 +18,7 @@ final class AnnouncedSilence {
 
   /**
    * Starts a silence.
+   *
    * @param clock the wall clock in milliseconds
    * @param announced runs when the cluster has acknowledged the silence
    */

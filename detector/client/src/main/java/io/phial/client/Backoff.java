@@ -5,7 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Exponential backoff with full jitter. The n-th delay is random below {@code min(max, min * 2^n)}, so clients that failed together do not retry together.
+ * Exponential backoff with full jitter. The n-th delay is random below {@code min(max, min * 2^n)},
+ * so clients that failed together do not retry together.
  */
 final class Backoff {
   private static final Pattern ASKED = Pattern.compile("retry after (\\d{1,9}) ms$");

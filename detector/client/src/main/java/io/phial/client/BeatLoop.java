@@ -11,7 +11,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The event loop shared by all clients in the process: one daemon thread with a selector, a task queue and a timer queue. It blocks while idle. <p>Each client submits only a few tasks and has one active timer, so the queues grow with the number of clients.
+ * The event loop shared by all clients in the process: one daemon thread with a selector, a task
+ * queue and a timer queue. It blocks while idle.
+ *
+ * <p>Each client submits only a few tasks and has one active timer, so the queues grow with the
+ * number of clients.
  */
 final class BeatLoop {
   private static final class Shared {

@@ -1,7 +1,8 @@
 package io.phial.client;
 
 /**
- * The client side of a protocol, as a state machine. Its inputs are received data, wake-ups and the time. Its outputs go to its actions and listener. Not thread-safe.
+ * The client side of a protocol, as a state machine. Its inputs are received data, wake-ups and the
+ * time. Its outputs go to its actions and listener. Not thread-safe.
  */
 sealed interface Beater permits UdpBeater, TcpBeater {
   /** Starts registration. */
@@ -14,7 +15,8 @@ sealed interface Beater permits UdpBeater, TcpBeater {
   void background(boolean value, long nowNanos);
 
   /**
-   * Announces a silence in each beat until it is acknowledged, then stops beating until it ends. A silence that is already over cancels the previous one.
+   * Announces a silence in each beat until it is acknowledged, then stops beating until it ends. A
+   * silence that is already over cancels the previous one.
    */
   void quiet(AnnouncedSilence next, long nowNanos);
 
@@ -23,6 +25,7 @@ sealed interface Beater permits UdpBeater, TcpBeater {
 
   /**
    * Sends a manual beat as soon as there is a connection.
+   *
    * @param payload the new payload; empty to keep the previous one
    */
   void beat(String payload, long nowNanos);
@@ -31,7 +34,8 @@ sealed interface Beater permits UdpBeater, TcpBeater {
   void gone(String how, long nowNanos);
 
   /**
-   * Tries to announce that the program is alive but beats will pause for up to {@code millis}. {@link #isDone} soon becomes true.
+   * Tries to announce that the program is alive but beats will pause for up to {@code millis}.
+   * {@link #isDone} soon becomes true.
    */
   void handOver(int millis, long nowNanos);
 

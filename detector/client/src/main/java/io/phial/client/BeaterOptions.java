@@ -10,6 +10,7 @@ import java.util.List;
 
 /**
  * The validated options of a client.
+ *
  * @param id 1 to 128 printable characters without spaces
  * @param nodes 1 to 64 nodes of one cluster; the first is tried first
  * @param transport UDP or TCP
@@ -49,7 +50,10 @@ record BeaterOptions(
     nodes = List.copyOf(nodes);
     if (!ClientIds.isValid(id)) {
       throw new IllegalArgumentException(
-          "id must be 1 to 128 printable characters without spaces and must not start" + " with tcp:, was '" + id + "'");
+          "id must be 1 to 128 printable characters without spaces and must not start"
+              + " with tcp:, was '"
+              + id
+              + "'");
     }
     if (transport == Transport.TCP && id.indexOf('=') >= 0) {
       throw new IllegalArgumentException("id must not contain = over TCP, was '" + id + "'");

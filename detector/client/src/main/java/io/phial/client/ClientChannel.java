@@ -4,7 +4,8 @@ import java.nio.channels.SelectionKey;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * A client's sockets. All state except {@code ended}, {@code closed} and {@code status} is confined to the loop thread.
+ * A client's sockets. All state except {@code ended}, {@code closed} and {@code status} is confined
+ * to the loop thread.
  */
 abstract class ClientChannel {
   private final BeatLoop loop;

@@ -5,7 +5,8 @@ import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.LineParser;
 
 /**
- * Builds the lines in which a TCP client declares its id, interval and NAT timeout. Not thread-safe.
+ * Builds the lines in which a TCP client declares its id, interval and NAT timeout. Not
+ * thread-safe.
  */
 final class ClientDeclaration {
   private static final long MILLI = 1_000_000L;

@@ -4,11 +4,14 @@ import io.phial.core.wire.Endpoint;
 import java.time.Duration;
 
 /**
- * Receives changes in a client's connection status. Callbacks run on the thread shared by all clients in the process, so they must not block. Exceptions go to that thread's uncaught exception handler and do not affect the client.
+ * Receives changes in a client's connection status. Callbacks run on the thread shared by all
+ * clients in the process, so they must not block. Exceptions go to that thread's uncaught exception
+ * handler and do not affect the client.
  */
 public interface ConnectionStatusListener {
   /**
    * Called after each successful registration. The cluster now monitors this client.
+   *
    * @param node the node that answered
    * @param interval the time between beats that the cluster asks for
    */
@@ -19,6 +22,7 @@ public interface ConnectionStatusListener {
 
   /**
    * A beat was not acknowledged in time, or a node could not be reached.
+   *
    * @param unacknowledged the number of consecutive beats that this node did not acknowledge
    */
   default void onSilent(Endpoint node, int unacknowledged) {}

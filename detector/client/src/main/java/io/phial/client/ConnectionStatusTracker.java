@@ -39,7 +39,9 @@ final class ConnectionStatusTracker {
   }
 
   /**
-   * Follows a redirect. A target that is not configured goes at the end of the list, replacing any earlier such target.
+   * Follows a redirect. A target that is not configured goes at the end of the list, replacing any
+   * earlier such target.
+   *
    * @return true if the target is not a configured node
    */
   boolean follow(Endpoint named) {
@@ -61,7 +63,9 @@ final class ConnectionStatusTracker {
   }
 
   /**
-   * Picks the node to try after a disconnect. The order is round robin, but the last working node is retried second. All other nodes may be down, and a disconnected client is soon declared DEAD.
+   * Picks the node to try after a disconnect. The order is round robin, but the last working node
+   * is retried second. All other nodes may be down, and a disconnected client is soon declared
+   * DEAD.
    */
   int next() {
     if (good != NONE && good != node) {
@@ -125,6 +129,7 @@ final class ConnectionStatusTracker {
 
   /**
    * Records a failed attempt to reach a node.
+   *
    * @param why a short reason
    */
   void unreachable(int index, int attempts, String why) {

@@ -20,6 +20,7 @@ final class ConnectionTimeouts {
 
   /**
    * Records the start of a connection attempt and returns its timeout.
+   *
    * @param failed the number of consecutive failed attempts
    * @param nodes the number of known nodes
    */

@@ -36,7 +36,9 @@ public final class DrivenClient {
   @FunctionalInterface
   public interface Network {
     /**
-     * Sends or drops a datagram. The client retries where needed. Must not call back into the client.
+     * Sends or drops a datagram. The client retries where needed. Must not call back into the
+     * client.
+     *
      * @param node the zero-based index in the client's node list
      * @param datagram up to 200 bytes; the network takes ownership of the array
      */
@@ -74,6 +76,7 @@ public final class DrivenClient {
 
   /**
    * Handles a received datagram. Malformed or unauthenticated datagrams are ignored.
+   *
    * @param node the node that it came from, or {@link #ANY_NODE}
    * @param length the datagram's length in bytes, starting at index 0
    */

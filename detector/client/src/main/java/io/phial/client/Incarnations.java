@@ -3,7 +3,11 @@ package io.phial.client;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Generates default incarnations from the time in milliseconds. An id's incarnations always increase, even within one millisecond or if the clock goes back. Thread-safe. <p>The counters are striped by id hash. A single counter would run ahead of the clock when many clients start together, and the next process would start with lower values.
+ * Generates default incarnations from the time in milliseconds. An id's incarnations always
+ * increase, even within one millisecond or if the clock goes back. Thread-safe.
+ *
+ * <p>The counters are striped by id hash. A single counter would run ahead of the clock when many
+ * clients start together, and the next process would start with lower values.
  */
 final class Incarnations {
   private static final int SHARES = 256;

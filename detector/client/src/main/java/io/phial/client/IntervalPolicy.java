@@ -1,7 +1,9 @@
 package io.phial.client;
 
 /**
- * Chooses a TCP client's interval. In the foreground the client uses its preferred interval until the cluster assigns another. In the background it uses a longer one, as far as the network allows. Not thread-safe.
+ * Chooses a TCP client's interval. In the foreground the client uses its preferred interval until
+ * the cluster assigns another. In the background it uses a longer one, as far as the network
+ * allows. Not thread-safe.
  */
 final class IntervalPolicy {
   // Confined to the beat thread, which all clients in the process share.

@@ -5,7 +5,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Finds how long a connection can be idle before a middlebox (NAT, firewall, load balancer) drops it. The interval grows by one step after several acks and shrinks by one step after a missing ack. Results are cached per network. Not thread-safe.
+ * Finds how long a connection can be idle before a middlebox (NAT, firewall, load balancer) drops
+ * it. The interval grows by one step after several acks and shrinks by one step after a missing
+ * ack. Results are cached per network. Not thread-safe.
  */
 final class NatTimeoutProbe {
   /** The cache size. The least recently used network is evicted. */
@@ -52,6 +54,7 @@ final class NatTimeoutProbe {
 
   /**
    * Starts in an unknown network.
+   *
    * @param shortestNanos as {@link #shortest}
    * @param longestNanos the maximum interval, unless the minimum is larger
    */
@@ -80,7 +83,8 @@ final class NatTimeoutProbe {
   }
 
   /**
-   * Returns the longest safe idle time, capped at {@link ClientTraits#NAT_SECONDS_MAX}, or 0 if no limit is known.
+   * Returns the longest safe idle time, capped at {@link ClientTraits#NAT_SECONDS_MAX}, or 0 if no
+   * limit is known.
    */
   int limitSeconds() {
     boolean isKnown = found.badNanos > 0 && found.goodNanos >= LIMIT_NANOS_MIN;
@@ -133,7 +137,8 @@ final class NatTimeoutProbe {
   }
 
   /**
-   * Records a missing ack or a lost connection after this idle time. Proxies close idle connections cleanly, so this can happen before the next beat is due.
+   * Records a missing ack or a lost connection after this idle time. Proxies close idle connections
+   * cleanly, so this can happen before the next beat is due.
    */
   void onUnanswered(long silenceNanos) {
     long interval = intervalNanos();

@@ -17,7 +17,9 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves a client's node addresses. Each attempt resolves the host name again in the background, at most every five seconds. Attempts rotate through a name's addresses and do not wait for DNS if one is cached. Confined to the loop thread.
+ * Resolves a client's node addresses. Each attempt resolves the host name again in the background,
+ * at most every five seconds. Attempts rotate through a name's addresses and do not wait for DNS if
+ * one is cached. Confined to the loop thread.
  */
 final class NodeAddresses {
   private static final long LOOKUP_AGAIN_NANOS = 5_000_000_000L;
@@ -39,6 +41,7 @@ final class NodeAddresses {
 
   /**
    * Creates the list and parses IP literals.
+   *
    * @param lookedUp called on the loop thread when a lookup succeeds or fails
    */
   NodeAddresses(BeatLoop loop, List<Endpoint> nodes, IntConsumer lookedUp) {

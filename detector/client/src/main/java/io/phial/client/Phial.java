@@ -64,6 +64,7 @@ public final class Phial implements AutoCloseable {
 
   /**
    * Starts a client that beats once a second over UDP.
+   *
    * @param id the client id, 1 to 128 printable ASCII characters without spaces
    * @param nodes host:port of 1 to 64 nodes, the preferred one first
    * @throws IllegalArgumentException if an argument is invalid
@@ -89,6 +90,7 @@ public final class Phial implements AutoCloseable {
 
   /**
    * Waits for the first registration. This is optional, but helps to detect a wrong address early.
+   *
    * @return false on timeout; {@link ConnectionStatus#problem} gives the reason
    */
   public boolean awaitRegistered(Duration limit) throws InterruptedException {
@@ -96,14 +98,28 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Switches between foreground and background. Never blocks. <p>In the background the client beats less often to save battery. Over UDP, the {@link Builder#profile profile} sets the interval. Over TCP, the client finds and remembers the longest interval that each network allows, up to {@link Builder#backgroundInterval}.
+   * Switches between foreground and background. Never blocks.
+   *
+   * <p>In the background the client beats less often to save battery. Over UDP, the {@link
+   * Builder#profile profile} sets the interval. Over TCP, the client finds and remembers the
+   * longest interval that each network allows, up to {@link Builder#backgroundInterval}.
    */
   public void background(boolean value) {
     channel.submit(() -> channel.beater().background(value, System.nanoTime()));
   }
 
   /**
-   * Announces that the program will be silent until the given time, for example during sleep or an upgrade. The cluster issues no verdict before then and expects a beat within one interval afterwards. A client that does not return becomes DEAD as usual. <p>Beats resume automatically. During the silence {@link #close} sends no goodbye, so the program can exit and a successor with the same id can take over. Pass a time in the past to end the silence early. <p>Waits up to two seconds for an acknowledgement, unless called from a listener. The client repeats the announcement with every beat until it is acknowledged.
+   * Announces that the program will be silent until the given time, for example during sleep or an
+   * upgrade. The cluster issues no verdict before then and expects a beat within one interval
+   * afterwards. A client that does not return becomes DEAD as usual.
+   *
+   * <p>Beats resume automatically. During the silence {@link #close} sends no goodbye, so the
+   * program can exit and a successor with the same id can take over. Pass a time in the past to end
+   * the silence early.
+   *
+   * <p>Waits up to two seconds for an acknowledgement, unless called from a listener. The client
+   * repeats the announcement with every beat until it is acknowledged.
+   *
    * @param until at most 24 h from now
    * @return true if the cluster acknowledged the silence, so the device may sleep
    * @throws IllegalArgumentException if {@code until} is too far ahead
@@ -138,7 +154,9 @@ public final class Phial implements AutoCloseable {
 
   /**
    * Sends a beat with a payload. Requires {@link Builder#manual manual} beats. Never blocks.
-   * @param payload up to 64 printable ASCII characters without spaces; empty to keep the previous payload
+   *
+   * @param payload up to 64 printable ASCII characters without spaces; empty to keep the previous
+   *     payload
    * @throws IllegalArgumentException if the payload is invalid
    * @throws IllegalStateException if the client does not use manual beats
    */
@@ -149,7 +167,10 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Reports that the watched program is gone and stops this client. The cluster declares it DEAD immediately. Blocks for up to two seconds. Use this when sending beats on behalf of another process.
+   * Reports that the watched program is gone and stops this client. The cluster declares it DEAD
+   * immediately. Blocks for up to two seconds. Use this when sending beats on behalf of another
+   * process.
+   *
    * @param how a human-readable reason, truncated to 100 characters
    * @throws IllegalStateException if the client does not use manual beats
    */
@@ -160,7 +181,10 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Stops this client so that another can take over sending beats for a running program. The cluster issues no verdict until beats resume or the limit expires. Blocks for up to two seconds.
+   * Stops this client so that another can take over sending beats for a running program. The
+   * cluster issues no verdict until beats resume or the limit expires. Blocks for up to two
+   * seconds.
+   *
    * @param limit how long the handover may take, 10 ms to 24 h
    * @throws IllegalArgumentException if the limit is out of range
    * @throws IllegalStateException if the client does not use manual beats
@@ -188,7 +212,9 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Sends a goodbye and stops, so the cluster lists this client as LEFT. During a silence announced with {@link #quietUntil}, it stops without a goodbye. Blocks for up to two seconds, unless called from a listener. Further calls do nothing.
+   * Sends a goodbye and stops, so the cluster lists this client as LEFT. During a silence announced
+   * with {@link #quietUntil}, it stops without a goodbye. Blocks for up to two seconds, unless
+   * called from a listener. Further calls do nothing.
    */
   @Override
   public void close() {
@@ -239,7 +265,8 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Sets 1 to 64 nodes, the preferred one first. Required. Use each node's port for the chosen transport. Host names are resolved in the background, and their addresses are tried in turn.
+     * Sets 1 to 64 nodes, the preferred one first. Required. Use each node's port for the chosen
+     * transport. Host names are resolved in the background, and their addresses are tried in turn.
      */
     public Builder nodes(List<Endpoint> value) {
       nodes = List.copyOf(value);
@@ -253,7 +280,9 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Sets the time between beats, 10 ms to 24 h. By default the cluster derives it from the target detection time of the {@link #profile}. Without a profile, or with {@link #manual} beats, the default is 1 s.
+     * Sets the time between beats, 10 ms to 24 h. By default the cluster derives it from the target
+     * detection time of the {@link #profile}. Without a profile, or with {@link #manual} beats, the
+     * default is 1 s.
      */
     public Builder interval(Duration value) {
       interval = value;
@@ -261,7 +290,10 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Sets the profile: {@code game}, {@code service}, {@code im}, {@code iot} or a custom one defined in the cluster. The cluster then chooses the interval and adapts it to loss and load, unless beats are {@link #manual}.
+     * Sets the profile: {@code game}, {@code service}, {@code im}, {@code iot} or a custom one
+     * defined in the cluster. The cluster then chooses the interval and adapts it to loss and load,
+     * unless beats are {@link #manual}.
+     *
      * @throws IllegalArgumentException when it is not 1 to 16 of a-z, 0-9 and -
      */
     public Builder profile(String value) {
@@ -273,7 +305,10 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Sets the failure domain, such as a rack, site or availability zone. When many clients in a zone fall silent together, a network fault is the likely cause. They become SUSPECT as usual, but DEAD is delayed.
+     * Sets the failure domain, such as a rack, site or availability zone. When many clients in a
+     * zone fall silent together, a network fault is the likely cause. They become SUSPECT as usual,
+     * but DEAD is delayed.
+     *
      * @throws IllegalArgumentException when it is not 1 to 64 of A-Z, a-z, 0-9 and . _ -
      */
     public Builder zone(String value) {
@@ -291,7 +326,9 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Requests an ack for only one in this many datagrams, 1 to 100. The default is 1. Higher values save most of the node's work and up to half of the packets, but the client notices a failed node that many intervals later. Instructions from the node are not delayed.
+     * Requests an ack for only one in this many datagrams, 1 to 100. The default is 1. Higher
+     * values save most of the node's work and up to half of the packets, but the client notices a
+     * failed node that many intervals later. Instructions from the node are not delayed.
      */
     public Builder answerEvery(int beats) {
       answerEvery = beats;
@@ -299,7 +336,8 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Sets the incarnation, which must increase with every start of the client. The default is the time of {@link #connect} in milliseconds.
+     * Sets the incarnation, which must increase with every start of the client. The default is the
+     * time of {@link #connect} in milliseconds.
      */
     public Builder incarnation(long value) {
       incarnation = value;
@@ -307,7 +345,9 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Sends beats only when you call {@link Phial#beat()}, which you should do once per interval. Use this to send beats on behalf of another program. Requires TCP. The client does not connect before the first beat.
+     * Sends beats only when you call {@link Phial#beat()}, which you should do once per interval.
+     * Use this to send beats on behalf of another program. Requires TCP. The client does not
+     * connect before the first beat.
      */
     public Builder manual() {
       manual = true;
@@ -328,6 +368,7 @@ public final class Phial implements AutoCloseable {
 
     /**
      * Starts the client without waiting for registration.
+     *
      * @throws IllegalArgumentException if an option is invalid
      */
     public Phial connect() {
@@ -345,7 +386,9 @@ public final class Phial implements AutoCloseable {
     }
 
     /**
-     * Creates a UDP client that uses the caller's clock, thread and network. Call {@link DrivenClient#start} to start it.
+     * Creates a UDP client that uses the caller's clock, thread and network. Call {@link
+     * DrivenClient#start} to start it.
+     *
      * @param network sends the client's datagrams
      * @throws IllegalArgumentException if an option is invalid or the transport is not UDP
      */
@@ -355,6 +398,7 @@ public final class Phial implements AutoCloseable {
 
     /**
      * Creates a driven client that adds a fixed payload to every beat that requests an ack.
+     *
      * @param network sends the client's datagrams
      * @param payload up to 64 printable ASCII characters without spaces; empty for none
      */

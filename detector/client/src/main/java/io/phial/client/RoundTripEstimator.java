@@ -1,7 +1,8 @@
 package io.phial.client;
 
 /**
- * Derives an ack timeout from the smoothed round-trip time and its deviation, as TCP does (RFC 6298, section 2). Not thread-safe.
+ * Derives an ack timeout from the smoothed round-trip time and its deviation, as TCP does (RFC
+ * 6298, section 2). Not thread-safe.
  */
 final class RoundTripEstimator {
   /** The maximum timeout in nanoseconds: {@value}. */

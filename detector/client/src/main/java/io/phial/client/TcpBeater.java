@@ -9,7 +9,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TCP client protocol. The first line identifies the client; later beats are bare lines. If the connection closes or an ack takes longer than TCP retransmission explains, the client tries the next node, then the last working one. <p>With manual beats, the client connects only to deliver a recent beat, because the first line counts as one. It drops a beat older than one interval: the program may have died since.
+ * The TCP client protocol. The first line identifies the client; later beats are bare lines. If the
+ * connection closes or an ack takes longer than TCP retransmission explains, the client tries the
+ * next node, then the last working one.
+ *
+ * <p>With manual beats, the client connects only to deliver a recent beat, because the first line
+ * counts as one. It drops a beat older than one interval: the program may have died since.
  */
 final class TcpBeater implements Beater {
   private enum State {
@@ -316,6 +321,7 @@ final class TcpBeater implements Beater {
 
   /**
    * Handles a closed connection or a failed attempt.
+   *
    * @param why a short reason
    */
   void onDisconnected(String why, long nowNanos) {

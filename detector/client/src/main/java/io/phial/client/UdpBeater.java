@@ -13,7 +13,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The UDP client protocol. <p>A client that gets no acks for a long time registers again but keeps beating, because only the acks may be getting lost. It retries an unacknowledged beat on the next node with the same counter, so the cluster counts it once.
+ * The UDP client protocol.
+ *
+ * <p>A client that gets no acks for a long time registers again but keeps beating, because only the
+ * acks may be getting lost. It retries an unacknowledged beat on the next node with the same
+ * counter, so the cluster counts it once.
  */
 final class UdpBeater implements Beater {
   private static final long MILLI = 1_000_000L;

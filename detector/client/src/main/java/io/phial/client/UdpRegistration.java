@@ -8,11 +8,13 @@ import io.phial.core.wire.RegistrationMessage.Hello;
 import java.util.random.RandomGenerator;
 
 /**
- * Obtains a session for a UDP client. Tries the nodes in turn and backs off after each round. All attempts of a registration share one nonce, so a late reply still counts.
+ * Obtains a session for a UDP client. Tries the nodes in turn and backs off after each round. All
+ * attempts of a registration share one nonce, so a late reply still counts.
  */
 final class UdpRegistration {
   /**
-   * How often to send the cookie in quick succession to a responsive node. If only the welcome was lost, the node already expects beats, which the client cannot send without a session.
+   * How often to send the cookie in quick succession to a responsive node. If only the welcome was
+   * lost, the node already expects beats, which the client cannot send without a session.
    */
   private static final int COOKIES = 4;
 

@@ -1,5 +1,9 @@
 /**
- * The client SDK; start at {@link io.phial.client.Phial}. Depends only on the core. <p>{@code UdpBeater} and {@code TcpBeater} implement the protocol as state machines without sockets, threads or clocks. One daemon thread, {@code BeatLoop}, serves all clients in the process.
+ * The client SDK; start at {@link io.phial.client.Phial}. Depends only on the core.
+ *
+ * <p>{@code UdpBeater} and {@code TcpBeater} implement the protocol as state machines without
+ * sockets, threads or clocks. One daemon thread, {@code BeatLoop}, serves all clients in the
+ * process.
  */
 @org.jspecify.annotations.NullMarked
 package io.phial.client;

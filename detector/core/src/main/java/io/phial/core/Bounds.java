@@ -1,8 +1,6 @@
 package io.phial.core;
 
-/**
- * Checks arguments and reports violations in a consistent format.
- */
+/** Checks arguments and reports violations in a consistent format. */
 public final class Bounds {
   private Bounds() {}
 

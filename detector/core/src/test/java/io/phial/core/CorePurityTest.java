@@ -14,9 +14,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/**
- * Checks that the core has no clock, sockets, threads, randomness or upward dependencies.
- */
+/** Checks that the core has no clock, sockets, threads, randomness or upward dependencies. */
 class CorePurityTest {
   private static final JavaClasses CORE =
       new ClassFileImporter()

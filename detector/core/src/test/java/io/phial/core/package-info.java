@@ -1,5 +1,3 @@
-/**
- * Tests of rules that apply to the whole core.
- */
+/** Tests of rules that apply to the whole core. */
 @org.jspecify.annotations.NullMarked
 package io.phial.core;

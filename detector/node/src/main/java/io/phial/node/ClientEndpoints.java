@@ -7,7 +7,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A node's host and its client port for each protocol, 0 if the port is closed. Nodes send this to each other. Later versions may append ports.
+ * A node's host and its client port for each protocol, 0 if the port is closed. Nodes send this to
+ * each other. Later versions may append ports.
  */
 public record ClientEndpoints(
     String host,

@@ -46,18 +46,14 @@ import org.slf4j.LoggerFactory;
 final class Ingresses {
   private static final Logger LOG = LoggerFactory.getLogger(Ingresses.class);
 
-  /**
-   * The bus operation that returns a node's {@link ClientEndpoints}.
-   */
+  /** The bus operation that returns a node's {@link ClientEndpoints}. */
   private static final String PORTS = "ports";
 
   private static final Duration ASK = Duration.ofMillis(500);
   private static final long BEAT_GAP_NANOS = 2_000_000;
   private static final int OTHERS_MAX = 8;
 
-  /**
-   * The ratio of queued registrations to registrations in progress.
-   */
+  /** The ratio of queued registrations to registrations in progress. */
   private static final int WAITING_PER_PENDING = 8;
 
   private final NodeConfig config;

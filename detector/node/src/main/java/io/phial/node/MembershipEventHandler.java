@@ -17,9 +17,7 @@ import io.phial.node.view.ViewLifecycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Passes membership changes to the store, the view, the event log and the shards.
- */
+/** Passes membership changes to the store, the view, the event log and the shards. */
 final class MembershipEventHandler implements GossipLoop.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipEventHandler.class);
 

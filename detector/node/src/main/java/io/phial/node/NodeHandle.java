@@ -6,7 +6,10 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 
 /**
- * The interface through which the command line controls a node. <p>{@link #start} and {@link #stop} are called once each, outside the event loops. {@code stop} may be called while {@code start} is running or after it failed.
+ * The interface through which the command line controls a node.
+ *
+ * <p>{@link #start} and {@link #stop} are called once each, outside the event loops. {@code stop}
+ * may be called while {@code start} is running or after it failed.
  */
 public interface NodeHandle {
   /** Opens the sockets and joins; completes when the node is ready. */
@@ -17,19 +20,13 @@ public interface NodeHandle {
    */
   Future<Void> stop();
 
-  /**
-   * Returns the node's identity and addresses. Available once {@link #start} has completed.
-   */
+  /** Returns the node's identity and addresses. Available once {@link #start} has completed. */
   NodeInfo info();
 
-  /**
-   * Returns the node's journal of the cluster's verdicts.
-   */
+  /** Returns the node's journal of the cluster's verdicts. */
   EventJournal events();
 
-  /**
-   * Fails when the node cannot recover. The process then exits with code 1.
-   */
+  /** Fails when the node cannot recover. The process then exits with code 1. */
   default Future<Void> failure() {
     return Promise.<Void>promise().future();
   }

@@ -6,15 +6,11 @@ import io.vertx.core.VertxOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Creates a node's Vert.x instance, with an event loop for each latency-sensitive component.
- */
+/** Creates a node's Vert.x instance, with an event loop for each latency-sensitive component. */
 final class NodeVertx {
   private static final Logger LOG = LoggerFactory.getLogger(NodeVertx.class);
 
-  /**
-   * One each for TCP, gossip and the view, and one for the API, timers and the bus.
-   */
+  /** One each for TCP, gossip and the view, and one for the API, timers and the bus. */
   private static final int LOOPS_BESIDE_SHARDS = 4;
 
   private NodeVertx() {}

@@ -38,6 +38,7 @@ public final class PhialNode implements NodeHandle {
 
   /**
    * Creates a node without opening any ports.
+   *
    * @param config the validated settings
    * @param version the version to report in metrics
    */
@@ -138,9 +139,7 @@ public final class PhialNode implements NodeHandle {
     return view.start(clients::onView);
   }
 
-  /**
-   * Returns the client ports. Valid after the start.
-   */
+  /** Returns the client ports. Valid after the start. */
   ClientEndpoints ports() {
     return ingresses.ports();
   }

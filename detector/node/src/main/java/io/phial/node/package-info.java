@@ -1,5 +1,3 @@
-/**
- * Assembles a node from the subpackages. Start reading at {@code PhialNode}.
- */
+/** Assembles a node from the subpackages. Start reading at {@code PhialNode}. */
 @org.jspecify.annotations.NullMarked
 package io.phial.node;

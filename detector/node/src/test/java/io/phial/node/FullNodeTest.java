@@ -9,9 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests a real node whose event loops share one client limit.
- */
+/** Tests a real node whose event loops share one client limit. */
 @Timeout(60)
 class FullNodeTest {
   private static final int CLIENTS = 1_001;

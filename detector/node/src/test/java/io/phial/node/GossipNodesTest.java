@@ -29,9 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests nodes that only gossip, with real sockets and encryption but without Hazelcast.
- */
+/** Tests nodes that only gossip, with real sockets and encryption but without Hazelcast. */
 @Timeout(120)
 class GossipNodesTest {
   private static final String OLD = "7: AAECAwQFBgcICQoLDA0ODw==\n";

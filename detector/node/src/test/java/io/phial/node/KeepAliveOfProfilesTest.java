@@ -21,9 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Checks the TCP keep-alive timers of client connections in the kernel's socket table.
- */
+/** Checks the TCP keep-alive timers of client connections in the kernel's socket table. */
 @Timeout(120)
 class KeepAliveOfProfilesTest {
   private static final int WEBSOCKET = freePort();

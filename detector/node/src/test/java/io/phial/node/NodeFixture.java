@@ -40,15 +40,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * Helpers to configure, query and wait for in-process nodes.
- */
+/** Helpers to configure, query and wait for in-process nodes. */
 public final class NodeFixture {
   static final int LIMIT_SECONDS = 30;
 
-  /**
-   * The cluster id entry that accompanies the keys of nodes that share Hazelcast.
-   */
+  /** The cluster id entry that accompanies the keys of nodes that share Hazelcast. */
   static final String CLUSTER = "cluster:00112233445566778899aabbccddeeff";
 
   private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -56,9 +52,7 @@ public final class NodeFixture {
 
   private NodeFixture() {}
 
-  /**
-   * Returns settings for a single node with free ports and fast verdicts.
-   */
+  /** Returns settings for a single node with free ports and fast verdicts. */
   static NodeConfig config(String id, Map<String, String> more) {
     Map<String, String> options = new HashMap<>();
     options.put("node.id", id);
@@ -81,9 +75,7 @@ public final class NodeFixture {
     }
   }
 
-  /**
-   * Starts n1 and n2 with a real store and waits until both own slots.
-   */
+  /** Starts n1 and n2 with a real store and waits until both own slots. */
   static List<PhialNode> two(Map<String, String> more) throws Exception {
     int first = freePorts(4);
     Map<String, String> both = new HashMap<>(more);
@@ -109,9 +101,7 @@ public final class NodeFixture {
     return started;
   }
 
-  /**
-   * Returns the first of {@code count} consecutive free ports.
-   */
+  /** Returns the first of {@code count} consecutive free ports. */
   private static int freePorts(int count) {
     while (true) {
       int first = freePort();
@@ -122,7 +112,8 @@ public final class NodeFixture {
   }
 
   /**
-   * Returns a port that is free for UDP and TCP. It is below the ephemeral range, so an outgoing connection cannot take it before the node binds.
+   * Returns a port that is free for UDP and TCP. It is below the ephemeral range, so an outgoing
+   * connection cannot take it before the node binds.
    */
   public static int freePort() {
     while (true) {
@@ -147,17 +138,13 @@ public final class NodeFixture {
     }
   }
 
-  /**
-   * Returns all events that a node has received since it started.
-   */
+  /** Returns all events that a node has received since it started. */
   static Stream<VerdictEvent> events(PhialNode node) {
     return node.events().read(EventJournal.FIRST, 10_000).items().stream()
         .flatMap(item -> Stream.ofNullable(item.event()));
   }
 
-  /**
-   * Returns a node's events about a client, as text.
-   */
+  /** Returns a node's events about a client, as text. */
   static List<String> told(PhialNode node, String client) {
     return events(node)
         .filter(event -> event.kind() == VerdictEvent.Kind.CLIENT && event.id().equals(client))
@@ -197,9 +184,7 @@ public final class NodeFixture {
     return JSON.readTree(get(node, path).body());
   }
 
-  /**
-   * Returns a metric's value, or -1. The name includes the labels as printed.
-   */
+  /** Returns a metric's value, or -1. The name includes the labels as printed. */
   static double metric(PhialNode node, String name) throws Exception {
     return Arrays.stream(get(node, "/metrics").body().split("\n"))
         .filter(line -> line.startsWith(name + " "))
@@ -221,9 +206,7 @@ public final class NodeFixture {
     return transport == Transport.TCP ? info.tcp() : info.udp();
   }
 
-  /**
-   * Returns true if the port is free for UDP and TCP.
-   */
+  /** Returns true if the port is free for UDP and TCP. */
   static boolean isFree(int port) {
     InetAddress loopback = InetAddress.getLoopbackAddress();
     try (ServerSocket stream = new ServerSocket(port, 1, loopback)) {
@@ -233,9 +216,7 @@ public final class NodeFixture {
     }
   }
 
-  /**
-   * Checks only UDP, because a closed TCP connection may still hold the port number.
-   */
+  /** Checks only UDP, because a closed TCP connection may still hold the port number. */
   static boolean isFreeForDatagrams(int port) {
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     try (DatagramSocket datagram = new DatagramSocket(address)) {

@@ -16,9 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks that dependencies between the node's packages point one way.
- */
+/** Checks that dependencies between the node's packages point one way. */
 class NodeLayeringTest {
   private static JavaClasses classes;
 
@@ -84,9 +82,7 @@ class NodeLayeringTest {
         .check(classes);
   }
 
-  /**
-   * A setting that no code reads would silently have no effect.
-   */
+  /** A setting that no code reads would silently have no effect. */
   @Test
   void shouldReadEverySetting() {
     List<String> unread = new ArrayList<>();

@@ -19,7 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Checks that an overloaded node slows down clients that accept interval changes. Uses two third-party programs: an HTTP client that follows each response, and an MQTT client whose interval cannot change.
+ * Checks that an overloaded node slows down clients that accept interval changes. Uses two
+ * third-party programs: an HTTP client that follows each response, and an MQTT client whose
+ * interval cannot change.
  */
 @Timeout(120)
 class PaceUnderLoadTest {

@@ -41,9 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests a single node over real sockets.
- */
+/** Tests a single node over real sockets. */
 @Timeout(120)
 class PhialNodeTest {
   private static final Duration INTERVAL = Duration.ofMillis(100);

@@ -46,7 +46,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends invalid input to every port of a real node. No exception may reach a peer, the log or the error counter, and healthy clients must be unaffected.
+ * Sends invalid input to every port of a real node. No exception may reach a peer, the log or the
+ * error counter, and healthy clients must be unaffected.
  */
 class PortsFuzzTest {
   private static final int TRIES = 300;

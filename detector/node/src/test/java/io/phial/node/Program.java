@@ -12,9 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A third-party program and its child processes. The test is skipped if it is not installed.
- */
+/** A third-party program and its child processes. The test is skipped if it is not installed. */
 final class Program implements AutoCloseable {
   static final String PYTHON = "/usr/bin/python3";
 
@@ -26,9 +24,7 @@ final class Program implements AutoCloseable {
     this.output = output;
   }
 
-  /**
-   * Skips the test if the program is missing, and names the Debian package to install.
-   */
+  /** Skips the test if the program is missing, and names the Debian package to install. */
   static void need(String program, String debianPackage) {
     boolean found =
         List.of("/usr/bin/", "/usr/local/bin/", "/bin/", "").stream()
@@ -45,9 +41,7 @@ final class Program implements AutoCloseable {
     }
   }
 
-  /**
-   * Starts the program in its own process group, so that signals also reach its children.
-   */
+  /** Starts the program in its own process group, so that signals also reach its children. */
   static Program start(List<String> command) throws IOException {
     List<String> grouped = new ArrayList<>(List.of("setsid"));
     grouped.addAll(command);

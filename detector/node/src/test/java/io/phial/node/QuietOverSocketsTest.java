@@ -35,7 +35,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests quiet periods on each protocol. A client gets no verdict during the period and becomes DEAD if it does not return afterwards.
+ * Tests quiet periods on each protocol. A client gets no verdict during the period and becomes DEAD
+ * if it does not return afterwards.
  */
 @Timeout(120)
 class QuietOverSocketsTest {
@@ -57,9 +58,7 @@ class QuietOverSocketsTest {
     await(node.stop());
   }
 
-  /**
-   * Asserts that the client is not suspected before the deadline and is DEAD after it.
-   */
+  /** Asserts that the client is not suspected before the deadline and is DEAD after it. */
   private static void deadAfterwards(String id, Instant until) throws Exception {
     untilLast(node, id, "DEAD");
     assertThat(told(node, id)).containsExactly("UNKNOWN ALIVE", "ALIVE SUSPECT", "SUSPECT DEAD");

@@ -46,9 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests unmodified third-party clients against a single node over real sockets.
- */
+/** Tests unmodified third-party clients against a single node over real sockets. */
 @Timeout(120)
 class RealClientsTest {
   private static final int TARGET_PORT = freePort();
@@ -380,9 +378,7 @@ class RealClientsTest {
             url));
   }
 
-  /**
-   * Simulates user actions on a browser page.
-   */
+  /** Simulates user actions on a browser page. */
   private static final class DevTools {
     private static final HttpClient HTTP =
         HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(10)).build();

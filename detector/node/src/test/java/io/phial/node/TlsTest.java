@@ -26,9 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests every TLS port with Python and OpenSSL clients, including certificate renewal.
- */
+/** Tests every TLS port with Python and OpenSSL clients, including certificate renewal. */
 @Timeout(120)
 class TlsTest {
   private static final Map<String, Integer> PORTS =
@@ -72,9 +70,7 @@ class TlsTest {
     }
   }
 
-  /**
-   * Creates and installs a self-signed certificate for localhost.
-   */
+  /** Creates and installs a self-signed certificate for localhost. */
   private static void certify(String organisation) throws Exception {
     Path key = directory.resolve("new-key.pem");
     Path cert = directory.resolve("new-cert.pem");

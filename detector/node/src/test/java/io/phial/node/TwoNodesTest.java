@@ -31,9 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests two nodes with a real store. The second node leaves in the last test.
- */
+/** Tests two nodes with a real store. The second node leaves in the last test. */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TwoNodesTest {
@@ -71,9 +69,7 @@ class TwoNodesTest {
     return phial;
   }
 
-  /**
-   * Returns an id whose slot the given node owns.
-   */
+  /** Returns an id whose slot the given node owns. */
   private static String idAt(PhialNode owner, String prefix) {
     for (int i = 0; ; i++) {
       String id = prefix + i;
@@ -105,9 +101,7 @@ class TwoNodesTest {
     }
   }
 
-  /**
-   * Reads ids and events after the given id, until the client reaches the given verdict.
-   */
+  /** Reads ids and events after the given id, until the client reaches the given verdict. */
   private static List<String> log(PhialNode node, String after, String client, String verdict)
       throws Exception {
     List<String> lines = new ArrayList<>();

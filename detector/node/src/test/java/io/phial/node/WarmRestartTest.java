@@ -20,9 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests a full restart of a single-node cluster.
- */
+/** Tests a full restart of a single-node cluster. */
 @Timeout(90)
 class WarmRestartTest {
   private static final Duration INTERVAL = Duration.ofMillis(200);

@@ -5,22 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Valid client messages for each node port, which the fuzzer mutates.
- */
+/** Valid client messages for each node port, which the fuzzer mutates. */
 final class Conversations {
   private Conversations() {}
 
-  /**
-   * Encodes one byte per character.
-   */
+  /** Encodes one byte per character. */
   static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  /**
-   * Lines of the TCP protocol.
-   */
+  /** Lines of the TCP protocol. */
   static List<byte[]> lines() {
     return Stream.of(
             "HEARTBEAT\n",
@@ -44,9 +38,7 @@ final class Conversations {
             + "sec-websocket-version: 13\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n");
   }
 
-  /**
-   * WebSocket frames to send after the handshake.
-   */
+  /** WebSocket frames to send after the handshake. */
   static List<byte[]> webSocketFrames() {
     return List.of(
         frame(0x81, "HEARTBEAT"),
@@ -66,9 +58,7 @@ final class Conversations {
     return ascii((char) head + "" + (char) (0x80 | payload.length()) + "\0\0\0\0" + payload);
   }
 
-  /**
-   * MQTT packets, starting with CONNECT.
-   */
+  /** MQTT packets, starting with CONNECT. */
   static List<byte[]> mqttPackets(String id, boolean v5) {
     int version = v5 ? Mqtt.V5 : Mqtt.V311;
     byte[] none = Mqtt.properties(version);
@@ -95,9 +85,7 @@ final class Conversations {
     return Mqtt.packet(0x32, Mqtt.string(topic), Mqtt.number(5), properties, ascii(payload));
   }
 
-  /**
-   * Requests for the HTTP port.
-   */
+  /** Requests for the HTTP port. */
   static List<byte[]> requests(String id) {
     String beat = "/v1/clients/" + id + "/beat";
     return Stream.of(
@@ -113,16 +101,12 @@ final class Conversations {
         .toList();
   }
 
-  /**
-   * The HTTP/2 connection preface with empty settings (RFC 9113, section 3.4).
-   */
+  /** The HTTP/2 connection preface with empty settings (RFC 9113, section 3.4). */
   static byte[] http2Preface() {
     return Mqtt.joined(ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), http2(4, 0, 0, new byte[0]));
   }
 
-  /**
-   * gRPC health service calls and HTTP/2 control frames.
-   */
+  /** gRPC health service calls and HTTP/2 control frames. */
   static List<byte[]> http2Frames() {
     List<byte[]> frames = new ArrayList<>();
     for (String method : List.of("Check", "Watch", "List")) {

@@ -7,12 +7,11 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Fuzzes decoders with random bytes and with truncated, mutated, extended or spliced valid messages. The same seed produces the same bytes.
+ * Fuzzes decoders with random bytes and with truncated, mutated, extended or spliced valid
+ * messages. The same seed produces the same bytes.
  */
 public final class Fuzz {
-  /**
-   * A decoder's fixed allocation allowance, on top of a multiple of its input size.
-   */
+  /** A decoder's fixed allocation allowance, on top of a multiple of its input size. */
   private static final long SPARE_BYTES = 512 << 10;
 
   private static final int SHARE = 200;
@@ -23,25 +22,19 @@ public final class Fuzz {
 
   private final SplittableRandom random;
 
-  /**
-   * The decoder under test.
-   */
+  /** The decoder under test. */
   @FunctionalInterface
   public interface Decoder {
     /** Reads the bytes. */
     void decode(byte[] bytes) throws Exception;
   }
 
-  /**
-   * Creates a deterministic fuzzer.
-   */
+  /** Creates a deterministic fuzzer. */
   public Fuzz(long seed) {
     random = new SplittableRandom(seed);
   }
 
-  /**
-   * Returns the next input, usually a mutation of one of the valid messages.
-   */
+  /** Returns the next input, usually a mutation of one of the valid messages. */
   public byte[] bytes(List<byte[]> valid) {
     if (random.nextInt(10) == 0) {
       return random(RANDOM_BYTES_MAX);
@@ -100,8 +93,10 @@ public final class Fuzz {
 
   /**
    * Runs a decoder on one input.
+   *
    * @param declared the exception types it may throw
-   * @throws AssertionError if it throws anything else or allocates far more than the input size, which indicates an unchecked length field
+   * @throws AssertionError if it throws anything else or allocates far more than the input size,
+   *     which indicates an unchecked length field
    */
   public static void check(byte[] bytes, Decoder decoder, Class<?>... declared) {
     long bytesMax = SPARE_BYTES + (long) SHARE * bytes.length;

@@ -3,28 +3,18 @@ package io.phial.testkit;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/**
- * Builds raw MQTT packets, so that tests can corrupt any byte.
- */
+/** Builds raw MQTT packets, so that tests can corrupt any byte. */
 public final class Mqtt {
-  /**
-   * The protocol level of MQTT 3.1.1.
-   */
+  /** The protocol level of MQTT 3.1.1. */
   public static final int V311 = 4;
 
-  /**
-   * The protocol level of MQTT 5.
-   */
+  /** The protocol level of MQTT 5. */
   public static final int V5 = 5;
 
-  /**
-   * The CONNECT flag for a clean session.
-   */
+  /** The CONNECT flag for a clean session. */
   public static final int CLEAN = 2;
 
-  /**
-   * The CONNECT flag for a last will.
-   */
+  /** The CONNECT flag for a last will. */
   public static final int WILL = 4;
 
   private static final int BODY_BYTES_MAX = 127;
@@ -35,6 +25,7 @@ public final class Mqtt {
 
   /**
    * Builds a packet.
+   *
    * @param header its first byte
    * @param parts what follows the length, at most {@value #BODY_BYTES_MAX} bytes
    */
@@ -54,30 +45,22 @@ public final class Mqtt {
     return packet(0x10, string(protocol), head, none, string(id), will);
   }
 
-  /**
-   * Returns an empty property list for MQTT 5, and no bytes otherwise.
-   */
+  /** Returns an empty property list for MQTT 5, and no bytes otherwise. */
   public static byte[] properties(int version) {
     return new byte[version == V5 ? 1 : 0];
   }
 
-  /**
-   * Encodes a packet identifier below 256.
-   */
+  /** Encodes a packet identifier below 256. */
   public static byte[] number(int id) {
     return new byte[] {0, (byte) id};
   }
 
-  /**
-   * Encodes a length-prefixed string of at most {@value #BODY_BYTES_MAX} characters.
-   */
+  /** Encodes a length-prefixed string of at most {@value #BODY_BYTES_MAX} characters. */
   public static byte[] string(String text) {
     return joined(number(text.length()), text.getBytes(StandardCharsets.ISO_8859_1));
   }
 
-  /**
-   * Concatenates the parts.
-   */
+  /** Concatenates the parts. */
   public static byte[] joined(byte[]... parts) {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     for (byte[] part : parts) {

@@ -9,7 +9,11 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /**
- * Derives a seed from the name of each property that has none, so results are reproducible on every machine. <p>Use {@code -Dphial.property.seed=N} to try other seeds, or {@code random} to let jqwik choose. When a seed finds a bug, add it as an example test.
+ * Derives a seed from the name of each property that has none, so results are reproducible on every
+ * machine.
+ *
+ * <p>Use {@code -Dphial.property.seed=N} to try other seeds, or {@code random} to let jqwik choose.
+ * When a seed finds a bug, add it as an example test.
  */
 public final class PropertySeeds implements AroundPropertyHook {
   /** The system property that this hook reads. */

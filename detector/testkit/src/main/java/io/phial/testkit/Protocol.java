@@ -4,33 +4,28 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Generates malformed input for each connection-based client protocol. The client ids in that input start with {@value #ID_PREFIX}.
+ * Generates malformed input for each connection-based client protocol. The client ids in that input
+ * start with {@value #ID_PREFIX}.
  */
 public enum Protocol {
   /** Plain lines. */
   TCP,
-  /**
-   * Frames after a handshake.
-   */
+  /** Frames after a handshake. */
   WEBSOCKET,
   /** Versions 3.1.1 and 5. */
   MQTT,
-  /**
-   * Requests and an occasional HTTP/2 preface.
-   */
+  /** Requests and an occasional HTTP/2 preface. */
   HTTP,
-  /**
-   * Health service calls.
-   */
+  /** Health service calls. */
   GRPC;
 
-  /**
-   * The prefix of the generated client ids.
-   */
+  /** The prefix of the generated client ids. */
   public static final String ID_PREFIX = "fuzz-";
 
   /**
-   * Returns everything to send on one connection. The greeting, if any, is valid for half of the seeds.
+   * Returns everything to send on one connection. The greeting, if any, is valid for half of the
+   * seeds.
+   *
    * @param seed the same seed produces the same bytes
    */
   public byte[][] said(long seed) {

@@ -6,13 +6,9 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
-/**
- * Sends bytes to a local port and reads the whole response.
- */
+/** Sends bytes to a local port and reads the whole response. */
 public final class Talk {
-  /**
-   * The maximum number of response bytes to read: {@value}.
-   */
+  /** The maximum number of response bytes to read: {@value}. */
   public static final int ANSWER_BYTES_MAX = 1 << 20;
 
   private static final int TIMEOUT_MILLIS = 20_000;
@@ -21,6 +17,7 @@ public final class Talk {
 
   /**
    * Sends all bytes, half-closes the connection and reads until the peer closes it.
+   *
    * @return the response with one character per byte; empty if the peer reset the connection
    * @throws SocketTimeoutException if the peer neither sends nor closes for 20 s
    */
@@ -42,9 +39,7 @@ public final class Talk {
     }
   }
 
-  /**
-   * Returns whether a response leaks an exception or a stack trace.
-   */
+  /** Returns whether a response leaks an exception or a stack trace. */
   public static boolean isTrace(String answer) {
     return answer.contains("Exception") || answer.contains("\tat ");
   }

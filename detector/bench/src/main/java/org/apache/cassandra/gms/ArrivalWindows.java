@@ -6,7 +6,8 @@ import java.util.function.Supplier;
 import org.apache.cassandra.config.DatabaseDescriptor;
 
 /**
- * Exposes Cassandra's package-private detector to the benchmarks. Cassandra needs a node-wide detector during class loading, so this class installs a stub.
+ * Exposes Cassandra's package-private detector to the benchmarks. Cassandra needs a node-wide
+ * detector during class loading, so this class installs a stub.
  */
 @SuppressWarnings("auxiliaryclass") // the detector has no file of its own
 public final class ArrivalWindows {

@@ -6,7 +6,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Periodically compares roster digests with a random node and exchanges the full rosters if they differ (push-pull anti-entropy, Demers et al. 1987). <p>This catches the few nodes that rumours miss. A node that learns something from an exchange is probably still behind, so it runs a few quick rounds, paced by the roster size. As a result, nodes converge within seconds after a mass start or a healed partition, while a stable cluster compares only about twice a minute.
+ * Periodically compares roster digests with a random node and exchanges the full rosters if they
+ * differ (push-pull anti-entropy, Demers et al. 1987).
+ *
+ * <p>This catches the few nodes that rumours miss. A node that learns something from an exchange is
+ * probably still behind, so it runs a few quick rounds, paced by the roster size. As a result,
+ * nodes converge within seconds after a mass start or a healed partition, while a stable cluster
+ * compares only about twice a minute.
  */
 final class AntiEntropy {
   private static final int QUICK_ROUNDS = 3;

@@ -20,7 +20,8 @@ final class GossipSender {
   private static final int STREAM_ROWS_MAX = 600;
 
   /**
-   * Burst limit for rosters sent to joining nodes over TCP. Without it, hundreds of nodes starting together would each get hundreds of entries. Anti-entropy soon fills the gaps.
+   * Burst limit for rosters sent to joining nodes over TCP. Without it, hundreds of nodes starting
+   * together would each get hundreds of entries. Anti-entropy soon fills the gaps.
    */
   private static final int JOINED_BYTES_MAX = 32_768;
 
@@ -125,7 +126,8 @@ final class GossipSender {
   }
 
   /**
-   * Relays an urgent rumour. Small clusters skip the broadcast, because the origin has already sent it to every node.
+   * Relays an urgent rumour. Small clusters skip the broadcast, because the origin has already sent
+   * it to every node.
    */
   void hurryOn(Rumour rumour) {
     rumours.add(rumour, roster.expected());

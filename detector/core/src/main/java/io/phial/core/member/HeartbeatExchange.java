@@ -7,13 +7,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends this node's beats and handles their echoes. A peer that has echoed a full beat knows this node's short name and gets short beats from then on.
+ * Sends this node's beats and handles their echoes. A peer that has echoed a full beat knows this
+ * node's short name and gets short beats from then on.
  */
 final class HeartbeatExchange {
   private static final int SENT_MAX = 64;
 
   /**
-   * Short beats carry a 16-bit sequence number. After a gap this long, require a full beat to avoid ambiguity.
+   * Short beats carry a 16-bit sequence number. After a gap this long, require a full beat to avoid
+   * ambiguity.
    */
   private static final int TELLABLE_BEATS = 1 << 14;
 

@@ -4,7 +4,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this node is healthy enough to accuse others. Based on Lifeguard (Dadgar, Phillips, Currey 2018), but stricter: accusations from impaired nodes are ignored.
+ * Decides whether this node is healthy enough to accuse others. Based on Lifeguard (Dadgar,
+ * Phillips, Currey 2018), but stricter: accusations from impaired nodes are ignored.
  */
 final class LocalHealth {
   /** The kind of impairment. Beats carry its code. */

@@ -4,7 +4,15 @@ import io.phial.core.wire.Frame;
 import io.phial.core.wire.Rumour;
 
 /**
- * Detects nodes that are alive but lose most of their beats. <p>Judged by silence alone, such a node would flap between UNREACHABLE and ALIVE. Observers therefore report heavy loss to each other. If a majority (at least two) agrees, the node stays UNREACHABLE until most of its beats arrive again. Loss alone never makes a node DEAD. The verdict is a lease that expires unless the observers renew it. <p>A single beat or a refutation does not clear the verdict. Compare Rapid (Suresh et al. 2018, section 4.1), whose observers count the fraction of failed probes.
+ * Detects nodes that are alive but lose most of their beats.
+ *
+ * <p>Judged by silence alone, such a node would flap between UNREACHABLE and ALIVE. Observers
+ * therefore report heavy loss to each other. If a majority (at least two) agrees, the node stays
+ * UNREACHABLE until most of its beats arrive again. Loss alone never makes a node DEAD. The verdict
+ * is a lease that expires unless the observers renew it.
+ *
+ * <p>A single beat or a refutation does not clear the verdict. Compare Rapid (Suresh et al. 2018,
+ * section 4.1), whose observers count the fraction of failed probes.
  */
 final class LossyPeerDetector {
   private static final int STATE_BEATS = 4;

@@ -4,6 +4,7 @@ import io.phial.core.wire.NodeInfo;
 
 /**
  * One node as this node sees it now.
+ *
  * @param node its identity and addresses
  * @param incarnation its incarnation
  * @param state its current state

@@ -5,12 +5,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A change of one node's state as this node sees it.
+ *
  * @param node the subject
  * @param incarnation the subject's incarnation
  * @param from the state before; null when the node was not known
  * @param to the state now
  * @param phi fused suspicion at this moment, finite, 0 or more
- * @param reason a human-readable explanation: silence, expected interval, missed beats, agreeing observers and kind of evidence
+ * @param reason a human-readable explanation: silence, expected interval, missed beats, agreeing
+ *     observers and kind of evidence
  */
 public record MemberEvent(
     NodeInfo node,

@@ -4,12 +4,20 @@ import static io.phial.core.Bounds.check;
 
 /**
  * Membership settings, with a method for each value derived from them.
- * @param tickNanos time between calls to {@code onTick}, at most a quarter of the interval. Shorter ticks react sooner but cost more
- * @param intervalNanos time between beats to an observer. Shorter intervals detect failures sooner but send more: {@code observers} times 67 bytes per interval, including headers and encryption
- * @param observers maximum observers per node, 2 to 16, typically 4 to 8. Higher values tolerate more impaired observers but cost more
- * @param suspectPhi the phi at which an observer accuses. Lower values accuse sooner but make more mistakes: about one per 10^phi beats
- * @param unreachablePhi the fused phi at which a node becomes UNREACHABLE; about twice {@code suspectPhi}
- * @param stabilityNanos how long a node must be UNREACHABLE before it is DEAD. A shorter pause never removes a node
+ *
+ * @param tickNanos time between calls to {@code onTick}, at most a quarter of the interval. Shorter
+ *     ticks react sooner but cost more
+ * @param intervalNanos time between beats to an observer. Shorter intervals detect failures sooner
+ *     but send more: {@code observers} times 67 bytes per interval, including headers and
+ *     encryption
+ * @param observers maximum observers per node, 2 to 16, typically 4 to 8. Higher values tolerate
+ *     more impaired observers but cost more
+ * @param suspectPhi the phi at which an observer accuses. Lower values accuse sooner but make more
+ *     mistakes: about one per 10^phi beats
+ * @param unreachablePhi the fused phi at which a node becomes UNREACHABLE; about twice {@code
+ *     suspectPhi}
+ * @param stabilityNanos how long a node must be UNREACHABLE before it is DEAD. A shorter pause
+ *     never removes a node
  */
 public record MemberOptions(
     long tickNanos,
@@ -72,7 +80,8 @@ public record MemberOptions(
   }
 
   /**
-   * How late a beat may be before it counts as missing: 2 ticks, to cover the sender's tick and the transit time. Observers subtract this from the silence.
+   * How late a beat may be before it counts as missing: 2 ticks, to cover the sender's tick and the
+   * transit time. Observers subtract this from the silence.
    */
   public long latenessNanosMax() {
     return 2 * tickNanos;

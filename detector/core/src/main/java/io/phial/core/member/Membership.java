@@ -15,7 +15,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's gossip membership, as a deterministic state machine. Not thread-safe. <p>Inputs are frames, probe results, lost connections and ticks, each with a monotonic timestamp. Outputs go to {@link MembershipActions}. See {@code docs/how-it-works/membership.md} for the protocol.
+ * One node's gossip membership, as a deterministic state machine. Not thread-safe.
+ *
+ * <p>Inputs are frames, probe results, lost connections and ticks, each with a monotonic timestamp.
+ * Outputs go to {@link MembershipActions}. See {@code docs/how-it-works/membership.md} for the
+ * protocol.
  */
 public final class Membership {
   private static final int GREETINGS_MAX = 16;
@@ -72,7 +76,9 @@ public final class Membership {
 
   /**
    * Starts joining through the seeds.
-   * @param more true if more addresses will follow through {@link #seeds}, so this node must not assume it is alone
+   *
+   * @param more true if more addresses will follow through {@link #seeds}, so this node must not
+   *     assume it is alone
    */
   public void start(Collection<Endpoint> seeds, boolean more, long nowNanos) {
     seeds(seeds);
@@ -341,7 +347,9 @@ public final class Membership {
 
   /**
    * Handles the loss of the connection to an observed node. This is a hint, not proof of failure.
-   * @param closed true for a clean close, as on process exit; false for a reset or error, which a firewall can also cause
+   *
+   * @param closed true for a clean close, as on process exit; false for a reset or error, which a
+   *     firewall can also cause
    */
   public void onConnectionLost(String nodeId, boolean closed, long nowNanos) {
     if (!running) {

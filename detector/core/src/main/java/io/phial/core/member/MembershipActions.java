@@ -5,7 +5,8 @@ import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
 
 /**
- * The outputs of a {@link Membership}. Called synchronously; implementations must not call back into it.
+ * The outputs of a {@link Membership}. Called synchronously; implementations must not call back
+ * into it.
  */
 public interface MembershipActions {
   /** Sends a frame as one datagram; may be lost. */
@@ -21,7 +22,8 @@ public interface MembershipActions {
   void probe(String nodeId, Endpoint to);
 
   /**
-   * Sets the nodes that this node observes. The transport keeps a connection open to each, to notice a crash immediately ({@link Membership#onConnectionLost}).
+   * Sets the nodes that this node observes. The transport keeps a connection open to each, to
+   * notice a crash immediately ({@link Membership#onConnectionLost}).
    */
   void observe(java.util.Map<String, Endpoint> subjects);
 
@@ -30,6 +32,7 @@ public interface MembershipActions {
 
   /**
    * Reports that a starting node claimed an id that is in use.
+   *
    * @param holder the live node that has the id
    * @param claimant the node that claimed it from another address
    */

@@ -8,7 +8,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accuses silent nodes, counts observers' votes and decides verdicts. The rules, in order: <ol> <li>An observer's latest vote counts for a few intervals, provided the observer is ALIVE and healthy and the vote is about the subject's current incarnation. <li>A vouch for beat q cancels accusations from observers whose last beat is older than q. <li>Any remaining accusation makes the subject SUSPECT. With none left, it is ALIVE again. <li>The subject becomes UNREACHABLE when a majority of eligible observers accuses it, and both the fused phi and the silence reach their thresholds. <li>It becomes DEAD after being UNREACHABLE for the stability time, if at least two observers still accuse it. This node must be healthy and reach a majority of the roster. <li>The stability time is skipped if the subject's port refuses all eligible observers (a majority if there are more than three). This takes at least two observers, or two refusals in a two-node cluster. The subject is DEAD immediately if it closed its connection to this node while still sending beats. Otherwise a firewall may be the cause, so this node must first reach a majority of the roster. </ol>
+ * Accuses silent nodes, counts observers' votes and decides verdicts. The rules, in order:
+ *
+ * <ol>
+ *   <li>An observer's latest vote counts for a few intervals, provided the observer is ALIVE and
+ *       healthy and the vote is about the subject's current incarnation.
+ *   <li>A vouch for beat q cancels accusations from observers whose last beat is older than q.
+ *   <li>Any remaining accusation makes the subject SUSPECT. With none left, it is ALIVE again.
+ *   <li>The subject becomes UNREACHABLE when a majority of eligible observers accuses it, and both
+ *       the fused phi and the silence reach their thresholds.
+ *   <li>It becomes DEAD after being UNREACHABLE for the stability time, if at least two observers
+ *       still accuse it. This node must be healthy and reach a majority of the roster.
+ *   <li>The stability time is skipped if the subject's port refuses all eligible observers (a
+ *       majority if there are more than three). This takes at least two observers, or two refusals
+ *       in a two-node cluster. The subject is DEAD immediately if it closed its connection to this
+ *       node while still sending beats. Otherwise a firewall may be the cause, so this node must
+ *       first reach a majority of the roster.
+ * </ol>
  */
 final class NodeJudge {
   private static final int TINY = 3;

@@ -14,7 +14,9 @@ final class NodeReasonText {
 
   static String accused(
       MemberOptions options, RosterEntry subject, NodeJudge.Tally tally, long nowNanos) {
-    return silence(options, subject, nowNanos) + "; " + accusers(tally, " suspects it", " suspect it");
+    return silence(options, subject, nowNanos)
+        + "; "
+        + accusers(tally, " suspects it", " suspect it");
   }
 
   static String convicted(

@@ -7,7 +7,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Tracks which nodes this node observes and which observe it. <p>A roster change triggers a recheck of every entry. Most are ruled out after a few dozen hash comparisons; the rest each need a full pass over the roster. Large clusters spread this work over several calls. A peer that sends a beat here is checked first.
+ * Tracks which nodes this node observes and which observe it.
+ *
+ * <p>A roster change triggers a recheck of every entry. Most are ruled out after a few dozen hash
+ * comparisons; the rest each need a full pass over the roster. Large clusters spread this work over
+ * several calls. A peer that sends a beat here is checked first.
  */
 final class ObserverAssignments {
   /** Hash computations per update. */

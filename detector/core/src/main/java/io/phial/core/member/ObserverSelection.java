@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Chooses a node's observers by rendezvous hashing (Thaler and Ravishankar 1998). Every zone supplies one observer before any supplies a second. All nodes get the same result from the same roster, and a join or departure changes only the assignments involving that node. Stateless; takes one pass over the roster.
+ * Chooses a node's observers by rendezvous hashing (Thaler and Ravishankar 1998). Every zone
+ * supplies one observer before any supplies a second. All nodes get the same result from the same
+ * roster, and a join or departure changes only the assignments involving that node. Stateless;
+ * takes one pass over the roster.
  */
 final class ObserverSelection {
   private ObserverSelection() {}
@@ -38,7 +41,9 @@ final class ObserverSelection {
   }
 
   /**
-   * Scans the candidates until {@code max} nodes in the same zone outrank {@code one}, which rules it out as an observer. The expected scan length is logarithmic in the roster size.
+   * Scans the candidates until {@code max} nodes in the same zone outrank {@code one}, which rules
+   * it out as an observer. The expected scan length is logarithmic in the roster size.
+   *
    * @return the number of candidates scanned, negated if {@code one} was ruled out
    */
   static int outdrawnAfter(

@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An observer's latest vote on a subject.
+ *
  * @param kind the evidence for an accusation; null for a vouch
  * @param incarnation the subject's incarnation
  * @param phi the observer's own suspicion

@@ -6,7 +6,22 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uses gossip to track when partitions start and end, and whether this node's client verdicts are final. Not thread-safe. <p>A node is <i>away</i> once it is SUSPECT, and <i>lost</i> once it is UNREACHABLE. A silent DEAD node looks the same as a partitioned one, so a lost node stays away until it is ALIVE, has LEFT or drops off the roster. A client verdict is final only if: <ol> <li>a majority of the roster is reachable, so no larger side exists; <li>the current view comes from the shared store, so no other node judges the client; <li>every node in that view is reachable; <li>this node has heard the client since the latest partition began. </ol> Otherwise the verdict is marked partial. It is still published, because this may be the only node able to judge the client.
+ * Uses gossip to track when partitions start and end, and whether this node's client verdicts are
+ * final. Not thread-safe.
+ *
+ * <p>A node is <i>away</i> once it is SUSPECT, and <i>lost</i> once it is UNREACHABLE. A silent
+ * DEAD node looks the same as a partitioned one, so a lost node stays away until it is ALIVE, has
+ * LEFT or drops off the roster. A client verdict is final only if:
+ *
+ * <ol>
+ *   <li>a majority of the roster is reachable, so no larger side exists;
+ *   <li>the current view comes from the shared store, so no other node judges the client;
+ *   <li>every node in that view is reachable;
+ *   <li>this node has heard the client since the latest partition began.
+ * </ol>
+ *
+ * Otherwise the verdict is marked partial. It is still published, because this may be the only node
+ * able to judge the client.
  */
 public final class PartitionTracker {
   private final Set<String> away = new HashSet<>();
@@ -14,6 +29,7 @@ public final class PartitionTracker {
 
   /**
    * The changes caused by one update.
+   *
    * @param cut a node went away: clients may be cut off with it from now on
    * @param back a lost node is ALIVE again
    * @param cleared a node is no longer away
@@ -28,6 +44,7 @@ public final class PartitionTracker {
 
   /**
    * The cluster conditions under which a node gives a verdict.
+   *
    * @param majority a majority of the roster is reachable
    * @param confirmed the current view comes from the shared store
    * @param complete every node in that view is reachable
@@ -41,6 +58,7 @@ public final class PartitionTracker {
 
   /**
    * Updates the states of all other nodes.
+   *
    * @param states states by node id; nodes missing from the map are forgotten
    */
   public Step onStates(Map<String, MemberState> states) {

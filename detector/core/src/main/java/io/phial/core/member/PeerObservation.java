@@ -8,7 +8,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detailed state for a peer: beats, echoes, the phi estimate and votes. Kept only for peers that this node observes, that observe this node, or that are accused.
+ * Detailed state for a peer: beats, echoes, the phi estimate and votes. Kept only for peers that
+ * this node observes, that observe this node, or that are accused.
  */
 final class PeerObservation {
   private static final double LOSS_DECAY = 1 / 32.0;

@@ -3,12 +3,19 @@ package io.phial.core.member;
 import static io.phial.core.Bounds.check;
 
 /**
- * Predicts a cluster's detection times, error rates and bandwidth from its membership settings. The simulator verifies these closed-form estimates.
+ * Predicts a cluster's detection times, error rates and bandwidth from its membership settings. The
+ * simulator verifies these closed-form estimates.
+ *
  * @param expectedUnreachableMillis mean time from a hang to UNREACHABLE at every other node, ms
- * @param expectedDeadMillis mean time from a hang to DEAD at every other node, ms; infinite for two nodes, where silence never leads to DEAD
- * @param mistakesPerYear how often per year, across the cluster, independent loss makes an observer suspect a healthy node (Chen, Toueg, Aguilera 2002). A vouch or refutation corrects each mistake within milliseconds
- * @param unreachablePerYearMax upper bound on how often such mistakes coincide and briefly make a healthy node UNREACHABLE; ignores vouches and refutations
- * @param bytesPerSecondPerNode steady-state traffic sent by one node, including headers and encryption
+ * @param expectedDeadMillis mean time from a hang to DEAD at every other node, ms; infinite for two
+ *     nodes, where silence never leads to DEAD
+ * @param mistakesPerYear how often per year, across the cluster, independent loss makes an observer
+ *     suspect a healthy node (Chen, Toueg, Aguilera 2002). A vouch or refutation corrects each
+ *     mistake within milliseconds
+ * @param unreachablePerYearMax upper bound on how often such mistakes coincide and briefly make a
+ *     healthy node UNREACHABLE; ignores vouches and refutations
+ * @param bytesPerSecondPerNode steady-state traffic sent by one node, including headers and
+ *     encryption
  */
 public record PerformanceForecast(
     double expectedUnreachableMillis,
@@ -28,6 +35,7 @@ public record PerformanceForecast(
 
   /**
    * Computes the forecast.
+   *
    * @param nodes cluster size, 2 to {@link MemberOptions#NODES_MAX}
    * @param options the settings
    * @param loss share of datagrams lost, independently, 0 to 0.5
@@ -106,7 +114,8 @@ public record PerformanceForecast(
   }
 
   /**
-   * Fraction of gaps in which this many missed beats reach phi. If the threshold lies between two plateaus, a random draw decides (see docs/how-it-works/phi.md).
+   * Fraction of gaps in which this many missed beats reach phi. If the threshold lies between two
+   * plateaus, a random draw decides (see docs/how-it-works/phi.md).
    */
   private static double enough(double phi, int beats, double loss) {
     double threshold = Math.pow(10, -phi) / Math.pow(loss, beats);
@@ -114,7 +123,8 @@ public record PerformanceForecast(
   }
 
   /**
-   * Probability that a quorum of accusations overlaps. An accusation lasts while its observer misses beats, and longer if the retraction is lost.
+   * Probability that a quorum of accusations overlaps. An accusation lasts while its observer
+   * misses beats, and longer if the retraction is lost.
    */
   private static double agreed(int observers, MemberOptions options, double loss) {
     double silent = Math.min(1, run(eachPhi(observers, options), options, loss) * (1 + loss));

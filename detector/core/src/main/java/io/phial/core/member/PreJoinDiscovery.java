@@ -11,7 +11,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds reachable nodes and checks that this node's id is free before it joins. Polls the seeds and answers other nodes that are starting at the same time. {@link Membership} takes over afterwards. Not thread-safe.
+ * Finds reachable nodes and checks that this node's id is free before it joins. Polls the seeds and
+ * answers other nodes that are starting at the same time. {@link Membership} takes over afterwards.
+ * Not thread-safe.
  */
 public final class PreJoinDiscovery {
   /** Time between rounds of inquiries. */
@@ -34,6 +36,7 @@ public final class PreJoinDiscovery {
 
   /**
    * Creates the discovery without sending anything.
+   *
    * @param self this node
    * @param incarnation the incarnation this node will join with
    * @param send sends a frame as a datagram, which may be lost
@@ -111,6 +114,7 @@ public final class PreJoinDiscovery {
 
   /**
    * Builds a member's reply to an inquiry.
+   *
    * @param owner the live node that has the sender's id, or null
    */
   static Frame.InquiryReply answer(

@@ -7,7 +7,12 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Checks which nodes are reachable before a silent node is declared DEAD. <p>An observer hears only a few nodes. Without this check, the minority side of a partition would assume the rest were reachable and consider itself the majority. The check calls all other nodes (a sample in large clusters) three times, one interval apart. A node that does not answer counts as unreachable until it is heard again.
+ * Checks which nodes are reachable before a silent node is declared DEAD.
+ *
+ * <p>An observer hears only a few nodes. Without this check, the minority side of a partition would
+ * assume the rest were reachable and consider itself the majority. The check calls all other nodes
+ * (a sample in large clusters) three times, one interval apart. A node that does not answer counts
+ * as unreachable until it is heard again.
  */
 final class ReachabilityCheck {
   /** Larger clusters are sampled. */
@@ -63,7 +68,11 @@ final class ReachabilityCheck {
   }
 
   /**
-   * True if a recent check started at or after {@code nanos} and more than half answered. <p>An earlier check does not count, because its answers may predate the partition. Other traffic does not count either: when a partition heals, some nodes are heard first, and that is no evidence against the rest.
+   * True if a recent check started at or after {@code nanos} and more than half answered.
+   *
+   * <p>An earlier check does not count, because its answers may predate the partition. Other
+   * traffic does not count either: when a partition heals, some nodes are heard first, and that is
+   * no evidence against the rest.
    */
   boolean isMajoritySince(long nanos, long nowNanos) {
     boolean fresh = nowNanos - endNanos <= 2 * options.stabilityNanos();

@@ -25,7 +25,8 @@ final class ReachableShare {
   }
 
   /**
-   * True if more than half of the expected nodes, including this one, appear reachable. A node counts as reachable unless it is considered silent or missed a check.
+   * True if more than half of the expected nodes, including this one, appear reachable. A node
+   * counts as reachable unless it is considered silent or missed a check.
    */
   boolean hasMajority(long nowNanos) {
     int reached = 1;

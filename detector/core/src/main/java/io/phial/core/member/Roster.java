@@ -141,6 +141,7 @@ final class Roster {
 
   /**
    * Records the peer as the holder of its gossip address.
+   *
    * @return another entry that still has the same address, or null
    */
   @Nullable RosterEntry settle(RosterEntry peer) {
@@ -242,7 +243,8 @@ final class Roster {
   }
 
   /**
-   * Evicts the oldest DEAD or LEFT entry when over the limit. Keeps {@code latest}, which is still in use.
+   * Evicts the oldest DEAD or LEFT entry when over the limit. Keeps {@code latest}, which is still
+   * in use.
    */
   private void forgetOldestBut(RosterEntry latest) {
     if (gone <= MemberOptions.GONE_MAX) {

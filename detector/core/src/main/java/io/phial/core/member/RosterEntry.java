@@ -6,7 +6,8 @@ import io.phial.core.wire.Xxh64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's identity and state in the roster. There can be thousands of entries, so state needed only for observation is in {@link PeerObservation}.
+ * A node's identity and state in the roster. There can be thousands of entries, so state needed
+ * only for observation is in {@link PeerObservation}.
  */
 final class RosterEntry {
   // A higher birth means a new process with the same id.

@@ -143,7 +143,8 @@ final class RumourHandler {
               MemberState.DEAD,
               MemberState.ALIVE,
               0,
-              "was declared dead by other nodes, " + NodeReasonText.returned(gossipSender.incarnation())));
+              "was declared dead by other nodes, "
+                  + NodeReasonText.returned(gossipSender.incarnation())));
     }
   }
 
@@ -158,7 +159,8 @@ final class RumourHandler {
   }
 
   /**
-   * Handles a node's announcement, refutation or return. Returns null for this node or if the roster is full.
+   * Handles a node's announcement, refutation or return. Returns null for this node or if the
+   * roster is full.
    */
   @Nullable RosterEntry onAlive(NodeInfo node, long birth, long incarnation, long nowNanos) {
     if (node.id().equals(gossipSender.self().id())) {
@@ -241,7 +243,8 @@ final class RumourHandler {
   }
 
   /**
-   * Notifies a returning node that it was declared dead. Repeats, because its socket buffers are full after a pause.
+   * Notifies a returning node that it was declared dead. Repeats, because its socket buffers are
+   * full after a pause.
    */
   void tellEpitaph(RosterEntry peer) {
     PeerObservation watch = peer.watch;

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A bounded queue of rumours to piggyback, newest first. Each is sent a limited number of times. A new rumour replaces an older one on the same topic. When the queue is full, the oldest is dropped.
+ * A bounded queue of rumours to piggyback, newest first. Each is sent a limited number of times. A
+ * new rumour replaces an older one on the same topic. When the queue is full, the oldest is
+ * dropped.
  */
 final class RumourQueue {
   private static final int RUMOURS_MAX = MemberOptions.RUMOURS_MAX;

@@ -1,7 +1,8 @@
 package io.phial.core.member;
 
 /**
- * Limits bytes sent to a burst size and a sustained rate. A send may overdraw the bucket, which then stays closed until the balance is positive.
+ * Limits bytes sent to a burst size and a sustained rate. A send may overdraw the bucket, which
+ * then stays closed until the balance is positive.
  */
 final class TokenBucket {
   private final double bytesMax;

@@ -7,7 +7,12 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Broadcasts urgent rumours within a bandwidth budget. <p>In a small cluster, the origin sends to every node. In a larger one, each node relays a new rumour to a few random nodes and to its successors on a hash ring. Random pushes reach nearly all nodes in log n steps, and the ring covers the rest. Rumours over the budget wait for a later tick and are batched into one frame. Beats carry them too.
+ * Broadcasts urgent rumours within a bandwidth budget.
+ *
+ * <p>In a small cluster, the origin sends to every node. In a larger one, each node relays a new
+ * rumour to a few random nodes and to its successors on a hash ring. Random pushes reach nearly all
+ * nodes in log n steps, and the ring covers the rest. Rumours over the budget wait for a later tick
+ * and are batched into one frame. Beats carry them too.
  */
 final class UrgentRumourBroadcaster {
   /** With up to this many peers, the origin sends to each directly. */

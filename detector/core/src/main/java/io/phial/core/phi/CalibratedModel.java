@@ -66,7 +66,9 @@ public final class CalibratedModel implements ArrivalModel {
   }
 
   /**
-   * Fast path of {@link #onArrival} for a client at rest, where only the arrival time changes. Most beats take this path.
+   * Fast path of {@link #onArrival} for a client at rest, where only the arrival time changes. Most
+   * beats take this path.
+   *
    * @return false if nothing changed and the caller must use {@link #onArrival}
    */
   public boolean onArrivalAtRest(long[] state, int at, long nowNanos) {
@@ -80,14 +82,16 @@ public final class CalibratedModel implements ArrivalModel {
   }
 
   /**
-   * A client is at rest when its beats have long been punctual and none was lost. A beat within the minimum deviation of its due time then changes only the last arrival time.
+   * A client is at rest when its beats have long been punctual and none was lost. A beat within the
+   * minimum deviation of its due time then changes only the last arrival time.
    */
   private boolean isAtRest(long[] state, int at) {
     return state[at + 2] == timingAtRest && state[at + 3] == EstimateLayout.WITHOUT_LOSS;
   }
 
   /**
-   * Returns how late the next beat may be and still qualify for {@link #onArrivalAtRest}, or {@link Long#MIN_VALUE} if it cannot. Valid until the state or the cohort changes.
+   * Returns how late the next beat may be and still qualify for {@link #onArrivalAtRest}, or {@link
+   * Long#MIN_VALUE} if it cannot. Valid until the state or the cohort changes.
    */
   long restNanos(long[] state, int at) {
     return isAtRest(state, at) ? cohort.restNanos(state[at + 1]) : Long.MIN_VALUE;
@@ -157,7 +161,10 @@ public final class CalibratedModel implements ArrivalModel {
   }
 
   /**
-   * Handles a gap that ended while the client was suspected. If it ended soon, it was a false suspicion and the cohort counts it in full. Otherwise the estimated tail would keep shrinking. A much longer gap is an outage. Rare outages are ignored, and frequent ones count as censored observations.
+   * Handles a gap that ended while the client was suspected. If it ended soon, it was a false
+   * suspicion and the cohort counts it in full. Otherwise the estimated tail would keep shrinking.
+   * A much longer gap is an outage. Rare outages are ignored, and frequent ones count as censored
+   * observations.
    */
   private void learnMistake(long[] state, int at, long nowNanos, long window) {
     long interval = EstimateLayout.interval(state, at);
@@ -175,9 +182,7 @@ public final class CalibratedModel implements ArrivalModel {
     cohort.outage(cohort.runs(state[at + 3]), lateness, reached, nowNanos);
   }
 
-  /**
-   * Returns whether the next beat is so far from due that phi is 0 in any cohort.
-   */
+  /** Returns whether the next beat is so far from due that phi is 0 in any cohort. */
   public static boolean isEarly(long[] state, int at, long nowNanos) {
     long silence = nowNanos - state[at];
     long timing = state[at + 2];
@@ -186,7 +191,8 @@ public final class CalibratedModel implements ArrivalModel {
   }
 
   /**
-   * Returns a silence up to which {@link #isEarly} holds, until the interval or timing changes. Leaves a margin of one deviation for float rounding.
+   * Returns a silence up to which {@link #isEarly} holds, until the interval or timing changes.
+   * Leaves a margin of one deviation for float rounding.
    */
   static long earlyNanos(long[] state, int at) {
     long timing = state[at + 2];
@@ -223,9 +229,7 @@ public final class CalibratedModel implements ArrivalModel {
     return plateau.phi(state, at, window, step + (1 - step) * share);
   }
 
-  /**
-   * Computes phi in the first window, which starts at the last beat and has no lost beats.
-   */
+  /** Computes phi in the first window, which starts at the last beat and has no lost beats. */
   private double phiAroundDue(long[] state, int at, long interval, long past, float deviation) {
     LatenessSurvival lateness = cohort.lateness((float) interval, deviation);
     double perDeviation = 1.0 / deviation;
@@ -262,9 +266,7 @@ public final class CalibratedModel implements ArrivalModel {
     return EstimateLayout.last(state, at) + Math.max(0, silence);
   }
 
-  /**
-   * Returns the offset from the window's due time at which S* falls to {@code share}.
-   */
+  /** Returns the offset from the window's due time at which S* falls to {@code share}. */
   private long lateNanos(long[] state, int at, long window, double share) {
     long interval = EstimateLayout.interval(state, at);
     float deviation = EstimateLayout.deviation(state, at);
@@ -278,9 +280,7 @@ public final class CalibratedModel implements ArrivalModel {
     return (long) Math.ceil(Math.min(late, (double) (interval - half)));
   }
 
-  /**
-   * Returns 10^-phi. Caches the last result, because most calls use the same threshold.
-   */
+  /** Returns 10^-phi. Caches the last result, because most calls use the same threshold. */
   private double survival(double phi) {
     if (phi != lastThreshold) {
       lastThreshold = phi;
@@ -289,9 +289,7 @@ public final class CalibratedModel implements ArrivalModel {
     return lastSurvival;
   }
 
-  /**
-   * Returns how overdue the next beat is, in nanoseconds; negative if it is not due yet.
-   */
+  /** Returns how overdue the next beat is, in nanoseconds; negative if it is not due yet. */
   private static long pastDue(long[] state, int at, long nowNanos) {
     long silence = Math.max(0, nowNanos - EstimateLayout.last(state, at));
     return silence - EstimateLayout.interval(state, at) - base(state, at);

@@ -3,7 +3,16 @@ package io.phial.core.phi;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects when a cohort's statistics no longer hold because the network changed for many clients. <p>Uses a cumulative sum (Page 1954) over the cohort's beats. A beat adds 1 if it follows a lost beat or is among the latest 1 in 100 of its class, and 2.5 if it is among the latest 1 in 2000. Every beat subtracts 1.5 times the expected share of such outliers, plus 0.05. When the sum exceeds {@value #ALARM}, the affected classes scale their history down to the number of beats in the rise and count the outliers again. <p>With accurate tables, false alarms occur less than once in 10^10 beats. A shift of the whole cohort is detected after about seven late beats.
+ * Detects when a cohort's statistics no longer hold because the network changed for many clients.
+ *
+ * <p>Uses a cumulative sum (Page 1954) over the cohort's beats. A beat adds 1 if it follows a lost
+ * beat or is among the latest 1 in 100 of its class, and 2.5 if it is among the latest 1 in 2000.
+ * Every beat subtracts 1.5 times the expected share of such outliers, plus 0.05. When the sum
+ * exceeds {@value #ALARM}, the affected classes scale their history down to the number of beats in
+ * the rise and count the outliers again.
+ *
+ * <p>With accurate tables, false alarms occur less than once in 10^10 beats. A shift of the whole
+ * cohort is detected after about seven late beats.
  */
 final class ChangePointDetector {
   private static final int ALARM = 15;
@@ -24,17 +33,13 @@ final class ChangePointDetector {
   private long beats;
   private long alarms;
 
-  /**
-   * Counts beats that were on time and did not follow a lost beat.
-   */
+  /** Counts beats that were on time and did not follow a lost beat. */
   void usual(LossRunSurvival run, LatenessSurvival late, int number) {
     owed += number * (late.alarmShare() + run.first());
     unseen += number;
   }
 
-  /**
-   * Applies the usual beats in one batch, which is safe because they only lower the sum.
-   */
+  /** Applies the usual beats in one batch, which is safe because they only lower the sum. */
   private void settle() {
     sum -= EXCESS * owed + SLACK * unseen;
     beats += unseen;
@@ -73,9 +78,7 @@ final class ChangePointDetector {
     }
   }
 
-  /**
-   * Scales down the history of the affected classes and counts the outliers again.
-   */
+  /** Scales down the history of the affected classes and counts the outliers again. */
   void forget() {
     alarms++;
     double most = Math.max(BEATS_KEPT_MIN, (double) beats);

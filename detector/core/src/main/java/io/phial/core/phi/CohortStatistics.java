@@ -3,21 +3,24 @@ package io.phial.core.phi;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Statistics that similar clients share: how many beats are lost in a row, and how late the rest arrive. Not thread-safe. <p>Each statistic has eight classes. A client's loss rate selects its class for loss runs. The ratio of its deviation to its interval selects its class for lateness. Phi therefore reflects what happened to clients with a similar estimate, even if that estimate is inaccurate, and the worst clients of a mixed fleet do not dominate. Classes with little data fall back on the whole cohort. A table is created on first use and rebuilt each time it grows by a sixteenth.
+ * Statistics that similar clients share: how many beats are lost in a row, and how late the rest
+ * arrive. Not thread-safe.
+ *
+ * <p>Each statistic has eight classes. A client's loss rate selects its class for loss runs. The
+ * ratio of its deviation to its interval selects its class for lateness. Phi therefore reflects
+ * what happened to clients with a similar estimate, even if that estimate is inaccurate, and the
+ * worst clients of a mixed fleet do not dominate. Classes with little data fall back on the whole
+ * cohort. A table is created on first use and rebuilt each time it grows by a sixteenth.
  */
 public final class CohortStatistics {
   private static final int SPREAD_CLASSES = 8;
 
-  /**
-   * Maps the bit length of a loss rate to its class: octaves from 1/32 up, coarser below.
-   */
+  /** Maps the bit length of a loss rate to its class: octaves from 1/32 up, coarser below. */
   private static final byte[] LOSS_CLASS = {
     0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1, 2, 2, 3, 3, 4, 5, 6, 7, 7
   };
 
-  /**
-   * The prior loss rate of each class.
-   */
+  /** The prior loss rate of each class. */
   private static final double[] LOSS = {2e-4, 1e-3, 4e-3, 0.015, 0.045, 0.09, 0.18, 0.35};
 
   private static final int LOSS_CLASSES = LOSS.length;
@@ -57,9 +60,7 @@ public final class CohortStatistics {
   private boolean pooled;
   private long pooledNanos;
 
-  /**
-   * Creates a cohort that starts from its priors.
-   */
+  /** Creates a cohort that starts from its priors. */
   public CohortStatistics(PhiOptions options) {
     this.options = options;
     this.deviationNanosMin = options.deviationNanosMin();
@@ -71,17 +72,13 @@ public final class CohortStatistics {
     return LOSS_CLASS[Integer.SIZE - Integer.numberOfLeadingZeros(bits)];
   }
 
-  /**
-   * Approximates log2(interval / deviation) from the float bits. Class 0 has the most jitter.
-   */
+  /** Approximates log2(interval / deviation) from the float bits. Class 0 has the most jitter. */
   private static int spreadClass(float intervalNanos, float deviation) {
     int bits = Float.floatToRawIntBits(intervalNanos) - Float.floatToRawIntBits(deviation);
     return Math.max(0, Math.min(SPREAD_CLASSES - 1, (bits >> 23) - 1));
   }
 
-  /**
-   * Returns the loss run table for a client's packed counts.
-   */
+  /** Returns the loss run table for a client's packed counts. */
   LossRunSurvival runs(long counts) {
     int c = lossClass(counts);
     LossRunSurvival table = runs[c];
@@ -95,9 +92,7 @@ public final class CohortStatistics {
     return table;
   }
 
-  /**
-   * Returns the lateness table for a client's interval and deviation.
-   */
+  /** Returns the lateness table for a client's interval and deviation. */
   LatenessSurvival lateness(float intervalNanos, float deviation) {
     int c = spreadClass(intervalNanos, deviation);
     LatenessSurvival table = lateness[c];
@@ -116,7 +111,8 @@ public final class CohortStatistics {
   }
 
   /**
-   * Skips a beat of a client at rest if the next sampled beat can represent it. Returns whether the beat was skipped.
+   * Skips a beat of a client at rest if the next sampled beat can represent it. Returns whether the
+   * beat was skipped.
    */
   boolean isSkipped(long intervalNanos, long lateNanos) {
     if (intervalNanos != restIntervalNanos
@@ -130,29 +126,24 @@ public final class CohortStatistics {
   }
 
   /**
-   * Returns the lateness up to which beats of clients at rest with this interval are skipped, or {@link Long#MIN_VALUE} if none are.
+   * Returns the lateness up to which beats of clients at rest with this interval are skipped, or
+   * {@link Long#MIN_VALUE} if none are.
    */
   long restNanos(long intervalNanos) {
     return intervalNanos == restIntervalNanos ? restNanos : Long.MIN_VALUE;
   }
 
-  /**
-   * Returns the number of usual beats up to and including the next sample; at least 1.
-   */
+  /** Returns the number of usual beats up to and including the next sample; at least 1. */
   int left() {
     return left;
   }
 
-  /**
-   * Updates {@link #left()} after the caller skipped beats without calling {@link #isSkipped}.
-   */
+  /** Updates {@link #left()} after the caller skipped beats without calling {@link #isSkipped}. */
   void left(int beats) {
     left = beats;
   }
 
-  /**
-   * Records that a client with this interval and these tables is at rest.
-   */
+  /** Records that a client with this interval and these tables is at rest. */
   void rests(LossRunSurvival run, LatenessSurvival late, long intervalNanos) {
     boolean isLong = intervalNanos >= 4 * deviationNanosMin;
     boolean calm = isLong && run.isCalm() && late.isCalm();
@@ -185,7 +176,8 @@ public final class CohortStatistics {
   }
 
   /**
-   * Chooses the distance to the next sample, 1 to 128 beats. Distances follow multiples of the golden ratio to avoid aliasing with periodic client behaviour.
+   * Chooses the distance to the next sample, 1 to 128 beats. Distances follow multiples of the
+   * golden ratio to avoid aliasing with periodic client behaviour.
    */
   private void nextSample() {
     told = 0;
@@ -217,7 +209,8 @@ public final class CohortStatistics {
   }
 
   /**
-   * Counts an outage longer than {@code missing} beats, weighted by how frequent outages are. Frequency is measured in ten-second periods, so a partition that hits all clients counts once.
+   * Counts an outage longer than {@code missing} beats, weighted by how frequent outages are.
+   * Frequency is measured in ten-second periods, so a partition that hits all clients counts once.
    */
   void outage(LossRunSurvival run, LatenessSurvival late, long missing, long nowNanos) {
     double weight = Math.min(1, (outagePeriods - OUTAGES_RARE) / (OUTAGES_COMMON - OUTAGES_RARE));
@@ -318,9 +311,7 @@ public final class CohortStatistics {
     }
   }
 
-  /**
-   * Returns how often the cohort detected a change and discarded most of its history.
-   */
+  /** Returns how often the cohort detected a change and discarded most of its history. */
   public long alarms() {
     return changePoints.alarms();
   }

@@ -3,7 +3,8 @@ package io.phial.core.phi;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes an estimate in 25 bytes: a version and three longs, without timestamps. A decoded estimate yields exactly the same phi as the original.
+ * Encodes an estimate in 25 bytes: a version and three longs, without timestamps. A decoded
+ * estimate yields exactly the same phi as the original.
  */
 final class EstimateCodec {
   private static final byte VERSION = 2;
@@ -11,9 +12,7 @@ final class EstimateCodec {
 
   private EstimateCodec() {}
 
-  /**
-   * Encodes the estimate without the transient state of the current run of gaps.
-   */
+  /** Encodes the estimate without the transient state of the current run of gaps. */
   static byte[] written(long[] state, int at) {
     long[] copy = new long[ArrivalModel.WORDS];
     System.arraycopy(state, at, copy, 0, ArrivalModel.WORDS);
@@ -28,7 +27,8 @@ final class EstimateCodec {
   }
 
   /**
-   * Decodes an estimate as if a beat had just arrived. Returns false and changes nothing if it is malformed.
+   * Decodes an estimate as if a beat had just arrived. Returns false and changes nothing if it is
+   * malformed.
    */
   static boolean read(byte[] bytes, long[] state, int at, long nowNanos) {
     if (bytes.length != BYTES || bytes[0] != VERSION) {

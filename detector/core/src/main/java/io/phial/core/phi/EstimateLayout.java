@@ -1,7 +1,18 @@
 package io.phial.core.phi;
 
 /**
- * Packs one client's estimate into four longs. <ul> <li>Word 0: last arrival in ns. <li>Word 1: interval in ns (50 bits) and the candidate for a new interval (14 bits of a float). <li>Word 2: lead (high float: mean offset minus last offset) and deviation (low float), in ns. <li>Word 3: loss rate (22 bits), share of gaps with a lost beat (22), number of learned gaps (8, saturating) and the marks. </ul> <p>The marks are: consecutive gaps that match the candidate (4 bits), beats that may be queued (6), interval change detected (1) and phase unknown (1).
+ * Packs one client's estimate into four longs.
+ *
+ * <ul>
+ *   <li>Word 0: last arrival in ns.
+ *   <li>Word 1: interval in ns (50 bits) and the candidate for a new interval (14 bits of a float).
+ *   <li>Word 2: lead (high float: mean offset minus last offset) and deviation (low float), in ns.
+ *   <li>Word 3: loss rate (22 bits), share of gaps with a lost beat (22), number of learned gaps
+ *       (8, saturating) and the marks.
+ * </ul>
+ *
+ * <p>The marks are: consecutive gaps that match the candidate (4 bits), beats that may be queued
+ * (6), interval change detected (1) and phase unknown (1).
  */
 final class EstimateLayout {
   static final int COUNT_MAX = 255;
@@ -22,14 +33,10 @@ final class EstimateLayout {
   private static final long INTERVAL = (1L << INTERVAL_BITS) - 1;
   private static final int GAP_SHIFT = 17;
 
-  /**
-   * If any of these bits is set, the next arrival takes the slow path.
-   */
+  /** If any of these bits is set, the next arrival takes the slow path. */
   static final long MARKS = UNPHASED | FOUND_OUT | TELLING | HELD;
 
-  /**
-   * The packed counts of a client with no recent loss and no marks.
-   */
+  /** The packed counts of a client with no recent loss and no marks. */
   static final long WITHOUT_LOSS = (long) COUNT_MAX << COUNT_AT;
 
   private EstimateLayout() {}
@@ -50,16 +57,12 @@ final class EstimateLayout {
     return word & INTERVAL;
   }
 
-  /**
-   * Sets the interval and clears the candidate interval.
-   */
+  /** Sets the interval and clears the candidate interval. */
   static void interval(long[] s, int at, long nanos) {
     s[at + 1] = nanos;
   }
 
-  /**
-   * Returns the candidate for a new interval in ns, accurate to 1.6 %.
-   */
+  /** Returns the candidate for a new interval in ns, accurate to 1.6 %. */
   static double tellingGap(long[] s, int at) {
     return Float.intBitsToFloat((int) (s[at + 1] >>> INTERVAL_BITS) << GAP_SHIFT);
   }
@@ -77,9 +80,7 @@ final class EstimateLayout {
     return Float.intBitsToFloat((int) s[at + 2]);
   }
 
-  /**
-   * Extracts the lead from the timing word.
-   */
+  /** Extracts the lead from the timing word. */
   static float lead(long word) {
     return Float.intBitsToFloat((int) (word >>> 32));
   }
@@ -94,9 +95,7 @@ final class EstimateLayout {
     return Float.intBitsToFloat((int) word);
   }
 
-  /**
-   * Packs the timing word.
-   */
+  /** Packs the timing word. */
   static long timing(float lead, float deviation) {
     return (long) Float.floatToRawIntBits(lead) << 32
         | (Float.floatToRawIntBits(deviation) & 0xFFFF_FFFFL);
@@ -135,7 +134,8 @@ final class EstimateLayout {
   }
 
   /**
-   * Updates the packed counts for a gap without loss. The share of lossy gaps decays by 1/512 and the loss rate by 1/1024. Both decrements are rounded up so that the values reach zero.
+   * Updates the packed counts for a gap without loss. The share of lossy gaps decays by 1/512 and
+   * the loss rate by 1/1024. Both decrements are rounded up so that the values reach zero.
    */
   static long withoutLoss(long word) {
     long loss = word & SHARE_MAX;
@@ -146,9 +146,7 @@ final class EstimateLayout {
     return word - less + ((1 - full) << COUNT_AT);
   }
 
-  /**
-   * Returns the lower of the two shares as a fixed-point value.
-   */
+  /** Returns the lower of the two shares as a fixed-point value. */
   static int lowerShareBits(long word) {
     return Math.min((int) word & SHARE_MAX, gapsWithLossBits(word));
   }
@@ -161,9 +159,7 @@ final class EstimateLayout {
     s[at + 3] = (s[at + 3] & ~MARKS) | marks;
   }
 
-  /**
-   * True until the first arrival, whose phase is arbitrary, has set the schedule.
-   */
+  /** True until the first arrival, whose phase is arbitrary, has set the schedule. */
   static boolean isUnphased(long[] s, int at) {
     return (s[at + 3] & UNPHASED) != 0;
   }
@@ -172,9 +168,7 @@ final class EstimateLayout {
     s[at + 3] = value ? s[at + 3] | UNPHASED : s[at + 3] & ~UNPHASED;
   }
 
-  /**
-   * True if an observed interval has replaced the declared one.
-   */
+  /** True if an observed interval has replaced the declared one. */
   static boolean isFoundOut(long[] s, int at) {
     return (s[at + 3] & FOUND_OUT) != 0;
   }

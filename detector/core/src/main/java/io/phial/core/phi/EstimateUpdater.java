@@ -1,17 +1,18 @@
 package io.phial.core.phi;
 
 /**
- * Updates a client's schedule, deviation and loss rate on each arrival. <p>Due times come from a schedule of offsets (Chen, Toueg, Aguilera 2002, NFD-E). The base is max(mean offset, last offset) (Tomsic et al. 2015, 2W-FD). The lead is the mean offset minus the last offset. With decay a, a beat that arrives e after the mean leaves a lead of -(1-a)e. Only the lead is stored, so there is no absolute offset that could overflow or drift.
+ * Updates a client's schedule, deviation and loss rate on each arrival.
+ *
+ * <p>Due times come from a schedule of offsets (Chen, Toueg, Aguilera 2002, NFD-E). The base is
+ * max(mean offset, last offset) (Tomsic et al. 2015, 2W-FD). The lead is the mean offset minus the
+ * last offset. With decay a, a beat that arrives e after the mean leaves a lead of -(1-a)e. Only
+ * the lead is stored, so there is no absolute offset that could overflow or drift.
  */
 final class EstimateUpdater {
-  /**
-   * A gap shorter than this fraction of the interval comes from a draining queue.
-   */
+  /** A gap shorter than this fraction of the interval comes from a draining queue. */
   static final double BURST = 0.25;
 
-  /**
-   * Caps the effect of one gap, in intervals. A suspicion that lasts longer is an outage.
-   */
+  /** Caps the effect of one gap, in intervals. A suspicion that lasts longer is an outage. */
   static final int OUTAGE_INTERVALS = 3;
 
   private static final double TIMING_DECAY = 1 / 32.0;
@@ -30,14 +31,10 @@ final class EstimateUpdater {
   private static final double RISE_DECAY = 1 / 8.0;
   private static final double RESIDUAL_MAX = 12;
 
-  /**
-   * The decay during warm-up, 1/(n + 2); 0 afterwards.
-   */
+  /** The decay during warm-up, 1/(n + 2); 0 afterwards. */
   private static final float[] FIRST_DECAY = firstDecay();
 
-  /**
-   * After this many beats, the loss rates use their steady-state decay.
-   */
+  /** After this many beats, the loss rates use their steady-state decay. */
   private static final int LOSS_SETTLED = EstimateLayout.COUNT_MAX;
 
   private final boolean anchored;
@@ -58,16 +55,16 @@ final class EstimateUpdater {
     return decay;
   }
 
-  /**
-   * Clamps a deviation between the minimum and half an interval.
-   */
+  /** Clamps a deviation between the minimum and half an interval. */
   double bounded(double deviation, long interval) {
     double half = interval / 2.0;
     return Math.min(half, Math.max(deviation, deviationMin));
   }
 
   /**
-   * Fast path of {@link #learn} for a single beat without marks. Uses floats and only predictable branches, because the dependency chain from the old state to the new one dominates the cost.
+   * Fast path of {@link #learn} for a single beat without marks. Uses floats and only predictable
+   * branches, because the dependency chain from the old state to the new one dominates the cost.
+   *
    * @param late time since the last arrival, minus one interval
    * @param past time since the due time
    * @param half half an interval
@@ -112,9 +109,7 @@ final class EstimateUpdater {
     }
   }
 
-  /**
-   * Learns from a gap that ended in the given window.
-   */
+  /** Learns from a gap that ended in the given window. */
   void learn(long[] state, int at, long nowNanos, long window, int beats) {
     long interval = EstimateLayout.interval(state, at);
     double lead = EstimateLayout.lead(state, at);
@@ -159,9 +154,7 @@ final class EstimateUpdater {
     EstimateLayout.marks(state, at, marks);
   }
 
-  /**
-   * Advances the schedule without learning from the arrival.
-   */
+  /** Advances the schedule without learning from the arrival. */
   void queued(long[] state, int at, long nowNanos, int beats) {
     double lead = EstimateLayout.lead(state, at);
     if (anchored) {
@@ -175,9 +168,7 @@ final class EstimateUpdater {
     anchor(state, at, nowNanos, beats > 0 && Math.abs(kept) <= interval / 2.0 ? kept : 0);
   }
 
-  /**
-   * Sets the last arrival to now, with the given lead.
-   */
+  /** Sets the last arrival to now, with the given lead. */
   void anchor(long[] state, int at, long nowNanos, double lead) {
     if (nowNanos - EstimateLayout.last(state, at) > 0) {
       EstimateLayout.last(state, at, nowNanos);
@@ -186,9 +177,7 @@ final class EstimateUpdater {
     EstimateLayout.timing(state, at, Math.min(lead, LEAD_MAX * deviation), deviation);
   }
 
-  /**
-   * Adopts a detected interval. Keeps the deviation, because the network has not changed.
-   */
+  /** Adopts a detected interval. Keeps the deviation, because the network has not changed. */
   void follow(long[] state, int at, long nowNanos) {
     long interval = EstimateLayout.interval(state, at);
     double deviation = bounded(EstimateLayout.deviation(state, at), interval);

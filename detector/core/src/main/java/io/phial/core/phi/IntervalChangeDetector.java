@@ -1,7 +1,21 @@
 package io.phial.core.phi;
 
 /**
- * Detects that a client beats at a different interval than it declared. <p>Detection needs consecutive gaps that are within 25 % of each other but differ from the interval: three longer gaps or four shorter ones. The detector rules out other explanations: <ul> <li>Loss. With sequence numbers, the gap is divided by the number of beats sent. Without them, the gaps together must be too unlikely to be loss. Sixteen always suffice: at any loss rate, at most a quarter of the gaps miss exactly one beat, and 4^-16 is 2e-10. <li>A draining queue. Delayed beats are expected to catch up, and gaps of a few milliseconds are ignored. <li>Jitter. A gap must be off by a quarter interval and by four deviations. Without sequence numbers, only the first gap must pass the deviation test, because these gaps inflate the deviation. </ul>
+ * Detects that a client beats at a different interval than it declared.
+ *
+ * <p>Detection needs consecutive gaps that are within 25 % of each other but differ from the
+ * interval: three longer gaps or four shorter ones. The detector rules out other explanations:
+ *
+ * <ul>
+ *   <li>Loss. With sequence numbers, the gap is divided by the number of beats sent. Without them,
+ *       the gaps together must be too unlikely to be loss. Sixteen always suffice: at any loss
+ *       rate, at most a quarter of the gaps miss exactly one beat, and 4^-16 is 2e-10.
+ *   <li>A draining queue. Delayed beats are expected to catch up, and gaps of a few milliseconds
+ *       are ignored.
+ *   <li>Jitter. A gap must be off by a quarter interval and by four deviations. Without sequence
+ *       numbers, only the first gap must pass the deviation test, because these gaps inflate the
+ *       deviation.
+ * </ul>
  */
 final class IntervalChangeDetector {
   private static final int SLOWER_GAPS = 3;
@@ -20,6 +34,7 @@ final class IntervalChangeDetector {
 
   /**
    * Processes the gap that ends now and returns whether the interval changed.
+   *
    * @param beats how far the sequence number advanced, 0 if unknown
    * @param window due times that passed without a beat
    * @param phi -log10 of the probability of losing that many beats
@@ -53,17 +68,13 @@ final class IntervalChangeDetector {
     return false;
   }
 
-  /**
-   * Returns how many consecutive gaps with this phi rule out loss.
-   */
+  /** Returns how many consecutive gaps with this phi rule out loss. */
   private static int needed(double phi) {
     double needed = Math.ceil(PHI_TOGETHER / Math.max(phi, 1e-9));
     return (int) Math.max(SLOWER_GAPS, Math.min(GAPS_MAX, needed));
   }
 
-  /**
-   * True if the gap is close to the candidate interval.
-   */
+  /** True if the gap is close to the candidate interval. */
   private static boolean agrees(long[] state, int at, double gap) {
     double before = EstimateLayout.tellingGap(state, at);
     return EstimateLayout.telling(state, at) > 0 && Math.abs(gap - before) <= AGREE * before;

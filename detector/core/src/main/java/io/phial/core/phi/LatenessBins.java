@@ -1,7 +1,9 @@
 package io.phial.core.phi;
 
 /**
- * Histogram bins for the lateness z. There are eight per octave of |z| + 1, so they are linear near 0 and logarithmic further out. The bin index comes from the bits of a float. Edges are exact floats, so rounding never moves a value to a lower bin.
+ * Histogram bins for the lateness z. There are eight per octave of |z| + 1, so they are linear near
+ * 0 and logarithmic further out. The bin index comes from the bits of a float. Edges are exact
+ * floats, so rounding never moves a value to a lower bin.
  */
 final class LatenessBins {
   private static final int PART_BITS = 3;
@@ -19,9 +21,7 @@ final class LatenessBins {
 
   static final int BINS = ZERO + (OCTAVES_ABOVE << PART_BITS);
 
-  /**
-   * The lower end of the histogram: 7 deviations before the due time.
-   */
+  /** The lower end of the histogram: 7 deviations before the due time. */
   static final double Z_MIN = 1 - (1 << OCTAVES_BELOW);
 
   private static final double[] EDGE = edges();
@@ -37,16 +37,12 @@ final class LatenessBins {
     return edge;
   }
 
-  /**
-   * Returns the bin of z, clamped to the first and last bin.
-   */
+  /** Returns the bin of z, clamped to the first and last bin. */
   static int bin(double z) {
     return bin((float) z);
   }
 
-  /**
-   * Like {@link #bin(double)}. Avoids branching on the sign, which is unpredictable.
-   */
+  /** Like {@link #bin(double)}. Avoids branching on the sign, which is unpredictable. */
   static int bin(float z) {
     int bits = Float.floatToRawIntBits(z + 0f);
     float size = Float.intBitsToFloat(bits & Integer.MAX_VALUE);
@@ -56,16 +52,12 @@ final class LatenessBins {
     return Math.max(0, Math.min(bin, BINS - 1));
   }
 
-  /**
-   * Returns the lower edge of a bin.
-   */
+  /** Returns the lower edge of a bin. */
   static double edge(int bin) {
     return EDGE[bin];
   }
 
-  /**
-   * Encodes |z| for {@link #steps} and {@link #part}.
-   */
+  /** Encodes |z| for {@link #steps} and {@link #part}. */
   static long away(double z) {
     return Double.doubleToRawLongBits(Math.abs(z) + 1);
   }
@@ -75,9 +67,7 @@ final class LatenessBins {
     return (int) (away >>> FINE_SHIFT) - FINE_ONE;
   }
 
-  /**
-   * Returns the position of z in its bin, 0 to 1, measured from the edge nearer to zero.
-   */
+  /** Returns the position of z in its bin, 0 to 1, measured from the edge nearer to zero. */
   static double part(long away) {
     return (away & FINE) * PER_FINE;
   }

@@ -1,7 +1,13 @@
 package io.phial.core.phi;
 
 /**
- * The survival function S(z) of lateness for one class of clients, with z in units of each client's deviation. <p>This is a product-limit estimate over {@link LatenessBins}. The prior is half a normal distribution and half the cohort's pooled data. Where data is sparse, the hazards shrink towards a Pareto tail whose exponent comes from Hill's estimator (Hill 1975). S is linear within a bin, so neither S nor its inverse needs a logarithm.
+ * The survival function S(z) of lateness for one class of clients, with z in units of each client's
+ * deviation.
+ *
+ * <p>This is a product-limit estimate over {@link LatenessBins}. The prior is half a normal
+ * distribution and half the cohort's pooled data. Where data is sparse, the hazards shrink towards
+ * a Pareto tail whose exponent comes from Hill's estimator (Hill 1975). S is linear within a bin,
+ * so neither S nor its inverse needs a logarithm.
  */
 final class LatenessSurvival {
   private static final int BINS = LatenessBins.BINS;
@@ -16,9 +22,7 @@ final class LatenessSurvival {
   private static final double HAZARD_MIN = 1e-5;
   private static final double HAZARD_MAX = 0.99;
 
-  /**
-   * Bin widths in log(|z| + 1), the scale on which a Pareto tail has a constant hazard.
-   */
+  /** Bin widths in log(|z| + 1), the scale on which a Pareto tail has a constant hazard. */
   private static final double[] LOG_WIDTH = logWidth();
 
   private static final double[] NORMAL = normal();
@@ -61,48 +65,36 @@ final class LatenessSurvival {
     return mass;
   }
 
-  /**
-   * Returns a bin's probability under the normal prior.
-   */
+  /** Returns a bin's probability under the normal prior. */
   static double normal(int bin) {
     return NORMAL[bin];
   }
 
-  /**
-   * Counts a beat with lateness z.
-   */
+  /** Counts a beat with lateness z. */
   void arrived(double z) {
     seen[LatenessBins.bin(z)]++;
     freshness.counted(1);
     settle();
   }
 
-  /**
-   * True if the lateness is below the outlier threshold.
-   */
+  /** True if the lateness is below the outlier threshold. */
   boolean isUsual(float z) {
     return z < alarmAtZ;
   }
 
-  /**
-   * True if there is enough data to count only a sample of the usual beats.
-   */
+  /** True if there is enough data to count only a sample of the usual beats. */
   boolean isCalm() {
     return calm;
   }
 
-  /**
-   * Counts usual beats with lateness z. Returns whether {@link #settle} is due.
-   */
+  /** Counts usual beats with lateness z. Returns whether {@link #settle} is due. */
   boolean usual(float z, int beats) {
     seen[LatenessBins.bin(z)] += beats;
     usual += beats;
     return usual >= usualMax;
   }
 
-  /**
-   * Counts the usual beats towards the next rebuild.
-   */
+  /** Counts the usual beats towards the next rebuild. */
   void settle() {
     freshness.counted(usual);
     usual = 0;

@@ -1,7 +1,9 @@
 package io.phial.core.phi;
 
 /**
- * Computes log10 from a table of 128 reciprocals and a fifth-degree polynomial, at about a third of the cost of {@link Math#log10}. Supports normal doubles only. The absolute error is below 1e-14 for inputs from 1e-300 to 1.
+ * Computes log10 from a table of 128 reciprocals and a fifth-degree polynomial, at about a third of
+ * the cost of {@link Math#log10}. Supports normal doubles only. The absolute error is below 1e-14
+ * for inputs from 1e-300 to 1.
  */
 final class Log10 {
   private static final int INDEX_BITS = 7;

@@ -1,7 +1,13 @@
 package io.phial.core.phi;
 
 /**
- * The survival function R(m) of loss runs for one class of clients: the probability of losing m or more beats in a row. <p>This is a product-limit estimate (Kaplan and Meier 1958). R(m) is the product of the steps r(j), the fraction of runs that continue from j-1 to j. Steps with little data shrink towards a prior. Beyond the table, the tail is geometric. Values are stored as -log10 R(m) to avoid underflow.
+ * The survival function R(m) of loss runs for one class of clients: the probability of losing m or
+ * more beats in a row.
+ *
+ * <p>This is a product-limit estimate (Kaplan and Meier 1958). R(m) is the product of the steps
+ * r(j), the fraction of runs that continue from j-1 to j. Steps with little data shrink towards a
+ * prior. Beyond the table, the tail is geometric. Values are stored as -log10 R(m) to avoid
+ * underflow.
  */
 final class LossRunSurvival {
   /** Steps in the table. */
@@ -12,7 +18,9 @@ final class LossRunSurvival {
   private static final double TAIL_WEIGHT = 4;
 
   /**
-   * Safety margin on the first step, in standard deviations. On a good network this step determines phi but rests on few losses: five in 75,000 beats is also consistent with one in 10,000. An underestimate would make all clients suspect together when the network changes.
+   * Safety margin on the first step, in standard deviations. On a good network this step determines
+   * phi but rests on few losses: five in 75,000 beats is also consistent with one in 10,000. An
+   * underestimate would make all clients suspect together when the network changes.
    */
   private static final double FIRST_DEVIATIONS = 1.2;
 
@@ -36,24 +44,18 @@ final class LossRunSurvival {
     this.freshness = freshness;
   }
 
-  /**
-   * True if there is enough data to count only a sample of the usual beats.
-   */
+  /** True if there is enough data to count only a sample of the usual beats. */
   boolean isCalm() {
     return calm;
   }
 
-  /**
-   * Counts beats that followed no loss. Returns whether {@link #settle} is due.
-   */
+  /** Counts beats that followed no loss. Returns whether {@link #settle} is due. */
   boolean usual(int beats) {
     usual += beats;
     return usual >= usualMax;
   }
 
-  /**
-   * Adds the pending usual beats to the counts.
-   */
+  /** Adds the pending usual beats to the counts. */
   void settle() {
     ended[0] += usual;
     freshness.counted(usual);
@@ -75,18 +77,14 @@ final class LossRunSurvival {
     java.util.Arrays.fill(censored, 0);
   }
 
-  /**
-   * Counts a run of exactly this many lost beats, usually 0.
-   */
+  /** Counts a run of exactly this many lost beats, usually 0. */
   void ended(long run) {
     ended[(int) Math.min(run, STEPS)]++;
     freshness.counted(1);
     settle();
   }
 
-  /**
-   * Counts a censored run of at least this many lost beats.
-   */
+  /** Counts a censored run of at least this many lost beats. */
   void reached(long run, double weight) {
     censored[(int) Math.min(run, STEPS)] += weight;
     freshness.counted(1);
@@ -115,9 +113,7 @@ final class LossRunSurvival {
     step[STEPS] = clamp(tail);
   }
 
-  /**
-   * Rebuilds the table, using the pooled classes as the prior for all steps after the first.
-   */
+  /** Rebuilds the table, using the pooled classes as the prior for all steps after the first. */
   void refresh(double firstPrior, LossRunSurvival pool) {
     tailStep(0);
     for (int j = 0; j < STEPS; j++) {

@@ -1,8 +1,6 @@
 package io.phial.core.phi;
 
-/**
- * The upper tail of the normal distribution, numerically stable for extreme values.
- */
+/** The upper tail of the normal distribution, numerically stable for extreme values. */
 public final class NormalDistribution {
   private static final double LOG_SQRT_2PI = 0.5 * Math.log(2 * Math.PI);
 

@@ -1,7 +1,20 @@
 package io.phial.core.phi;
 
 /**
- * Computes phi on the plateaus of P. A plateau starts when a due beat is almost certainly lost and ends at the next due time. <p>On a plateau, P stays at R(j), the probability of j lost beats in a row. A threshold between two such levels would only be reached shortly before the next beat is due. That costs a whole interval and avoids almost no false suspicions. Statistical tests with discrete outcomes solve the same problem by randomisation (Lehmann, Romano 2005, 3.2). Each gap therefore gets its own level, drawn uniformly between R(j) and R(j + 1). Some gaps reach a threshold p at the start of this plateau and the rest at the start of the next, so the false suspicion rate is p. No fixed deadline with that rate detects sooner on average. <p>Phi stays continuous: it moves to and from the drawn level while P is within a fraction {@value #MARGIN} of a plateau. P is used unchanged if jitter leaves no plateau, the level is uncertain, or the next level is close.
+ * Computes phi on the plateaus of P. A plateau starts when a due beat is almost certainly lost and
+ * ends at the next due time.
+ *
+ * <p>On a plateau, P stays at R(j), the probability of j lost beats in a row. A threshold between
+ * two such levels would only be reached shortly before the next beat is due. That costs a whole
+ * interval and avoids almost no false suspicions. Statistical tests with discrete outcomes solve
+ * the same problem by randomisation (Lehmann, Romano 2005, 3.2). Each gap therefore gets its own
+ * level, drawn uniformly between R(j) and R(j + 1). Some gaps reach a threshold p at the start of
+ * this plateau and the rest at the start of the next, so the false suspicion rate is p. No fixed
+ * deadline with that rate detects sooner on average.
+ *
+ * <p>Phi stays continuous: it moves to and from the drawn level while P is within a fraction
+ * {@value #MARGIN} of a plateau. P is used unchanged if jitter leaves no plateau, the level is
+ * uncertain, or the next level is close.
  */
 final class PhiBetweenBeats {
   private static final double MARGIN = 0.05;
@@ -25,9 +38,7 @@ final class PhiBetweenBeats {
     this.cohort = cohort;
   }
 
-  /**
-   * Returns phi for P = left * R(window), where P is between R(window + 1) and R(window).
-   */
+  /** Returns phi for P = left * R(window), where P is between R(window + 1) and R(window). */
   double phi(long[] state, int at, long window, double left) {
     LossRunSurvival runs = cohort.runs(state[at + 3]);
     double step = runs.step(window);
@@ -49,7 +60,8 @@ final class PhiBetweenBeats {
   }
 
   /**
-   * Inverts {@link #phi}: finds P for phi = -log10(left * R(window)). Stores the result in {@link #window} and {@link #left} to avoid allocating.
+   * Inverts {@link #phi}: finds P for phi = -log10(left * R(window)). Stores the result in {@link
+   * #window} and {@link #left} to avoid allocating.
    */
   void find(long[] state, int at, long window, double left) {
     this.window = window;
@@ -79,18 +91,14 @@ final class PhiBetweenBeats {
     return TOP * Math.max(BOTTOM_MIN, runs.step(j));
   }
 
-  /**
-   * Derives a gap's level from a hash of its start time, so repeated calls agree.
-   */
+  /** Derives a gap's level from a hash of its start time, so repeated calls agree. */
   private static double level(long lastNanos, double bottom) {
     long hash = lastNanos * 0x9E37_79B9_7F4A_7C15L;
     hash = (hash ^ hash >>> 32) * 0xD6E8_FEB8_6659_FD93L;
     return bottom + (hash >>> 11) * 0x1p-53 * (TOP - bottom);
   }
 
-  /**
-   * True if beats are punctual enough for P to have a plateau after j lost beats.
-   */
+  /** True if beats are punctual enough for P to have a plateau after j lost beats. */
   private boolean isFlat(long[] state, int at, LossRunSurvival runs, long j) {
     if (j == 0 || !runs.isKnown(j) || runs.step(j) > STEP_MAX) {
       return false;

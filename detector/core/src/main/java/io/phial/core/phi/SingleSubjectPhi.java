@@ -1,7 +1,11 @@
 package io.phial.core.phi;
 
 /**
- * Tracks phi for a single subject with its own cohort. Used for nodes, which are too few to need a flat table. Not thread-safe. <p>Most beats change only the arrival time, and most queries come before a beat could be late. This class caches the bounds of both fast paths and updates the model's state lazily.
+ * Tracks phi for a single subject with its own cohort. Used for nodes, which are too few to need a
+ * flat table. Not thread-safe.
+ *
+ * <p>Most beats change only the arrival time, and most queries come before a beat could be late.
+ * This class caches the bounds of both fast paths and updates the model's state lazily.
  */
 public final class SingleSubjectPhi {
   private static final long NO_SEQUENCE = Long.MIN_VALUE;
@@ -37,18 +41,14 @@ public final class SingleSubjectPhi {
     changed();
   }
 
-  /**
-   * Applies the fast-path beats to the state and the cohort, and returns the state.
-   */
+  /** Applies the fast-path beats to the state and the cohort, and returns the state. */
   private long[] upToDate() {
     EstimateLayout.last(state, 0, lastNanos - stalledNanos);
     cohort.left((int) (countedSequence - sequence));
     return state;
   }
 
-  /**
-   * Recomputes the cached bounds after the model changed the state.
-   */
+  /** Recomputes the cached bounds after the model changed the state. */
   private void changed() {
     long interval = model.intervalNanos(state, 0);
     lastNanos = model.lastArrivalNanos(state, 0) + stalledNanos;
@@ -60,6 +60,7 @@ public final class SingleSubjectPhi {
 
   /**
    * Records a beat. Ignores duplicate and older sequence numbers.
+   *
    * @param sequence the sender's counter of beats to this observer
    * @param learn false if the subject was suspected when the beat arrived
    */
@@ -89,9 +90,7 @@ public final class SingleSubjectPhi {
     changed();
   }
 
-  /**
-   * Records a beat that was queued while the observer stalled. Only advances the schedule.
-   */
+  /** Records a beat that was queued while the observer stalled. Only advances the schedule. */
   public void onQueuedBeat(long sequence, long nowNanos) {
     if (this.sequence == NO_SEQUENCE || sequence - this.sequence > 0) {
       upToDate();
@@ -101,9 +100,7 @@ public final class SingleSubjectPhi {
     }
   }
 
-  /**
-   * Returns the current phi, which is finite and not negative.
-   */
+  /** Returns the current phi, which is finite and not negative. */
   public double phi(long nowNanos) {
     return nowNanos - lastNanos <= earlyNanos
         ? 0
@@ -115,38 +112,28 @@ public final class SingleSubjectPhi {
     return model.deadlineNanos(upToDate(), 0, threshold) + stalledNanos;
   }
 
-  /**
-   * Returns the arrival time of the last beat, or the start time if there was none.
-   */
+  /** Returns the arrival time of the last beat, or the start time if there was none. */
   public long lastArrivalNanos() {
     return lastNanos;
   }
 
-  /**
-   * Returns how many beats have been due since the last arrival.
-   */
+  /** Returns how many beats have been due since the last arrival. */
   public double beatsMissed(long nowNanos) {
     return model.beatsMissed(upToDate(), 0, nowNanos - stalledNanos);
   }
 
-  /**
-   * Returns the moving average of the loss rate, 0 to 1.
-   */
+  /** Returns the moving average of the loss rate, 0 to 1. */
   public double lossRate() {
     return model.lossRate(state, 0);
   }
 
-  /**
-   * Shifts the schedule by the length of an observer stall, so phi resumes where it was.
-   */
+  /** Shifts the schedule by the length of an observer stall, so phi resumes where it was. */
   public void shift(long stallNanos) {
     stalledNanos += stallNanos;
     lastNanos += stallNanos;
   }
 
-  /**
-   * Resets the estimate for a new incarnation. Keeps the cohort's network statistics.
-   */
+  /** Resets the estimate for a new incarnation. Keeps the cohort's network statistics. */
   public void restart(long intervalNanos, long nowNanos) {
     upToDate();
     sequence = NO_SEQUENCE;

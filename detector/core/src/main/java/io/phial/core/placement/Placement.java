@@ -10,7 +10,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns slots to nodes by weighted rendezvous hashing with bounded load. The same nodes and previous view produce the same view on every machine.
+ * Assigns slots to nodes by weighted rendezvous hashing with bounded load. The same nodes and
+ * previous view produce the same view on every machine.
  */
 /*
  * Every node draws an exponential variate for every slot, with its capacity as the rate. The
@@ -33,14 +34,10 @@ import org.jspecify.annotations.Nullable;
  * 10 nodes. With hundreds of nodes, do not run this on an event loop.
  */
 public final class Placement {
-  /**
-   * Maximum cluster size.
-   */
+  /** Maximum cluster size. */
   public static final int NODES_MAX = 1024;
 
-  /**
-   * The most slots a node may own, as a multiple of its fair share.
-   */
+  /** The most slots a node may own, as a multiple of its fair share. */
   public static final double LOAD_MAX = 1.25;
 
   private final List<NodeInfo> nodes;
@@ -63,11 +60,15 @@ public final class Placement {
   }
 
   /**
-   * Computes the owners of all slots. <p>A departed node's slots go to nodes in other zones as long as those have room.
+   * Computes the owners of all slots.
+   *
+   * <p>A departed node's slots go to nodes in other zones as long as those have room.
+   *
    * @param nodes the nodes that take part, in any order
    * @param previous the current view, or null if there is none
    * @return a view with the epoch after the previous one (1 for the first)
-   * @throws IllegalArgumentException when there are no nodes, more than {@value #NODES_MAX}, two with one id, or a capacity outside of 1 to 1000
+   * @throws IllegalArgumentException when there are no nodes, more than {@value #NODES_MAX}, two
+   *     with one id, or a capacity outside of 1 to 1000
    */
   public static View compute(List<NodeInfo> nodes, @Nullable View previous) {
     List<NodeInfo> sorted = nodes.stream().sorted(Comparator.comparing(NodeInfo::id)).toList();
@@ -79,7 +80,10 @@ public final class Placement {
   }
 
   /**
-   * Moves slots away from a node that is about to leave, starting with its worst draws. Each slot goes to the heir with the best draw that has room, preferably in another zone. It therefore does not move again when the node leaves. Other nodes keep their slots.
+   * Moves slots away from a node that is about to leave, starting with its worst draws. Each slot
+   * goes to the heir with the best draw that has room, preferably in another zone. It therefore
+   * does not move again when the node leaves. Other nodes keep their slots.
+   *
    * @param previous the current view
    * @param nodeId the leaving node; must be in the view
    * @param keep maximum number of slots it keeps, 0 to {@value Slots#COUNT}
@@ -109,9 +113,7 @@ public final class Placement {
     }
   }
 
-  /**
-   * Recomputes the load bounds as if the cluster consisted of the heirs only.
-   */
+  /** Recomputes the load bounds as if the cluster consisted of the heirs only. */
   private void boundHeirs(int giver, int keep, Set<String> heirs) {
     long capacity = 0;
     for (int n = 0; n < bounds.length; n++) {
@@ -191,9 +193,7 @@ public final class Placement {
     loads[heir]++;
   }
 
-  /**
-   * Maps each node of the previous view to its new index, or -1.
-   */
+  /** Maps each node of the previous view to its new index, or -1. */
   private int[] heirs(@Nullable View previous) {
     if (previous == null) {
       return new int[0];
@@ -205,9 +205,7 @@ public final class Placement {
     return heirs;
   }
 
-  /**
-   * Marks the nodes that are new or whose capacity changed.
-   */
+  /** Marks the nodes that are new or whose capacity changed. */
   private boolean[] changed(@Nullable View previous) {
     boolean[] changed = new boolean[nodes.size()];
     for (int n = 0; n < changed.length; n++) {
@@ -254,9 +252,7 @@ public final class Placement {
     }
   }
 
-  /**
-   * Returns the best node with room, preferring nodes outside the avoided zone.
-   */
+  /** Returns the best node with room, preferring nodes outside the avoided zone. */
   private int bestWithRoom(int slot, String avoidedZone) {
     int best = -1;
     int elsewhere = -1;

@@ -3,12 +3,14 @@ package io.phial.core.placement;
 import io.phial.core.wire.Xxh64;
 
 /**
- * Maps client ids to slots. A client's slot never changes; only the slot's owner does. <p>The hash is XXH64 with seed 0 over the UTF-8 bytes of the id and must never change: {@code ""} is {@code ef46db3751d8e999}, {@code "a"} is {@code d24ec4f1a98c6e5b} (slot 3675), {@code "abc"} is {@code 44bc2cf5ad770999} (slot 2457). Stateless and thread-safe.
+ * Maps client ids to slots. A client's slot never changes; only the slot's owner does.
+ *
+ * <p>The hash is XXH64 with seed 0 over the UTF-8 bytes of the id and must never change: {@code ""}
+ * is {@code ef46db3751d8e999}, {@code "a"} is {@code d24ec4f1a98c6e5b} (slot 3675), {@code "abc"}
+ * is {@code 44bc2cf5ad770999} (slot 2457). Stateless and thread-safe.
  */
 public final class Slots {
-  /**
-   * The number of slots.
-   */
+  /** The number of slots. */
   public static final int COUNT = 4096;
 
   private static final int MASK = COUNT - 1;
@@ -30,17 +32,13 @@ public final class Slots {
     return session & MASK;
   }
 
-  /**
-   * Returns the next session in the same slot. Skips 0, which means no session.
-   */
+  /** Returns the next session in the same slot. Skips 0, which means no session. */
   public static int sessionAfter(int session) {
     int next = session + COUNT;
     return next == 0 ? COUNT : next;
   }
 
-  /**
-   * Returns the previous session in the same slot.
-   */
+  /** Returns the previous session in the same slot. */
   public static int sessionBefore(int session) {
     int before = session - COUNT;
     return before == 0 ? -COUNT : before;

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The nodes and slot owners of one epoch. Callers must not modify the array.
+ *
  * @param epoch grows by one with every change
  * @param nodes the nodes that take part, sorted by id
  * @param owners for each of the 4096 slots the index into {@code nodes} of its owner
@@ -17,9 +18,7 @@ public record View(long epoch, List<NodeInfo> nodes, short[] owners) {
     return nodes.get(owners[slot]);
   }
 
-  /**
-   * Returns a copy with the given epoch.
-   */
+  /** Returns a copy with the given epoch. */
   public View withEpoch(long other) {
     return new View(other, nodes, owners);
   }

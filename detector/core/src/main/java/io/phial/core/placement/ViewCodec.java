@@ -16,9 +16,7 @@ import java.util.List;
  * and thread-safe.
  */
 public final class ViewCodec {
-  /**
-   * Maximum size of an encoded view.
-   */
+  /** Maximum size of an encoded view. */
   public static final int BYTES_MAX =
       1 + 8 + 2 + Placement.NODES_MAX * NodeInfoCodec.BYTES_MAX + 2 * Slots.COUNT;
 
@@ -29,6 +27,7 @@ public final class ViewCodec {
 
   /**
    * Encodes a view.
+   *
    * @throws IllegalArgumentException when the view is out of bounds
    */
   public static byte[] encode(View view) {
@@ -61,7 +60,9 @@ public final class ViewCodec {
 
   /**
    * Decodes a view.
-   * @throws MalformedFrameException when the bytes are not a view; of kind UNKNOWN when a newer version wrote them
+   *
+   * @throws MalformedFrameException when the bytes are not a view; of kind UNKNOWN when a newer
+   *     version wrote them
    */
   public static View decode(byte[] bytes) throws MalformedFrameException {
     if (bytes.length < HEADER_BYTES || bytes.length > BYTES_MAX) {

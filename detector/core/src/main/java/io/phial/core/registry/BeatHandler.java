@@ -4,17 +4,14 @@ import io.phial.core.phi.ArrivalModel;
 import io.phial.core.phi.CalibratedModel;
 
 /**
- * Applies beats to client records. A typical beat, from an ALIVE client with a declared interval, touches only the client's record and its cohort's tables.
+ * Applies beats to client records. A typical beat, from an ALIVE client with a declared interval,
+ * touches only the client's record and its cohort's tables.
  */
 final class BeatHandler {
-  /**
-   * The longest silence a client can announce, in nanoseconds.
-   */
+  /** The longest silence a client can announce, in nanoseconds. */
   static final long QUIET_NANOS_MAX = ArrivalModel.INTERVAL_NANOS_MAX;
 
-  /**
-   * Stored when a client's last sequence number is unknown.
-   */
+  /** Stored when a client's last sequence number is unknown. */
   static final int UNKNOWN = 0;
 
   private static final int SEQUENCE_MASK = 0xFFFF;
@@ -44,6 +41,7 @@ final class BeatHandler {
 
   /**
    * Records a beat. Returns false if it is a duplicate or the client has left.
+   *
    * @throws IllegalArgumentException when the row is not in use; nothing changed
    */
   boolean onBeat(int row, int sequence, long nowNanos) {
@@ -62,7 +60,8 @@ final class BeatHandler {
   }
 
   /**
-   * Fast path for an ALIVE client at rest, which costs little more than reading its record. Returns false without changes if the beat needs {@link #onAnyBeat} or the row is not in use.
+   * Fast path for an ALIVE client at rest, which costs little more than reading its record. Returns
+   * false without changes if the beat needs {@link #onAnyBeat} or the row is not in use.
    */
   private boolean onBeatAtRest(int row, int sequence) {
     long[] page = records.page(row);
@@ -80,16 +79,15 @@ final class BeatHandler {
     return true;
   }
 
-  /**
-   * True for the next sequence number, except at wraparound or the start of a session.
-   */
+  /** True for the next sequence number, except at wraparound or the start of a session. */
   private static boolean isNext(long counters, int sequence) {
     long next = (counters >>> RowStorage.SEQUENCE_SHIFT & SEQUENCE_MASK) + 1;
     return sequence == next && (counters & SEQUENCED) != 0;
   }
 
   /**
-   * Implements {@link Shard#onKeepAlive}. As ordinary beats, a burst of packets would look like a shorter interval, and the permitted pause after it would look like a failure.
+   * Implements {@link Shard#onKeepAlive}. As ordinary beats, a burst of packets would look like a
+   * shorter interval, and the permitted pause after it would look like a failure.
    */
   void onKeepAlive(int row, long nowNanos) {
     clock.input(nowNanos);
@@ -135,15 +133,14 @@ final class BeatHandler {
   }
 
   /**
-   * True for a LEFT client's first beat in a new session. Beats from its old session may just be delayed.
+   * True for a LEFT client's first beat in a new session. Beats from its old session may just be
+   * delayed.
    */
   private static boolean isBack(int flags, int sequence) {
     return sequence >= 0 && (flags & RowFlags.SEQUENCED) == 0;
   }
 
-  /**
-   * Updates the estimate and reschedules the deadline if the interval got shorter.
-   */
+  /** Updates the estimate and reschedules the deadline if the interval got shorter. */
   private void learn(int row, ArrivalModel model, int beats, boolean learn) {
     long[] page = records.page(row);
     int at = records.at(row);
@@ -154,25 +151,19 @@ final class BeatHandler {
     }
   }
 
-  /**
-   * Detects and counts a sequence number that is not newer than the client's last one.
-   */
+  /** Detects and counts a sequence number that is not newer than the client's last one. */
   boolean isRepeat(int row, int sequence) {
     boolean repeat = ahead(records.page(row)[records.at(row) + RowStorage.COUNTERS], sequence) < 0;
     repeated += repeat ? 1 : 0;
     return repeat;
   }
 
-  /**
-   * Returns how many beats, goodbyes and announcements had a stale sequence number.
-   */
+  /** Returns how many beats, goodbyes and announcements had a stale sequence number. */
   long repeated() {
     return repeated;
   }
 
-  /**
-   * Implements {@link Shard#isLost}.
-   */
+  /** Implements {@link Shard#isLost}. */
   boolean isLost(int row, int sequence) {
     if (sequence + NEAR > records.sequence(row)) {
       return false;
@@ -181,9 +172,7 @@ final class BeatHandler {
     return verdict != Verdict.ALIVE && verdict != Verdict.LEFT;
   }
 
-  /**
-   * Returns how far the sequence number advanced: 0 if unknown, -1 if duplicate or older.
-   */
+  /** Returns how far the sequence number advanced: 0 if unknown, -1 if duplicate or older. */
   private static int ahead(long counters, int sequence) {
     int last = (int) (counters >>> RowStorage.SEQUENCE_SHIFT) & SEQUENCE_MASK;
     if (sequence < 0 || (counters & SEQUENCED) == 0 || last == UNKNOWN) {
@@ -197,9 +186,7 @@ final class BeatHandler {
     return ahead < 1 << 15 ? ahead : 0;
   }
 
-  /**
-   * Increments the beat count and stores the sequence number.
-   */
+  /** Increments the beat count and stores the sequence number. */
   private static long counted(long counters, int sequence) {
     long beats = (counters & RowStorage.BEATS_MAX) < RowStorage.BEATS_MAX ? 1 : 0;
     if (sequence < 0) {
@@ -223,9 +210,7 @@ final class BeatHandler {
     }
   }
 
-  /**
-   * Restarts the schedule when a beat arrives during an announced silence or a takeover delay.
-   */
+  /** Restarts the schedule when a beat arrives during an announced silence or a takeover delay. */
   private void awake(int row) {
     judge.expect(row, judge.intervalNanos(row));
   }
@@ -271,9 +256,7 @@ final class BeatHandler {
     }
   }
 
-  /**
-   * Marks the client ALIVE after any sign of life.
-   */
+  /** Marks the client ALIVE after any sign of life. */
   void heard(int row, Evidence evidence, ClientReasonText.Numbers before) {
     Verdict verdict = judge.verdict(row);
     clients.set(row, RowFlags.CLOSED, false);
@@ -291,6 +274,7 @@ final class BeatHandler {
 
   /**
    * Applies an announcement, which counts as a beat.
+   *
    * @param intervalNanos the interval from now on, or 0 to keep it
    * @param quietNanos length of the announced silence, 0 or more
    * @return false if it is a duplicate or the client has left

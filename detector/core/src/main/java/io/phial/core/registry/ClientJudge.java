@@ -3,17 +3,14 @@ package io.phial.core.registry;
 import io.phial.core.phi.ArrivalModel;
 
 /**
- * Decides a shard's verdicts: their deadlines, allowed transitions and reasons. All times use the shard's {@link PauseAwareClock}, except the timestamp of a published change.
+ * Decides a shard's verdicts: their deadlines, allowed transitions and reasons. All times use the
+ * shard's {@link PauseAwareClock}, except the timestamp of a published change.
  */
 final class ClientJudge {
-  /**
-   * Ticks between rechecks of a due row while verdicts are suspended.
-   */
+  /** Ticks between rechecks of a due row while verdicts are suspended. */
   private static final int HELD_TICKS = 16;
 
-  /**
-   * Multiplies the reconnect grace period when many clients disconnect together.
-   */
+  /** Multiplies the reconnect grace period when many clients disconnect together. */
   private static final int CROWD_GRACES = 4;
 
   private final ShardOptions options;
@@ -100,16 +97,12 @@ final class ClientJudge {
     impaired = value;
   }
 
-  /**
-   * Counts a row after it was added or its spec changed.
-   */
+  /** Counts a row after it was added or its spec changed. */
   void added(int row) {
     count(row, 1);
   }
 
-  /**
-   * Removes a row from the counts before it is removed or its spec changes.
-   */
+  /** Removes a row from the counts before it is removed or its spec changes. */
   void removed(int row) {
     count(row, -1);
   }
@@ -160,9 +153,7 @@ final class ClientJudge {
     return retired.oldest();
   }
 
-  /**
-   * Gives a row its previous verdict after a takeover.
-   */
+  /** Gives a row its previous verdict after a takeover. */
   void restored(int row, Verdict verdict, Evidence evidence, long localNanos) {
     become(row, verdict, evidence);
     clients.set(row, RowFlags.UNHEARD, true);
@@ -178,9 +169,7 @@ final class ClientJudge {
     wheel.schedule(row);
   }
 
-  /**
-   * Handles an expired deadline. Returns true if the caller should free the row.
-   */
+  /** Handles an expired deadline. Returns true if the caller should free the row. */
   boolean onDue(int row, long localNanos, long nowNanos) {
     Verdict verdict = verdict(row);
     if (isRetired(verdict)) {
@@ -207,9 +196,7 @@ final class ClientJudge {
     return false;
   }
 
-  /**
-   * Returns how long to delay a verdict because a partition may only just have healed.
-   */
+  /** Returns how long to delay a verdict because a partition may only just have healed. */
   private long unsettledNanos(int row, long localNanos) {
     long last = lastArrivalNanos(row);
     boolean unseen = clients.is(row, RowFlags.UNHEARD) || sight.isUnseen(last);
@@ -240,9 +227,7 @@ final class ClientJudge {
         RowFlags.cohort(records.flags(row)), zone, clients.zones().name(zone));
   }
 
-  /**
-   * True if a partition or takeover could explain the client's silence.
-   */
+  /** True if a partition or takeover could explain the client's silence. */
   boolean isOutOfSight(int row) {
     return clients.is(row, RowFlags.UNHEARD) || sight.isOutOfSight(lastArrivalNanos(row));
   }
@@ -322,7 +307,8 @@ final class ClientJudge {
   }
 
   /**
-   * Allows for a beat dropped by a full socket buffer while this shard stalled. The next beat then arrives up to one interval later than the shard's clock expects.
+   * Allows for a beat dropped by a full socket buffer while this shard stalled. The next beat then
+   * arrives up to one interval later than the shard's clock expects.
    */
   private long lostNanos(long lastNanos, long intervalNanos) {
     return Math.max(0, Math.min(clock.resumedNanos() - lastNanos, intervalNanos));
@@ -339,7 +325,9 @@ final class ClientJudge {
   }
 
   /**
-   * Schedules a row in the timing wheel. An ALIVE client is checked at least once per interval, because later beats can move its deadline earlier. No deadline comes sooner than one interval after a beat.
+   * Schedules a row in the timing wheel. An ALIVE client is checked at least once per interval,
+   * because later beats can move its deadline earlier. No deadline comes sooner than one interval
+   * after a beat.
    */
   private void schedule(int row, Verdict verdict, long dueNanos) {
     long deadline = dueNanos;
@@ -353,6 +341,7 @@ final class ClientJudge {
 
   /**
    * Changes a verdict and publishes the change.
+   *
    * @throws IllegalStateException if the transition is not allowed; the verdict is unchanged
    */
   void change(
@@ -411,9 +400,7 @@ final class ClientJudge {
         : ClientReasonText.Origin.LEARNED;
   }
 
-  /**
-   * Returns the reason for the current verdict.
-   */
+  /** Returns the reason for the current verdict. */
   String explain(int row, ClientReasonText.Numbers numbers) {
     int flags = records.flags(row);
     return switch (RowFlags.verdict(flags)) {

@@ -2,14 +2,13 @@ package io.phial.core.registry;
 
 import java.util.Locale;
 
-/**
- * Builds the human-readable reasons for verdicts.
- */
+/** Builds the human-readable reasons for verdicts. */
 final class ClientReasonText {
   private static final double SECOND = 1e9;
 
   /**
    * A client's measurements at one moment.
+   *
    * @param silenceNanos time since its last beat
    * @param quietNanos remaining announced silence
    * @param intervalNanos the current interval
@@ -31,13 +30,9 @@ final class ClientReasonText {
   enum Origin {
     /** Declared by the client, or chosen for it. */
     AGREED("a "),
-    /**
-     * Learned from the client's beats.
-     */
+    /** Learned from the client's beats. */
     LEARNED("a learned "),
-    /**
-     * A default, used until enough beats have arrived.
-     */
+    /** A default, used until enough beats have arrived. */
     ASSUMED("an assumed ");
 
     private final String article;
@@ -152,9 +147,7 @@ final class ClientReasonText {
     return String.format(Locale.ROOT, "%." + digits + "f", value);
   }
 
-  /**
-   * Formats with up to three decimals and no trailing zeros.
-   */
+  /** Formats with up to three decimals and no trailing zeros. */
   static String number(double value) {
     String text = number(value, 3);
     int end = text.length();

@@ -1,7 +1,9 @@
 package io.phial.core.registry;
 
 /**
- * The stored state that lets another node take over a client. Written on state changes, never per beat.
+ * The stored state that lets another node take over a client. Written on state changes, never per
+ * beat.
+ *
  * @param spec what the client declared
  * @param home the id of the node that judges it
  * @param verdict the last published verdict
@@ -16,9 +18,7 @@ public record ClientRecord(
     long lastSeenEpochMillis,
     byte[] estimator,
     long quietUntilEpochMillis) {
-  /**
-   * Creates a record without an announced silence.
-   */
+  /** Creates a record without an announced silence. */
   public ClientRecord(
       ClientSpec spec, String home, Verdict verdict, long lastSeenEpochMillis, byte[] estimator) {
     this(spec, home, verdict, lastSeenEpochMillis, estimator, 0);

@@ -6,12 +6,19 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Encodes and decodes a {@link ClientRecord}. <p>Layout, big-endian, sizes in bytes: version (1), flags (1; value 1 = anonymous, 2 = has interval preferences), transport (1), verdict (1), profile (1), session (4), incarnation (8), interval (8), last seen (8), quiet until (8). The optional interval preferences follow: flags (1), declared interval in ms (4), NAT timeout in s (2). Id, home, zone and estimator come last, each prefixed with its length (1). <p>Enums use fixed codes, so their constants can be reordered. The decoder rejects unknown versions.
+ * Encodes and decodes a {@link ClientRecord}.
+ *
+ * <p>Layout, big-endian, sizes in bytes: version (1), flags (1; value 1 = anonymous, 2 = has
+ * interval preferences), transport (1), verdict (1), profile (1), session (4), incarnation (8),
+ * interval (8), last seen (8), quiet until (8). The optional interval preferences follow: flags
+ * (1), declared interval in ms (4), NAT timeout in s (2). Id, home, zone and estimator come last,
+ * each prefixed with its length (1).
+ *
+ * <p>Enums use fixed codes, so their constants can be reordered. The decoder rejects unknown
+ * versions.
  */
 public final class ClientRecordCodec {
-  /**
-   * Maximum size of an encoded record.
-   */
+  /** Maximum size of an encoded record. */
   public static final int BYTES_MAX =
       41
           + 7
@@ -78,6 +85,7 @@ public final class ClientRecordCodec {
 
   /**
    * Decodes a record.
+   *
    * @throws MalformedRecordException if the bytes are malformed or the version is unknown
    */
   public static ClientRecord decode(byte[] bytes) throws MalformedRecordException {

@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 /**
  * A client's state at one moment.
+ *
  * @param spec the client's spec with the current interval, which may be a learned one
  * @param verdict the current verdict
  * @param phi suspicion now, finite, 0 or more

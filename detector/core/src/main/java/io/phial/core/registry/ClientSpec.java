@@ -2,14 +2,18 @@ package io.phial.core.registry;
 
 /**
  * What a client declares when it registers.
+ *
  * @param id 1 to 128 printable ASCII characters without spaces
- * @param session the 32-bit handle that its datagrams carry, or 0 for a client without one; the low 12 bits are its slot
+ * @param session the 32-bit handle that its datagrams carry, or 0 for a client without one; the low
+ *     12 bits are its slot
  * @param incarnation increases each time the client starts; 0 if unknown
  * @param transport the transport of its beats
  * @param intervalNanos the agreed time between beats, or 0 when it is to be learned from its beats
  * @param anonymous true if only its connection identifies it, so no other node can take it over
- * @param profile profile number, 0 to {@value #PROFILE_MAX}; clients with the same profile and transport share arrival statistics
- * @param zone its failure domain, up to {@value #ZONE_CHARS_MAX} printable ASCII characters without spaces; empty for none
+ * @param profile profile number, 0 to {@value #PROFILE_MAX}; clients with the same profile and
+ *     transport share arrival statistics
+ * @param zone its failure domain, up to {@value #ZONE_CHARS_MAX} printable ASCII characters without
+ *     spaces; empty for none
  * @param terms the preferences used to choose its interval
  */
 public record ClientSpec(
@@ -22,14 +26,10 @@ public record ClientSpec(
     int profile,
     String zone,
     IntervalPreferences terms) {
-  /**
-   * The highest profile number.
-   */
+  /** The highest profile number. */
   public static final int PROFILE_MAX = 15;
 
-  /**
-   * Maximum length of a zone name.
-   */
+  /** Maximum length of a zone name. */
   public static final int ZONE_CHARS_MAX = 64;
 
   /** A client of profile 0 without a zone. */
@@ -65,17 +65,13 @@ public record ClientSpec(
         IntervalPreferences.NONE);
   }
 
-  /**
-   * Returns a copy with the given interval preferences.
-   */
+  /** Returns a copy with the given interval preferences. */
   public ClientSpec withTerms(IntervalPreferences value) {
     return new ClientSpec(
         id, session, incarnation, transport, intervalNanos, anonymous, profile, zone, value);
   }
 
-  /**
-   * Returns a copy with the given zone.
-   */
+  /** Returns a copy with the given zone. */
   public ClientSpec withZone(String value) {
     return new ClientSpec(
         id, session, incarnation, transport, intervalNanos, anonymous, profile, value, terms);
@@ -86,17 +82,13 @@ public record ClientSpec(
         id, session, value, transport, intervalNanos, anonymous, profile, zone, terms);
   }
 
-  /**
-   * Returns a copy with the given profile and interval.
-   */
+  /** Returns a copy with the given profile and interval. */
   public ClientSpec withProfile(int newProfile, long newIntervalNanos) {
     return new ClientSpec(
         id, session, incarnation, transport, newIntervalNanos, anonymous, newProfile, zone, terms);
   }
 
-  /**
-   * Returns a copy with the given session and interval.
-   */
+  /** Returns a copy with the given session and interval. */
   public ClientSpec withSession(int newSession, long newIntervalNanos) {
     return new ClientSpec(
         id, newSession, incarnation, transport, newIntervalNanos, anonymous, profile, zone, terms);

@@ -2,15 +2,11 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 
-/**
- * Stores a shard's clients and indexes them by id and by session.
- */
+/** Stores a shard's clients and indexes them by id and by session. */
 final class ClientTable {
   static final int NONE = RowStorage.NONE;
 
-  /**
-   * Maximum number of rows moved, and of ids examined, per call to {@link #compact}.
-   */
+  /** Maximum number of rows moved, and of ids examined, per call to {@link #compact}. */
   static final int COMPACT_BUDGET = 256;
 
   private final SharedCapacity capacity;
@@ -27,9 +23,7 @@ final class ClientTable {
   @SuppressWarnings("UnusedVariable")
   private int looked;
 
-  /**
-   * Creates a table that shares its capacity with other tables.
-   */
+  /** Creates a table that shares its capacity with other tables. */
   ClientTable(int clientsMax, SharedCapacity capacity, int seed) {
     this.capacity = capacity;
     this.records = new RowStorage(clientsMax);
@@ -78,9 +72,7 @@ final class ClientTable {
     return session == 0 ? NONE : bySession.find(RowIndex.mix(session), "");
   }
 
-  /**
-   * Batch version of {@link #rowOfSession}.
-   */
+  /** Batch version of {@link #rowOfSession}. */
   void rowsOfSessions(int[] sessions, int[] rows, int count) {
     int slots = 0;
     for (int i = 0; i < count; i++) {
@@ -97,9 +89,7 @@ final class ClientTable {
     }
   }
 
-  /**
-   * Adds a client with a new id. Returns its row, or {@link #NONE} if the table is full.
-   */
+  /** Adds a client with a new id. Returns its row, or {@link #NONE} if the table is full. */
   int add(ClientSpec spec) {
     if (!capacity.take()) {
       return NONE;
@@ -115,9 +105,7 @@ final class ClientTable {
     return row;
   }
 
-  /**
-   * Updates a row from a new spec with the same id.
-   */
+  /** Updates a row from a new spec with the same id. */
   void declare(int row, ClientSpec spec) {
     int flags = RowFlags.withProfile(records.flags(row), spec.profile());
     flags = RowFlags.set(flags, RowFlags.TCP, spec.transport() == Transport.TCP);
@@ -133,9 +121,7 @@ final class ClientTable {
     changeSession(row, spec.session());
   }
 
-  /**
-   * Assigns a session and resets the sequence number. Any other row with that session loses it.
-   */
+  /** Assigns a session and resets the sequence number. Any other row with that session loses it. */
   void changeSession(int row, int session) {
     int before = records.session(row);
     if (before == session) {
@@ -156,9 +142,7 @@ final class ClientTable {
     }
   }
 
-  /**
-   * Removes a client. Remove it from the timing wheel and the {@link DeadRowQueue} first.
-   */
+  /** Removes a client. Remove it from the timing wheel and the {@link DeadRowQueue} first. */
   void remove(int row) {
     changeSession(row, 0);
     int reference = records.idReference(row);
@@ -169,9 +153,7 @@ final class ClientTable {
     capacity.giveBack();
   }
 
-  /**
-   * Moves a client to a lower page. Does not update the timing wheel or the dead row queue.
-   */
+  /** Moves a client to a lower page. Does not update the timing wheel or the dead row queue. */
   private int move(int from) {
     int to = records.allocate();
     records.copy(from, to);
@@ -183,18 +165,15 @@ final class ClientTable {
     return to;
   }
 
-  /**
-   * Callback for a moved client, invoked before its old row is released.
-   */
+  /** Callback for a moved client, invoked before its old row is released. */
   interface Moved {
-    /**
-     * Must update the timing wheel and the dead row queue.
-     */
+    /** Must update the timing wheel and the dead row queue. */
     void onMoved(int from, int to);
   }
 
   /**
-   * Frees memory after many clients have left. Moves clients out of the highest page while fewer than half of the allocated rows are in use.
+   * Frees memory after many clients have left. Moves clients out of the highest page while fewer
+   * than half of the allocated rows are in use.
    */
   void compact(Moved moved) {
     ids.compact(COMPACT_BUDGET, idMoved);
@@ -221,9 +200,7 @@ final class ClientTable {
     records.identity(row, records.session(row), to);
   }
 
-  /**
-   * Returns the bytes allocated for records and ids.
-   */
+  /** Returns the bytes allocated for records and ids. */
   long bytesHeld() {
     return records.rowsHeld() * 64 + ids.bytesHeld();
   }
@@ -297,7 +274,9 @@ final class ClientTable {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) <= ' ' || text.charAt(i) > '~') {
         throw new IllegalArgumentException(
-            name + " must be printable ASCII without spaces, found character code " + (int) text.charAt(i));
+            name
+                + " must be printable ASCII without spaces, found character code "
+                + (int) text.charAt(i));
       }
     }
   }

@@ -6,12 +6,11 @@ import io.phial.core.phi.PhiOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a shard's arrival models, one per profile and transport. Clients of the same model share loss and lateness statistics. Models are created on first use.
+ * Holds a shard's arrival models, one per profile and transport. Clients of the same model share
+ * loss and lateness statistics. Models are created on first use.
  */
 final class CohortModels {
-  /**
-   * Maximum number of models.
-   */
+  /** Maximum number of models. */
   static final int COUNT = (ClientSpec.PROFILE_MAX + 1) * 2;
 
   private final Profiles profiles;

@@ -5,22 +5,23 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores rarely read client fields: id, incarnation, zone, interval preferences and the candidate for a new interval. Entries are packed into 64 KiB pages and referenced by an int. Empty pages are freed immediately. {@link #compact} gradually drains pages that are less than half live, so the arena stays within about twice the live data. <p>Entries are aligned to 2 bytes. Layout, sizes in bytes: incarnation (8), gap in units of 0.1 ms (4), zone (1), id length minus 1 with a deleted bit (1), declared interval in ms (4), NAT timeout in s (2), preference flags (1), id in ASCII.
+ * Stores rarely read client fields: id, incarnation, zone, interval preferences and the candidate
+ * for a new interval. Entries are packed into 64 KiB pages and referenced by an int. Empty pages
+ * are freed immediately. {@link #compact} gradually drains pages that are less than half live, so
+ * the arena stays within about twice the live data.
+ *
+ * <p>Entries are aligned to 2 bytes. Layout, sizes in bytes: incarnation (8), gap in units of 0.1
+ * ms (4), zone (1), id length minus 1 with a deleted bit (1), declared interval in ms (4), NAT
+ * timeout in s (2), preference flags (1), id in ASCII.
  */
 final class ColdFieldArena {
-  /**
-   * Callback for a moved entry.
-   */
+  /** Callback for a moved entry. */
   interface Moved {
-    /**
-     * Reports the new reference of an id's entry.
-     */
+    /** Reports the new reference of an id's entry. */
     void onMoved(String id, int from, int to);
   }
 
-  /**
-   * Maximum length of an id.
-   */
+  /** Maximum length of an id. */
   static final int ID_CHARS_MAX = 128;
 
   private static final int UNIT = 2;
@@ -48,9 +49,7 @@ final class ColdFieldArena {
   private int victim = NONE;
   private int victimUnits;
 
-  /**
-   * Returns the allocated bytes.
-   */
+  /** Returns the allocated bytes. */
   long bytesHeld() {
     return (long) held * PAGE_UNITS * UNIT;
   }
@@ -123,6 +122,7 @@ final class ColdFieldArena {
 
   /**
    * Drains pages that are less than half live.
+   *
    * @param budget maximum number of entries to examine
    */
   void compact(int budget, Moved moved) {
@@ -136,9 +136,7 @@ final class ColdFieldArena {
     }
   }
 
-  /**
-   * Considers one page per call, round-robin.
-   */
+  /** Considers one page per call, round-robin. */
   private boolean choose() {
     if (slots == 0) {
       return false;

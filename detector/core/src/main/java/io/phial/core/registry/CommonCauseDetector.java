@@ -21,9 +21,7 @@ import java.util.Arrays;
  * <p>Holds {@value #GROUPS} groups. All operations take constant time.
  */
 final class CommonCauseDetector {
-  /**
-   * The number of groups. Cohorts come first, followed by zones starting at zone 1.
-   */
+  /** The number of groups. Cohorts come first, followed by zones starting at zone 1. */
   static final int GROUPS = CohortModels.COUNT + ZoneNumbers.ZONES_MAX;
 
   private static final double SECOND_NANOS = 1e9;
@@ -58,9 +56,7 @@ final class CommonCauseDetector {
     Arrays.fill(mistakenShare, Math.pow(10, -suspectPhi));
   }
 
-  /**
-   * Cohorts use their profile's threshold. Zones mix profiles and use the default profile's.
-   */
+  /** Cohorts use their profile's threshold. Zones mix profiles and use the default profile's. */
   CommonCauseDetector(Profiles profiles) {
     this(profiles.of(0).suspectPhi());
     for (int cohort = 0; cohort < CohortModels.COUNT; cohort++) {
@@ -72,9 +68,7 @@ final class CommonCauseDetector {
     return CohortModels.COUNT + zone - 1;
   }
 
-  /**
-   * Adds a client to its groups' counts or removes it; {@code zone} is 0 for none.
-   */
+  /** Adds a client to its groups' counts or removes it; {@code zone} is 0 for none. */
   void count(int cohort, int zone, Verdict verdict, int change) {
     boolean isSilent = verdict == Verdict.SUSPECT;
     if (!isSilent && verdict != Verdict.ALIVE && verdict != Verdict.UNKNOWN) {
@@ -92,17 +86,13 @@ final class CommonCauseDetector {
     slowed[group] &= silent[group] > 0;
   }
 
-  /**
-   * Returns how many silent clients chance can explain, assuming equal intervals.
-   */
+  /** Returns how many silent clients chance can explain, assuming equal intervals. */
   double bound(int group, double intervals) {
     double mu = FACTOR * living[group] * intervals * mistakenShare[group];
     return SILENT_MIN + mu + DEVIATIONS * Math.sqrt(mu);
   }
 
-  /**
-   * Updates and returns whether a group is throttled.
-   */
+  /** Updates and returns whether a group is throttled. */
   private boolean isSlowed(int group, double intervals, long nowNanos) {
     double bound = bound(group, intervals);
     boolean before = slowed[group];
@@ -115,15 +105,14 @@ final class CommonCauseDetector {
     return now;
   }
 
-  /**
-   * Returns the client's zone if that is large enough, otherwise its cohort.
-   */
+  /** Returns the client's zone if that is large enough, otherwise its cohort. */
   private int group(int cohort, int zone) {
     return zone != 0 && living[ofZone(zone)] > SILENT_MIN ? ofZone(zone) : cohort;
   }
 
   /**
    * Decides whether a silent client may be declared DEAD now.
+   *
    * @param zone its zone, 0 for none
    * @param intervals number of its intervals between SUSPECT and DEAD
    * @param returnNanos time that many clients need to reconnect; 0 if its connection did not close
@@ -168,9 +157,7 @@ final class CommonCauseDetector {
     return (long) Math.max(HOLD_NANOS_MIN, Math.min(HOLD_NANOS_MAX, nanos));
   }
 
-  /**
-   * Returns the suffix for a silent client's reason; empty unless its group is throttled.
-   */
+  /** Returns the suffix for a silent client's reason; empty unless its group is throttled. */
   String reason(int cohort, int zone, String zoneName) {
     int group = group(cohort, zone);
     return slowed[group]
@@ -178,23 +165,21 @@ final class CommonCauseDetector {
             + silent[group]
             + " of "
             + living[group]
-            + (group == cohort ? " clients with the same profile and transport" : " in zone " + zoneName)
+            + (group == cohort
+                ? " clients with the same profile and transport"
+                : " in zone " + zoneName)
             + " are silent, so DEAD verdicts are limited to "
             + Math.max(1, Math.round(deadPerSecond(group)))
             + " per second"
         : "";
   }
 
-  /**
-   * Returns how often throttling started for a group.
-   */
+  /** Returns how often throttling started for a group. */
   long episodes() {
     return episodes;
   }
 
-  /**
-   * Returns how often a DEAD verdict was postponed.
-   */
+  /** Returns how often a DEAD verdict was postponed. */
   long heldBack() {
     return heldBack;
   }

@@ -3,7 +3,9 @@ package io.phial.core.registry;
 import java.util.Arrays;
 
 /**
- * A doubly linked list of DEAD and LEFT rows, oldest first, for eviction when the table is full. Links are stored outside the records and allocated only for pages with such rows. All operations take constant time, though {@link #add} may allocate one page of links.
+ * A doubly linked list of DEAD and LEFT rows, oldest first, for eviction when the table is full.
+ * Links are stored outside the records and allocated only for pages with such rows. All operations
+ * take constant time, though {@link #add} may allocate one page of links.
  */
 final class DeadRowQueue {
   private static final int NONE = RowStorage.NONE;
@@ -41,9 +43,7 @@ final class DeadRowQueue {
     return oldest;
   }
 
-  /**
-   * Removes a row, which must be in the list.
-   */
+  /** Removes a row, which must be in the list. */
   void remove(int row) {
     join(previous(row), next(row));
     int page = row >>> RowStorage.PAGE_BITS;
@@ -53,9 +53,7 @@ final class DeadRowQueue {
     }
   }
 
-  /**
-   * Replaces a moved record's row and keeps its position in the list.
-   */
+  /** Replaces a moved record's row and keeps its position in the list. */
   void moved(int from, int to) {
     int before = previous(from);
     int after = next(from);

@@ -1,7 +1,8 @@
 package io.phial.core.registry;
 
 /**
- * Stable codes for enums in records and on the wire, independent of declaration order. Never reuse or change a code.
+ * Stable codes for enums in records and on the wire, independent of declaration order. Never reuse
+ * or change a code.
  */
 final class EnumCodes {
   /** Verdicts by code. */

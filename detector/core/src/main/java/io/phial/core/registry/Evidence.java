@@ -1,8 +1,6 @@
 package io.phial.core.registry;
 
-/**
- * The kind of evidence behind a verdict.
- */
+/** The kind of evidence behind a verdict. */
 public enum Evidence {
   /** The client registered or sent its first beat. */
   REGISTERED,
@@ -10,20 +8,12 @@ public enum Evidence {
   BEAT,
   /** No beat for too long. */
   SILENCE,
-  /**
-   * The connection was closed or reset without a goodbye.
-   */
+  /** The connection was closed or reset without a goodbye. */
   CONNECTION_CLOSED,
-  /**
-   * The client said goodbye.
-   */
+  /** The client said goodbye. */
   GOODBYE,
-  /**
-   * The client's agent reported that the process is gone.
-   */
+  /** The client's agent reported that the process is gone. */
   REPORTED,
-  /**
-   * This node took over an ALIVE client from a dead node and gave it a full grace period.
-   */
+  /** This node took over an ALIVE client from a dead node and gave it a full grace period. */
   TAKEOVER
 }

@@ -4,12 +4,15 @@ import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.IntervalCode;
 
 /**
- * Adjusts the intervals of running clients that accept interval changes. Applies {@link IntervalRule} to each client's loss rate and the node's load. Use it only on the shard's thread. <p>A change must not look like silence. The longer of the two intervals applies until the client's beats show that it has switched. Until then every acknowledgement repeats the new interval, because acknowledgements can get lost.
+ * Adjusts the intervals of running clients that accept interval changes. Applies {@link
+ * IntervalRule} to each client's loss rate and the node's load. Use it only on the shard's thread.
+ *
+ * <p>A change must not look like silence. The longer of the two intervals applies until the
+ * client's beats show that it has switched. Until then every acknowledgement repeats the new
+ * interval, because acknowledgements can get lost.
  */
 public final class IntervalAdjuster {
-  /**
-   * An interval changes only if the new one differs by at least this factor.
-   */
+  /** An interval changes only if the new one differs by at least this factor. */
   static final double CHANGE_MIN = 1.25;
 
   // Evaluate the rule on every fourth beat, so that clients do not all switch together.
@@ -41,6 +44,7 @@ public final class IntervalAdjuster {
 
   /**
    * Sets the node's overload level.
+   *
    * @param steps 0 (no overload) to {@value IntervalRule#LOAD_STEPS_MAX}
    */
   public void loadSteps(int steps) {
@@ -53,7 +57,9 @@ public final class IntervalAdjuster {
   }
 
   /**
-   * Returns how long clients need to adopt the last change of the overload level, in nanoseconds. Returns 0 if the change affected none of at least {@value #ASKED_MIN} clients evaluated since. That happens when their profile is exempt or they already use their maximum interval.
+   * Returns how long clients need to adopt the last change of the overload level, in nanoseconds.
+   * Returns 0 if the change affected none of at least {@value #ASKED_MIN} clients evaluated since.
+   * That happens when their profile is exempt or they already use their maximum interval.
    */
   public long reachNanos() {
     boolean isSpared = !concernsSome && askedSince >= ASKED_MIN;
@@ -61,7 +67,9 @@ public final class IntervalAdjuster {
   }
 
   /**
-   * Lengthens a registering client's interval for the current load, if the client accepts changes. Otherwise reconnecting clients would return to their full rate during an overload.
+   * Lengthens a registering client's interval for the current load, if the client accepts changes.
+   * Otherwise reconnecting clients would return to their full rate during an overload.
+   *
    * @return the same spec if the load does not affect it
    */
   public ClientSpec underLoad(ClientSpec spec) {
@@ -74,9 +82,7 @@ public final class IntervalAdjuster {
     return nanos > spec.intervalNanos() ? spec.withProfile(spec.profile(), nanos) : spec;
   }
 
-  /**
-   * Records a client's initial interval.
-   */
+  /** Records a client's initial interval. */
   void begins(int row, long intervalNanos) {
     if (clients.terms(row).follows()) {
       note(intervalNanos);
@@ -88,31 +94,26 @@ public final class IntervalAdjuster {
     meanNanos += isFirst ? intervalNanos : (intervalNanos - meanNanos) / MEAN_OF;
   }
 
-  /**
-   * Returns the number of interval changes requested from clients.
-   */
+  /** Returns the number of interval changes requested from clients. */
   public long changes() {
     return changes;
   }
 
-  /**
-   * Cancels a pending interval change because the client registered again.
-   */
+  /** Cancels a pending interval change because the client registered again. */
   void agreed(int row) {
     if (clients.is(row, RowFlags.DECLARED)) {
       records.flags(row, RowFlags.withCadence(records.flags(row), 0));
     }
   }
 
-  /**
-   * Returns whether the client has yet to adopt a requested interval.
-   */
+  /** Returns whether the client has yet to adopt a requested interval. */
   public boolean isTelling(int row) {
     return clients.is(row, RowFlags.DECLARED) && RowFlags.cadence(records.flags(row)) > 0;
   }
 
   /**
    * Returns the interval to send in the next acknowledgement. Call it after a beat.
+   *
    * @return milliseconds, rounded to an {@link IntervalCode} value, or 0 for no change
    */
   public int toTellMillis(int row) {
@@ -170,6 +171,7 @@ public final class IntervalAdjuster {
 
   /**
    * Handles a beat while an interval change is pending.
+   *
    * @param beats how far the sequence number advanced, 0 if unknown
    */
   void onBeat(int row, int beats, long gapNanos) {
@@ -184,9 +186,7 @@ public final class IntervalAdjuster {
     judge.expect(row, done ? told : inForce);
   }
 
-  /**
-   * Returns the reason for a client's interval.
-   */
+  /** Returns the reason for a client's interval. */
   String explain(int row, double lossRate) {
     IntervalPreferences terms = clients.terms(row);
     if (!clients.is(row, RowFlags.DECLARED)) {

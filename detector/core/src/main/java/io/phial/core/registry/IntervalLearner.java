@@ -1,7 +1,11 @@
 package io.phial.core.registry;
 
 /**
- * Learns the interval of a client that declares none. The first estimate is the largest of the first three gaps. Three consecutive gaps that match each other but not the estimate replace it, so a single outage has no effect. <p>The caller keeps the state: a count from 0 to 5 and the candidate gap.
+ * Learns the interval of a client that declares none. The first estimate is the largest of the
+ * first three gaps. Three consecutive gaps that match each other but not the estimate replace it,
+ * so a single outage has no effect.
+ *
+ * <p>The caller keeps the state: a count from 0 to 5 and the candidate gap.
  */
 final class IntervalLearner {
   /** Counts below this mean that no interval is known yet. */
@@ -19,6 +23,7 @@ final class IntervalLearner {
 
   /**
    * The learner's state after a gap.
+   *
    * @param count the new count
    * @param gap the new candidate gap, in units of 0.1 ms
    * @param intervalNanos the new interval, or 0 if unchanged
@@ -31,9 +36,7 @@ final class IntervalLearner {
     return gapNanos < GAP_NANOS_MIN || (count == KNOWN && near);
   }
 
-  /**
-   * Processes a gap for which {@link #isSteady} returned false.
-   */
+  /** Processes a gap for which {@link #isSteady} returned false. */
   static Lesson onGap(int count, int telling, long gapNanos, long intervalNanos) {
     int gap = (int) Math.min(Integer.MAX_VALUE, gapNanos / UNIT_NANOS);
     if (count < KNOWN) {

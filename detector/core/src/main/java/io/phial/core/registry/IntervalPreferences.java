@@ -2,22 +2,21 @@ package io.phial.core.registry;
 
 /**
  * The client's inputs to {@link IntervalRule}.
- * @param chosen true if the node chose the interval; false if the client keeps its declared interval or the choice is still open
+ *
+ * @param chosen true if the node chose the interval; false if the client keeps its declared
+ *     interval or the choice is still open
  * @param follows true if the client accepts interval changes in acknowledgements
  * @param declaredMillis the declared interval, or 0 for none
  * @param background true if the client runs in the background
- * @param natLimitSeconds idle timeout of its network path, up to {@value #NAT_SECONDS_MAX}; 0 if unknown
+ * @param natLimitSeconds idle timeout of its network path, up to {@value #NAT_SECONDS_MAX}; 0 if
+ *     unknown
  */
 public record IntervalPreferences(
     boolean chosen, boolean follows, int declaredMillis, boolean background, int natLimitSeconds) {
-  /**
-   * Maximum NAT timeout in seconds.
-   */
+  /** Maximum NAT timeout in seconds. */
   public static final int NAT_SECONDS_MAX = 0xFFFF;
 
-  /**
-   * The client keeps its declared interval.
-   */
+  /** The client keeps its declared interval. */
   public static final IntervalPreferences NONE = new IntervalPreferences(false, false, 0, false, 0);
 
   // Most connected clients have these preferences, so their specs share one instance.
@@ -28,9 +27,7 @@ public record IntervalPreferences(
   private static final int FOLLOWS = 2;
   private static final int BACKGROUND = 4;
 
-  /**
-   * Validates the values.
-   */
+  /** Validates the values. */
   public IntervalPreferences {
     if (declaredMillis < 0) {
       throw new IllegalArgumentException("declaredMillis must be 0 or more, was " + declaredMillis);
@@ -41,9 +38,7 @@ public record IntervalPreferences(
     }
   }
 
-  /**
-   * Returns a copy for a client that accepts interval changes.
-   */
+  /** Returns a copy for a client that accepts interval changes. */
   public IntervalPreferences following() {
     if (equals(NONE)) {
       return FOLLOWING;
@@ -51,9 +46,7 @@ public record IntervalPreferences(
     return new IntervalPreferences(chosen, true, declaredMillis, background, natLimitSeconds);
   }
 
-  /**
-   * Packs the three booleans into bits.
-   */
+  /** Packs the three booleans into bits. */
   int marks() {
     return (chosen ? CHOSEN : 0) | (follows ? FOLLOWS : 0) | (background ? BACKGROUND : 0);
   }

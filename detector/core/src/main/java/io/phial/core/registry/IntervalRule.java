@@ -20,17 +20,13 @@ import java.util.Locale;
  * path has closed.
  */
 public final class IntervalRule {
-  /**
-   * The highest overload level.
-   */
+  /** The highest overload level. */
   public static final int LOAD_STEPS_MAX = 7;
 
   /** Share of the NAT limit that an interval may use; the rest is for late timers. */
   static final double NAT_SHARE = 0.9;
 
-  /**
-   * Reaching DEAD takes the required missed beats plus about this many intervals.
-   */
+  /** Reaching DEAD takes the required missed beats plus about this many intervals. */
   private static final double INTERVALS_BESIDE = 2;
 
   private static final double LOSS_MAX = 0.5;
@@ -40,6 +36,7 @@ public final class IntervalRule {
 
   /**
    * Chooses a client's interval.
+   *
    * @param lossRate share of the client's beats that go missing, 0 to 1; 0 when not known
    * @param loadSteps the overload level, 0 (none) to {@value #LOAD_STEPS_MAX}
    * @return nanoseconds, above 0
@@ -93,9 +90,7 @@ public final class IntervalRule {
         : NAT_SHARE * terms.natLimitSeconds() * SECOND;
   }
 
-  /**
-   * Explains the chosen interval by listing each factor that affected it.
-   */
+  /** Explains the chosen interval by listing each factor that affected it. */
   public static String explain(
       Profile profile, IntervalPreferences terms, double lossRate, int loadSteps) {
     StringBuilder text = new StringBuilder("profile ").append(profile.name()).append(": ");
@@ -125,7 +120,9 @@ public final class IntervalRule {
       text.append(", at most ").append(seconds(longest(profile, terms)));
     }
     if (natNanos(terms) < Math.min(loaded, longest(profile, terms))) {
-      text.append(", at most ").append(seconds(natNanos(terms))).append(" to stay below the NAT timeout");
+      text.append(", at most ")
+          .append(seconds(natNanos(terms)))
+          .append(" to stay below the NAT timeout");
     }
     return text.toString();
   }

@@ -1,7 +1,12 @@
 package io.phial.core.registry;
 
 /**
- * Derives the overload level for {@link IntervalRule} from a node's utilisation. The level rises after a few seconds above the limit and falls after a longer time below a third of it. A step down at most doubles the load, so the level does not oscillate. <p>After each step, the tracker waits for it to take effect. Clients only learn of a step when they beat, so long intervals would otherwise cause overshoot. Not thread-safe.
+ * Derives the overload level for {@link IntervalRule} from a node's utilisation. The level rises
+ * after a few seconds above the limit and falls after a longer time below a third of it. A step
+ * down at most doubles the load, so the level does not oscillate.
+ *
+ * <p>After each step, the tracker waits for it to take effect. Clients only learn of a step when
+ * they beat, so long intervals would otherwise cause overshoot. Not thread-safe.
  */
 public final class OverloadTracker {
   private static final int SECONDS_UP = 3;
@@ -17,6 +22,7 @@ public final class OverloadTracker {
 
   /**
    * Creates a tracker at level 0.
+   *
    * @param busyMax the utilisation limit, above 0
    */
   public OverloadTracker(double busyMax) {
@@ -25,6 +31,7 @@ public final class OverloadTracker {
 
   /**
    * Updates the level. Call once per second.
+   *
    * @param busy utilisation during the last second
    * @param reachSeconds time a step currently needs to take effect; 0 if it affects no client
    * @return the new overload level

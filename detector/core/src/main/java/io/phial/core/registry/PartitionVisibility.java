@@ -1,7 +1,20 @@
 package io.phial.core.registry;
 
 /**
- * Tracks which clients a shard can judge while other nodes are unreachable. Any node may forward a client's beats, so a partition can cut off a client together with that node. There are three cases: <ul> <li>A beat has arrived since the latest partition began. The client is judged normally. <li>No beat has arrived and a node is still unreachable. The client gets the same grace period as after a takeover, and its verdict is partial. <li>No beat has arrived and a node has returned. The grace period restarts after that node has had time to rejoin. </ul> <p>All times use the shard's {@link PauseAwareClock}. The end of an announced silence counts as a beat, even if the announcement came before the partition.
+ * Tracks which clients a shard can judge while other nodes are unreachable. Any node may forward a
+ * client's beats, so a partition can cut off a client together with that node. There are three
+ * cases:
+ *
+ * <ul>
+ *   <li>A beat has arrived since the latest partition began. The client is judged normally.
+ *   <li>No beat has arrived and a node is still unreachable. The client gets the same grace period
+ *       as after a takeover, and its verdict is partial.
+ *   <li>No beat has arrived and a node has returned. The grace period restarts after that node has
+ *       had time to rejoin.
+ * </ul>
+ *
+ * <p>All times use the shard's {@link PauseAwareClock}. The end of an announced silence counts as a
+ * beat, even if the announcement came before the partition.
  */
 final class PartitionVisibility {
   private boolean wasCut;
@@ -10,9 +23,7 @@ final class PartitionVisibility {
   private long cutNanos;
   private long floorNanos;
 
-  /**
-   * Records that a node became unreachable.
-   */
+  /** Records that a node became unreachable. */
   void cut(long localNanos) {
     wasCut = true;
     isOpen = true;
@@ -21,6 +32,7 @@ final class PartitionVisibility {
 
   /**
    * Records that a node is reachable again.
+   *
    * @param settleNanos time it may need to rejoin; 0 if it was only suspected
    * @param whole true if all nodes are now reachable
    */
@@ -34,23 +46,17 @@ final class PartitionVisibility {
     wasCut &= isOpen || hasFloor;
   }
 
-  /**
-   * True if the client's last beat predates the latest partition.
-   */
+  /** True if the client's last beat predates the latest partition. */
   boolean isUnseen(long lastNanos) {
     return wasCut && lastNanos - cutNanos < 0;
   }
 
-  /**
-   * True if the client may be alive on the other side of an ongoing partition.
-   */
+  /** True if the client may be alive on the other side of an ongoing partition. */
   boolean isOutOfSight(long lastNanos) {
     return isOpen && isUnseen(lastNanos);
   }
 
-  /**
-   * Returns the time from which an unseen client's silence counts.
-   */
+  /** Returns the time from which an unseen client's silence counts. */
   long countsFrom(long lastNanos) {
     return hasFloor && floorNanos - lastNanos > 0 ? floorNanos : lastNanos;
   }

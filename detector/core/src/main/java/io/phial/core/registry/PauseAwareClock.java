@@ -1,7 +1,9 @@
 package io.phial.core.registry;
 
 /**
- * A monotonic clock that stops while the shard stalls, so that pauses do not count as client silence. Every input updates the clock first. A tick that is overdue by more than the limit indicates a stall. The clock then skips the overdue time since the last input.
+ * A monotonic clock that stops while the shard stalls, so that pauses do not count as client
+ * silence. Every input updates the clock first. A tick that is overdue by more than the limit
+ * indicates a stall. The clock then skips the overdue time since the last input.
  */
 final class PauseAwareClock {
   private static final int SETTLE_TICKS = 2;
@@ -24,9 +26,7 @@ final class PauseAwareClock {
     this.resumedNanos = nowNanos;
   }
 
-  /**
-   * Advances the clock to the time of an input.
-   */
+  /** Advances the clock to the time of an input. */
   void input(long nowNanos) {
     if (nowNanos - dueNanos > stallNanos) {
       stalled(nowNanos);
@@ -43,9 +43,7 @@ final class PauseAwareClock {
     settling = SETTLE_TICKS;
   }
 
-  /**
-   * Records a tick. Returns false while verdicts must wait for sockets to drain after a stall.
-   */
+  /** Records a tick. Returns false while verdicts must wait for sockets to drain after a stall. */
   boolean tick(long nowNanos) {
     input(nowNanos);
     dueNanos = nowNanos + tickNanos;
@@ -71,9 +69,7 @@ final class PauseAwareClock {
     return resumedNanos;
   }
 
-  /**
-   * True while queues drain after a stall. Arrival times are unreliable during that period.
-   */
+  /** True while queues drain after a stall. Arrival times are unreliable during that period. */
   boolean isSettling() {
     return settling > 0;
   }

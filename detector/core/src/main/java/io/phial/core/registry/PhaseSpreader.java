@@ -12,9 +12,7 @@ public final class PhaseSpreader {
 
   private long last;
 
-  /**
-   * Hashes a client id to an offset between 0 and {@code spanNanos}.
-   */
+  /** Hashes a client id to an offset between 0 and {@code spanNanos}. */
   static long ofId(String id, long spanNanos) {
     double share =
         (RowIndex.mix(ColdFieldArena.hash(id, 0x5bd1e995)) >>> 1) / (double) Integer.MAX_VALUE;
@@ -23,6 +21,7 @@ public final class PhaseSpreader {
 
   /**
    * Returns the delay until the next client's first beat.
+   *
    * @param intervalNanos the client's interval, above 0
    * @param nowNanos any monotonic clock, the same in each call
    * @return nanoseconds from now, 0 or more and below the interval

@@ -7,7 +7,9 @@ import io.phial.core.wire.ClientTraits;
 import java.util.List;
 
 /**
- * Settings for one kind of client: interval limits, target detection time and verdict thresholds. Immutable.
+ * Settings for one kind of client: interval limits, target detection time and verdict thresholds.
+ * Immutable.
+ *
  * @param name 1 to {@value ClientTraits#PROFILE_CHARS_MAX} lower-case letters, digits and dashes
  * @param intervalNanosMin shortest interval assigned to a client
  * @param intervalNanosMax longest interval assigned to a foreground client
@@ -18,7 +20,8 @@ import java.util.List;
  * @param silenceNanosMin minimum silence before DEAD
  * @param backgroundNanos interval of background clients; 0 uses the foreground interval
  * @param payloadBytesMax maximum payload size
- * @param loadPriority highest overload level that leaves intervals unchanged, 0 to {@value IntervalRule#LOAD_STEPS_MAX}
+ * @param loadPriority highest overload level that leaves intervals unchanged, 0 to {@value
+ *     IntervalRule#LOAD_STEPS_MAX}
  * @param idPrefixes id prefixes that select this profile for clients that name none
  */
 public record Profile(
@@ -35,17 +38,13 @@ public record Profile(
     int loadPriority,
     List<String> idPrefixes) {
 
-  /**
-   * The name of the default profile.
-   */
+  /** The name of the default profile. */
   public static final String DEFAULT_NAME = "default";
 
   private static final double PHI_MAX = 16;
   private static final long INTERVAL_NANOS_MAX = ArrivalModel.INTERVAL_NANOS_MAX;
 
-  /**
-   * Validates the values.
-   */
+  /** Validates the values. */
   public Profile {
     idPrefixes = List.copyOf(idPrefixes);
     check(isName(name), "name", "1 to 16 characters from a-z, 0-9 and -", name);
@@ -77,9 +76,7 @@ public record Profile(
         loadPriority);
   }
 
-  /**
-   * Returns whether the text is a valid profile name.
-   */
+  /** Returns whether the text is a valid profile name. */
   public static boolean isName(String text) {
     return ClientTraits.isProfile(text);
   }
@@ -89,9 +86,7 @@ public record Profile(
     return detectionNanos > 0;
   }
 
-  /**
-   * Returns a copy with all intervals clamped to the bounds and the same detection target.
-   */
+  /** Returns a copy with all intervals clamped to the bounds and the same detection target. */
   public Profile within(long nanosMin, long nanosMax) {
     return new Profile(
         name,

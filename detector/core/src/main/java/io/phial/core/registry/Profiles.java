@@ -5,7 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster's profiles, indexed by number. Number 0 is the default profile, which also applies to unknown numbers. Immutable and thread-safe.
+ * A cluster's profiles, indexed by number. Number 0 is the default profile, which also applies to
+ * unknown numbers. Immutable and thread-safe.
  */
 public final class Profiles {
   private final List<Profile> profiles;
@@ -16,7 +17,10 @@ public final class Profiles {
     all.addAll(others);
     if (all.size() > ClientSpec.PROFILE_MAX + 1) {
       throw new IllegalArgumentException(
-          "number of profiles must be at most " + ClientSpec.PROFILE_MAX + ", was " + others.size());
+          "number of profiles must be at most "
+              + ClientSpec.PROFILE_MAX
+              + ", was "
+              + others.size());
     }
     long names = all.stream().map(Profile::name).distinct().count();
     if (names < all.size()) {
@@ -25,23 +29,17 @@ public final class Profiles {
     profiles = List.copyOf(all);
   }
 
-  /**
-   * Returns the profile with this number.
-   */
+  /** Returns the profile with this number. */
   public Profile of(int number) {
     return profiles.get(number > 0 && number < profiles.size() ? number : 0);
   }
 
-  /**
-   * Returns the number of profiles, including the default.
-   */
+  /** Returns the number of profiles, including the default. */
   public int size() {
     return profiles.size();
   }
 
-  /**
-   * Returns the number of the named profile, or -1.
-   */
+  /** Returns the number of the named profile, or -1. */
   public int number(String name) {
     for (int i = 0; i < profiles.size(); i++) {
       if (profiles.get(i).name().equals(name)) {
@@ -53,6 +51,7 @@ public final class Profiles {
 
   /**
    * Chooses a client's profile.
+   *
    * @param name the requested profile; if null or empty, the longest matching id prefix decides
    * @return the profile number; 0 if the name is unknown
    */

@@ -2,9 +2,7 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 
-/**
- * Adds clients to a shard, on registration or on takeover from a dead node.
- */
+/** Adds clients to a shard, on registration or on takeover from a dead node. */
 final class RegistrationHandler {
   private static final int NONE = ClientTable.NONE;
 
@@ -33,16 +31,12 @@ final class RegistrationHandler {
     this.beats = beats;
   }
 
-  /**
-   * Returns how many clients were rejected because the shard was full.
-   */
+  /** Returns how many clients were rejected because the shard was full. */
   long refused() {
     return refused;
   }
 
-  /**
-   * Implements {@link Shard#register} for a validated spec.
-   */
+  /** Implements {@link Shard#register} for a validated spec. */
   int register(ClientSpec spec) {
     int row = clients.rowOf(spec.id());
     if (row == NONE) {
@@ -63,7 +57,9 @@ final class RegistrationHandler {
   }
 
   /**
-   * True if the registration may predate the client's goodbye. Registrations queue behind beats and goodbyes and go to several nodes. Counting a late one as a beat would revive a LEFT client and then declare it DEAD. Its spec still applies, in case the client is alive and beats next.
+   * True if the registration may predate the client's goodbye. Registrations queue behind beats and
+   * goodbyes and go to several nodes. Counting a late one as a beat would revive a LEFT client and
+   * then declare it DEAD. Its spec still applies, in case the client is alive and beats next.
    */
   private boolean isPerhapsLate(int row, ClientSpec spec) {
     return judge.verdict(row) == Verdict.LEFT
@@ -127,9 +123,7 @@ final class RegistrationHandler {
     }
   }
 
-  /**
-   * Implements {@link Shard#restore} for a validated spec.
-   */
+  /** Implements {@link Shard#restore} for a validated spec. */
   int restore(ClientRecord record, long spreadNanos, long nowEpochMillis) {
     ClientSpec spec = record.spec();
     int known = clients.rowOf(spec.id());

@@ -5,12 +5,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Limits registrations per second, overall and per tenant. The tenant is the part of an id before the first {@code /}; all ids without one share a tenant. Rejected clients get staggered retry delays, which spreads out a burst. <p>A tenant may use any capacity that others leave, except for a reserve of one part in {@value #SHARES}. The reserve is for tenants that used less than that amount in the last second, so one tenant's burst cannot lock out the others. Not thread-safe.
+ * Limits registrations per second, overall and per tenant. The tenant is the part of an id before
+ * the first {@code /}; all ids without one share a tenant. Rejected clients get staggered retry
+ * delays, which spreads out a burst.
+ *
+ * <p>A tenant may use any capacity that others leave, except for a reserve of one part in {@value
+ * #SHARES}. The reserve is for tenants that used less than that amount in the last second, so one
+ * tenant's burst cannot lock out the others. Not thread-safe.
  */
 public final class RegistrationRateLimit {
-  /**
-   * Other tenants can still register while fewer than this many flood the node.
-   */
+  /** Other tenants can still register while fewer than this many flood the node. */
   private static final int SHARES = 10;
 
   private static final long SECOND = 1_000_000_000L;
@@ -26,6 +30,7 @@ public final class RegistrationRateLimit {
 
   /**
    * The limits, each at least 1.
+   *
    * @param perSecondMax registrations per second
    * @param tenantPerSecondMax registrations per second for one tenant
    * @param tenantsMax number of tenants tracked; the least recently seen is evicted
@@ -34,9 +39,7 @@ public final class RegistrationRateLimit {
   public record Limits(
       int perSecondMax, int tenantPerSecondMax, int tenantsMax, int retryMillisMax) {}
 
-  /**
-   * Creates a limiter with full buckets.
-   */
+  /** Creates a limiter with full buckets. */
   public RegistrationRateLimit(Limits limits, long nowNanos) {
     this.limits = limits;
     this.all = new Bucket(limits.perSecondMax(), nowNanos);
@@ -46,6 +49,7 @@ public final class RegistrationRateLimit {
 
   /**
    * One tenant's usage.
+   *
    * @param all usage of its own limit
    * @param share usage of the reserve
    */
@@ -53,6 +57,7 @@ public final class RegistrationRateLimit {
 
   /**
    * Requests a permit for one registration.
+   *
    * @return 0 if admitted, otherwise the retry delay in milliseconds
    */
   public int retryAfterMillis(String id, long nowNanos) {
@@ -92,16 +97,12 @@ public final class RegistrationRateLimit {
     return made;
   }
 
-  /**
-   * Returns how many tenants were evicted before their bucket refilled, resetting their limit.
-   */
+  /** Returns how many tenants were evicted before their bucket refilled, resetting their limit. */
   public long tenantsForgotten() {
     return tenantsForgotten;
   }
 
-  /**
-   * A token bucket that holds one second's worth of permits.
-   */
+  /** A token bucket that holds one second's worth of permits. */
   private final class Bucket {
     private final long gapNanos;
     private final int perSecondMax;
@@ -117,9 +118,7 @@ public final class RegistrationRateLimit {
       this.promisedNanos = nowNanos;
     }
 
-    /**
-     * True if a permit is available beyond the {@code kept} reserved ones.
-     */
+    /** True if a permit is available beyond the {@code kept} reserved ones. */
     boolean hasRoom(long nowNanos, int kept) {
       if (nowNanos - spentNanos > SECOND) {
         spentNanos = nowNanos - gapNanos * perSecondMax;

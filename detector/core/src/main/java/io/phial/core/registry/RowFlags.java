@@ -1,12 +1,8 @@
 package io.phial.core.registry;
 
-/**
- * The 20 state bits of a client record.
- */
+/** The 20 state bits of a client record. */
 final class RowFlags {
-  /**
-   * No beat has arrived since the takeover.
-   */
+  /** No beat has arrived since the takeover. */
   static final int UNHEARD = 1 << 6;
 
   static final int ANONYMOUS = 1 << 7;
@@ -14,21 +10,15 @@ final class RowFlags {
   /** The client declared its interval. */
   static final int DECLARED = 1 << 8;
 
-  /**
-   * The client has used its session, so the sequence field is valid.
-   */
+  /** The client has used its session, so the sequence field is valid. */
   static final int SEQUENCED = 1 << 9;
 
-  /**
-   * The connection closed without a goodbye and the client has not returned.
-   */
+  /** The connection closed without a goodbye and the client has not returned. */
   static final int CLOSED = 1 << 10;
 
   static final int IN_USE = 1 << 14;
 
-  /**
-   * Adjacent to the profile bits, so that together they form the cohort number.
-   */
+  /** Adjacent to the profile bits, so that together they form the cohort number. */
   static final int TCP = 1 << 15;
 
   /** A client whose beat changes nothing but its estimate: see {@link #isQuickBeat}. */
@@ -59,9 +49,7 @@ final class RowFlags {
     return (flags & mask) == (EnumCodes.of(Verdict.ALIVE) | DECLARED);
   }
 
-  /**
-   * Returns the cohort number, which combines profile and transport.
-   */
+  /** Returns the cohort number, which combines profile and transport. */
   static int cohort(int flags) {
     return flags >>> COHORT_SHIFT;
   }
@@ -88,7 +76,8 @@ final class RowFlags {
   }
 
   /**
-   * Returns the {@link IntervalLearner} count for an undeclared interval, or the progress of an {@link IntervalAdjuster} change for a declared one.
+   * Returns the {@link IntervalLearner} count for an undeclared interval, or the progress of an
+   * {@link IntervalAdjuster} change for a declared one.
    */
   static int cadence(int flags) {
     return flags >> CADENCE_SHIFT & THREE_BITS;

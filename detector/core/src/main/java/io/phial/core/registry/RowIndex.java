@@ -3,16 +3,18 @@ package io.phial.core.registry;
 import java.util.Arrays;
 
 /**
- * Finds rows by a 32-bit hash, using extendible hashing (Fagin, Nievergelt, Pippenger, Strong 1979). The top bits select a 512-slot segment from a directory. The low bits select a slot, with linear probing. Full segments split and nearly empty ones merge, so an operation moves at most a few hundred entries. Removal shifts entries back instead of leaving tombstones. <p>A slot is an int with the row (26 bits) and 6 more hash bits, so probing rarely reads a record that does not match. The index uses 5 to 11 bytes per row.
+ * Finds rows by a 32-bit hash, using extendible hashing (Fagin, Nievergelt, Pippenger, Strong
+ * 1979). The top bits select a 512-slot segment from a directory. The low bits select a slot, with
+ * linear probing. Full segments split and nearly empty ones merge, so an operation moves at most a
+ * few hundred entries. Removal shifts entries back instead of leaving tombstones.
+ *
+ * <p>A slot is an int with the row (26 bits) and 6 more hash bits, so probing rarely reads a record
+ * that does not match. The index uses 5 to 11 bytes per row.
  */
 final class RowIndex {
-  /**
-   * Gives access to the keys, which are stored outside the index.
-   */
+  /** Gives access to the keys, which are stored outside the index. */
   interface Keys {
-    /**
-     * Returns whether a candidate row matches the hash and the key.
-     */
+    /** Returns whether a candidate row matches the hash and the key. */
     boolean isKey(int row, int hash, String key);
 
     /** The hash of a row in the index. */
@@ -68,7 +70,8 @@ final class RowIndex {
   }
 
   /**
-   * Reads the first slot for a hash. Batch lookups call this for all keys first, so that the CPU overlaps the cache misses.
+   * Reads the first slot for a hash. Batch lookups call this for all keys first, so that the CPU
+   * overlaps the cache misses.
    */
   int firstSlot(int hash) {
     int[] segment = directory[place(hash)];
@@ -76,7 +79,8 @@ final class RowIndex {
   }
 
   /**
-   * Returns the first candidate row, or {@link RowStorage#NONE}, without reading a record. The result almost always matches {@link #find}.
+   * Returns the first candidate row, or {@link RowStorage#NONE}, without reading a record. The
+   * result almost always matches {@link #find}.
    */
   int likely(int hash) {
     int[] segment = directory[place(hash)];
@@ -160,9 +164,7 @@ final class RowIndex {
     return into;
   }
 
-  /**
-   * Points all directory entries with this hash prefix to a segment.
-   */
+  /** Points all directory entries with this hash prefix to a segment. */
   private void replace(int hash, int bits, int[] segment) {
     int span = 1 << (depth - bits);
     int first = place(hash) & -span;
@@ -179,9 +181,7 @@ final class RowIndex {
     deepest = 0;
   }
 
-  /**
-   * Removes this row's entry, if present.
-   */
+  /** Removes this row's entry, if present. */
   void remove(int hash, int row) {
     int[] segment = directory[place(hash)];
     int hole = slotOf(segment, hash, row);

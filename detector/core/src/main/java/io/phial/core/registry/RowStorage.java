@@ -4,7 +4,14 @@ import io.phial.core.phi.ArrivalModel;
 import java.util.Arrays;
 
 /**
- * Stores 64-byte client records in pages of primitive arrays, so growth copies no records and the garbage collector has nothing to trace. Allocation uses the lowest page with room, so the highest pages empty first. Empty pages are freed immediately, except for one spare. Operations take constant time, except that {@link #allocate} scans one bit per page and may zero one page. <p>Longs of a record, sizes in bits: 0 to 3 arrival estimate; 4 deadline; 5 flags (20), sequence (16), beats (28); 6 session (32), id reference (32); 7 timing wheel links: next (32), previous (32).
+ * Stores 64-byte client records in pages of primitive arrays, so growth copies no records and the
+ * garbage collector has nothing to trace. Allocation uses the lowest page with room, so the highest
+ * pages empty first. Empty pages are freed immediately, except for one spare. Operations take
+ * constant time, except that {@link #allocate} scans one bit per page and may zero one page.
+ *
+ * <p>Longs of a record, sizes in bits: 0 to 3 arrival estimate; 4 deadline; 5 flags (20), sequence
+ * (16), beats (28); 6 session (32), id reference (32); 7 timing wheel links: next (32), previous
+ * (32).
  */
 final class RowStorage {
   static final int NONE = -1;
@@ -18,9 +25,7 @@ final class RowStorage {
   /** Bits below the sequence in {@link #COUNTERS}. */
   static final int SEQUENCE_SHIFT = 28;
 
-  /**
-   * The beat count saturates at this value.
-   */
+  /** The beat count saturates at this value. */
   static final long BEATS_MAX = (1L << SEQUENCE_SHIFT) - 1;
 
   static final int PAGE_BITS = 12;
@@ -59,16 +64,12 @@ final class RowStorage {
     return size;
   }
 
-  /**
-   * Returns an exclusive upper bound of the rows in use.
-   */
+  /** Returns an exclusive upper bound of the rows in use. */
   int rowsBound() {
     return top << PAGE_BITS;
   }
 
-  /**
-   * Returns the number of rows in allocated pages.
-   */
+  /** Returns the number of rows in allocated pages. */
   long rowsHeld() {
     return (long) held << PAGE_BITS;
   }
@@ -83,9 +84,7 @@ final class RowStorage {
     return inUse[page];
   }
 
-  /**
-   * Allocates a zeroed row, or returns {@link #NONE} if the storage is full.
-   */
+  /** Allocates a zeroed row, or returns {@link #NONE} if the storage is full. */
   int allocate() {
     if (size >= rowsMax) {
       return NONE;
@@ -161,9 +160,7 @@ final class RowStorage {
     }
   }
 
-  /**
-   * Keeps the lowest empty page, so that a client that comes and goes does not churn pages.
-   */
+  /** Keeps the lowest empty page, so that a client that comes and goes does not churn pages. */
   private void emptied(int page) {
     if (spare == NONE) {
       spare = page;
@@ -190,9 +187,7 @@ final class RowStorage {
     }
   }
 
-  /**
-   * Copies a record to a newly allocated row, except for its timing wheel links.
-   */
+  /** Copies a record to a newly allocated row, except for its timing wheel links. */
   void copy(int from, int to) {
     System.arraycopy(page(from), at(from), page(to), at(to), LINKS);
   }
@@ -207,7 +202,9 @@ final class RowStorage {
   }
 
   /**
-   * Prefetches records with independent reads, so that the CPU overlaps the cache misses. Each record spans two cache lines.
+   * Prefetches records with independent reads, so that the CPU overlaps the cache misses. Each
+   * record spans two cache lines.
+   *
    * @return how many of the rows are in use
    */
   int touch(int[] rows, int count) {

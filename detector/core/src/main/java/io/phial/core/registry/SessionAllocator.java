@@ -4,7 +4,13 @@ import io.phial.core.placement.Slots;
 import java.util.random.RandomGenerator;
 
 /**
- * Assigns sessions to datagram clients so that no sequence number repeats within a session, which prevents replay. The random generator is the only state. <p>A client that registers again gets the session after its current one. Both stay valid until it beats in the new one, because the reply may get lost. Nodes need not store the pending session. Only the client that received a session has its key, so a beat for an unknown session belongs to the client with the preceding one. This also works after a takeover.
+ * Assigns sessions to datagram clients so that no sequence number repeats within a session, which
+ * prevents replay. The random generator is the only state.
+ *
+ * <p>A client that registers again gets the session after its current one. Both stay valid until it
+ * beats in the new one, because the reply may get lost. Nodes need not store the pending session.
+ * Only the client that received a session has its key, so a beat for an unknown session belongs to
+ * the client with the preceding one. This also works after a takeover.
  */
 public final class SessionAllocator {
   private static final int TRIES_MAX = 64;
@@ -17,6 +23,7 @@ public final class SessionAllocator {
 
   /**
    * Creates a node's allocator.
+   *
    * @param random generates the sessions of new clients
    */
   public SessionAllocator(RandomGenerator random) {
@@ -25,6 +32,7 @@ public final class SessionAllocator {
 
   /**
    * The sessions of a client that registers.
+   *
    * @param session the session to send to the client; 0 if none is free
    * @param current the session it stays registered under until it uses the new one
    */
@@ -48,7 +56,12 @@ public final class SessionAllocator {
   }
 
   /**
-   * True if the client continues from its last session. Messages from a previous incarnation, especially its goodbye, must not affect a new one. A lower incarnation also counts as new: only a live client can answer the challenge, so its clock must have gone backwards. <p>However, that answer may predate a goodbye. A LEFT client therefore gets the next session and only becomes ALIVE when it beats in that session.
+   * True if the client continues from its last session. Messages from a previous incarnation,
+   * especially its goodbye, must not affect a new one. A lower incarnation also counts as new: only
+   * a live client can answer the challenge, so its clock must have gone backwards.
+   *
+   * <p>However, that answer may predate a goodbye. A LEFT client therefore gets the next session
+   * and only becomes ALIVE when it beats in that session.
    */
   private static boolean isSameLife(Verdict verdict, ClientSpec known, long incarnation) {
     return verdict == Verdict.LEFT
@@ -69,9 +82,7 @@ public final class SessionAllocator {
     return 0;
   }
 
-  /**
-   * Returns the row for a beat's session. Switches the client to a new session on first use.
-   */
+  /** Returns the row for a beat's session. Switches the client to a new session on first use. */
   public static int rowOf(Shard shard, int session) {
     int row = shard.rowOfSession(session);
     if (row == Shard.NONE) {
@@ -83,9 +94,7 @@ public final class SessionAllocator {
     return row;
   }
 
-  /**
-   * Returns whether this beat should trigger a session renewal. Staggered across clients.
-   */
+  /** Returns whether this beat should trigger a session renewal. Staggered across clients. */
   public static boolean isToRenew(int session, int sequence) {
     return sequence >= COUNTER_TO_RENEW && (sequence - (session >>> 12) & RENEW_AGAIN_MASK) == 0;
   }

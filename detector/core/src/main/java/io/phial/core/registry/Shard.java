@@ -5,15 +5,28 @@ import io.phial.core.phi.CalibratedModel;
 import java.util.function.IntConsumer;
 
 /**
- * Holds the clients of one event loop and is the only writer of their records. Not thread-safe. A beat allocates nothing and takes constant time. The same holds for each due row in a tick. <p>Pass the same monotonic clock to every method. If a tick is overdue by more than {@link ShardOptions#stallNanos}, the shard has stalled and does not count the delay as silence. It then suspends learning and deadline checks for two ticks, so that beats queued in the sockets are read first. <p>{@link ShardOptions#clientsMax} and the {@link SharedCapacity} limit the number of clients. A full shard silently evicts the client that has been DEAD or LEFT the longest. If there is none, it rejects and counts the new client. A tick handles at most {@value #DUE_PER_TICK} due rows and defers the rest. Ticks also free unused memory gradually. <p>A row identifies a client until the client is dropped or {@link #onTick} moves it. Rows only move when thousands are allocated and fewer than half are in use. Do not keep a row across ticks; call {@link #rowOf} or {@link #rowOfSession} again.
+ * Holds the clients of one event loop and is the only writer of their records. Not thread-safe. A
+ * beat allocates nothing and takes constant time. The same holds for each due row in a tick.
+ *
+ * <p>Pass the same monotonic clock to every method. If a tick is overdue by more than {@link
+ * ShardOptions#stallNanos}, the shard has stalled and does not count the delay as silence. It then
+ * suspends learning and deadline checks for two ticks, so that beats queued in the sockets are read
+ * first.
+ *
+ * <p>{@link ShardOptions#clientsMax} and the {@link SharedCapacity} limit the number of clients. A
+ * full shard silently evicts the client that has been DEAD or LEFT the longest. If there is none,
+ * it rejects and counts the new client. A tick handles at most {@value #DUE_PER_TICK} due rows and
+ * defers the rest. Ticks also free unused memory gradually.
+ *
+ * <p>A row identifies a client until the client is dropped or {@link #onTick} moves it. Rows only
+ * move when thousands are allocated and fewer than half are in use. Do not keep a row across ticks;
+ * call {@link #rowOf} or {@link #rowOfSession} again.
  */
 public final class Shard {
   /** No such row. */
   public static final int NONE = -1;
 
-  /**
-   * The longest silence a client can announce, in nanoseconds. Longer ones are capped.
-   */
+  /** The longest silence a client can announce, in nanoseconds. Longer ones are capped. */
   public static final long QUIET_NANOS_MAX = BeatHandler.QUIET_NANOS_MAX;
 
   private static final int DUE_PER_TICK = 20_000;
@@ -29,16 +42,12 @@ public final class Shard {
   private final TimingWheel.Due onDue = this::onDue;
   private final ClientTable.Moved onMoved;
 
-  /**
-   * Creates an empty shard.
-   */
+  /** Creates an empty shard. */
   public Shard(ShardOptions options, VerdictSink sink, long nowNanos) {
     this(options, SharedCapacity.OWN, sink, nowNanos);
   }
 
-  /**
-   * Creates an empty shard that shares its capacity with other shards.
-   */
+  /** Creates an empty shard that shares its capacity with other shards. */
   public Shard(ShardOptions options, SharedCapacity capacity, VerdictSink sink, long nowNanos) {
     this.clock = new PauseAwareClock(options.tickNanos(), options.stallNanos(), nowNanos);
     int seed = (int) (nowNanos ^ nowNanos >>> 32);
@@ -53,7 +62,15 @@ public final class Shard {
   }
 
   /**
-   * Registers or re-registers a client, which counts as a beat. Returns its row, or {@link #NONE} if the shard is full. A new session resets the sequence number, and any other client with that session loses it. A higher incarnation resets the estimate. A lower one comes from an old process and is ignored, unless it has a new session. <p>A LEFT client that registers with its old session stays LEFT, unless its incarnation is higher or 0. The registration could be a delayed copy from before the goodbye. The client becomes ALIVE when it beats in its next session.
+   * Registers or re-registers a client, which counts as a beat. Returns its row, or {@link #NONE}
+   * if the shard is full. A new session resets the sequence number, and any other client with that
+   * session loses it. A higher incarnation resets the estimate. A lower one comes from an old
+   * process and is ignored, unless it has a new session.
+   *
+   * <p>A LEFT client that registers with its old session stays LEFT, unless its incarnation is
+   * higher or 0. The registration could be a delayed copy from before the goodbye. The client
+   * becomes ALIVE when it beats in its next session.
+   *
    * @throws IllegalArgumentException when id or interval are out of bounds; nothing changed
    */
   public int register(ClientSpec spec, long nowNanos) {
@@ -63,7 +80,9 @@ public final class Shard {
   }
 
   /**
-   * Takes over a client from a dead node. The client becomes UNKNOWN and gets a full grace period. DEAD and LEFT clients keep their verdict. A client already in this shard is unchanged.
+   * Takes over a client from a dead node. The client becomes UNKNOWN and gets a full grace period.
+   * DEAD and LEFT clients keep their verdict. A client already in this shard is unchanged.
+   *
    * @param spreadNanos staggers the ends of grace periods over this time, by a hash of the id
    * @param nowEpochMillis wall-clock time, used to compute the remaining announced silence
    * @return the row, or {@link #NONE} when the shard is full or the client is anonymous
@@ -87,44 +106,42 @@ public final class Shard {
 
   /**
    * Looks up a batch of sessions, much faster than calling {@link #rowOfSession} for each.
+   *
    * @param rows receives each session's row, or {@link #NONE}
    */
   public void rowsOfSessions(int[] sessions, int[] rows, int count) {
     clients.rowsOfSessions(sessions, rows, count);
   }
 
-  /**
-   * Returns whether the client has used its session, so its sequence numbers cannot restart.
-   */
+  /** Returns whether the client has used its session, so its sequence numbers cannot restart. */
   public boolean isSessionUsed(int row) {
     records.check(row);
     return clients.is(row, RowFlags.SEQUENCED);
   }
 
-  /**
-   * Assigns a new session and resets the sequence number. Does not count as a beat.
-   */
+  /** Assigns a new session and resets the sequence number. Does not count as a beat. */
   public void session(int row, int session) {
     records.check(row);
     clients.changeSession(row, session);
   }
 
   /**
-   * Returns whether a client that is neither ALIVE nor LEFT sent a sequence number far behind its last one. Either the beat is a replay or the number wrapped unnoticed. The client must register again.
+   * Returns whether a client that is neither ALIVE nor LEFT sent a sequence number far behind its
+   * last one. Either the beat is a replay or the number wrapped unnoticed. The client must register
+   * again.
    */
   public boolean isLost(int row, int sequence) {
     return beats.isLost(row, sequence);
   }
 
-  /**
-   * Returns how many beats, goodbyes and announcements had a stale sequence number.
-   */
+  /** Returns how many beats, goodbyes and announcements had a stale sequence number. */
   public long repeated() {
     return beats.repeated();
   }
 
   /**
    * Records a beat. Ignores beats from a LEFT client until it uses a new {@link #session}.
+   *
    * @param sequence the low 16 bits of the sequence number, or -1 if the client sends none
    * @return false if the beat was ignored
    */
@@ -133,14 +150,17 @@ public final class Shard {
   }
 
   /**
-   * Records a packet from a client whose interval is a keep-alive, an upper bound on its silence. A packet within the interval counts as a beat but does not affect the estimated interval.
+   * Records a packet from a client whose interval is a keep-alive, an upper bound on its silence. A
+   * packet within the interval counts as a beat but does not affect the estimated interval.
    */
   public void onKeepAlive(int row, long nowNanos) {
     beats.onKeepAlive(row, nowNanos);
   }
 
   /**
-   * Batch version of {@link #onBeat}. Prefetches all records first, because cache misses are most of the cost of a beat.
+   * Batch version of {@link #onBeat}. Prefetches all records first, because cache misses are most
+   * of the cost of a beat.
+   *
    * @param sequences the sequence numbers, as for {@link #onBeat}
    * @param count number of beats; at most the length of either array
    * @return the number of accepted beats
@@ -149,7 +169,8 @@ public final class Shard {
     clock.input(nowNanos);
     int inUse = records.touch(rows, count);
     if (inUse < count) {
-      throw new IllegalArgumentException("all rows must be in use: requested " + count + ", in use " + inUse);
+      throw new IllegalArgumentException(
+          "all rows must be in use: requested " + count + ", in use " + inUse);
     }
     int taken = 0;
     for (int i = 0; i < count; i++) {
@@ -159,7 +180,9 @@ public final class Shard {
   }
 
   /**
-   * Applies an announced interval, which counts as a beat. Resets the schedule and keeps the loss rate and relative jitter.
+   * Applies an announced interval, which counts as a beat. Resets the schedule and keeps the loss
+   * rate and relative jitter.
+   *
    * @param sequence as for {@link #onBeat}; earlier messages become stale
    * @param intervalNanos above 0, at most {@link ArrivalModel#INTERVAL_NANOS_MAX}
    * @return false if the announcement was ignored
@@ -176,7 +199,9 @@ public final class Shard {
   }
 
   /**
-   * Applies an announced silence, which counts as a beat. The next beat is due one interval after the silence ends. An earlier beat ends the silence.
+   * Applies an announced silence, which counts as a beat. The next beat is due one interval after
+   * the silence ends. An earlier beat ends the silence.
+   *
    * @param sequence as for {@link #onBeat}; earlier messages become stale
    * @param untilNanos end of the silence, capped at {@link #QUIET_NANOS_MAX} from now
    * @return false if the announcement was ignored
@@ -188,7 +213,9 @@ public final class Shard {
   }
 
   /**
-   * Handles a connection that closed without a goodbye. An anonymous client becomes DEAD immediately. A named client becomes SUSPECT, then DEAD unless it returns within {@link ShardOptions#reconnectGraceNanos}. An impaired shard defers these verdicts.
+   * Handles a connection that closed without a goodbye. An anonymous client becomes DEAD
+   * immediately. A named client becomes SUSPECT, then DEAD unless it returns within {@link
+   * ShardOptions#reconnectGraceNanos}. An impaired shard defers these verdicts.
    */
   public void onClosed(int row, long nowNanos) {
     records.check(row);
@@ -198,7 +225,9 @@ public final class Shard {
 
   /**
    * Handles a goodbye with a sequence number.
-   * @param sequence as for {@link #onBeat}; a goodbye that is not newer than the last beat is ignored as a replay
+   *
+   * @param sequence as for {@link #onBeat}; a goodbye that is not newer than the last beat is
+   *     ignored as a replay
    */
   public void onGoodbye(int row, int sequence, long nowNanos) {
     records.check(row);
@@ -207,9 +236,7 @@ public final class Shard {
     }
   }
 
-  /**
-   * Handles a goodbye received over a connection.
-   */
+  /** Handles a goodbye received over a connection. */
   public void onGoodbye(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
@@ -227,7 +254,9 @@ public final class Shard {
   }
 
   /**
-   * Declares a client DEAD because its agent reported the process gone. This applies even while the shard is impaired, because it is not inferred from silence.
+   * Declares a client DEAD because its agent reported the process gone. This applies even while the
+   * shard is impaired, because it is not inferred from silence.
+   *
    * @param how human-readable detail; may be empty
    */
   public void onGone(int row, String how, long nowNanos) {
@@ -240,18 +269,14 @@ public final class Shard {
     }
   }
 
-  /**
-   * Removes a client without a verdict, for example because it or its slot moved.
-   */
+  /** Removes a client without a verdict, for example because it or its slot moved. */
   public void drop(int row) {
     records.check(row);
     judge.freed(row);
     clients.remove(row);
   }
 
-  /**
-   * Processes expired deadlines. Call every {@link ShardOptions#tickNanos}.
-   */
+  /** Processes expired deadlines. Call every {@link ShardOptions#tickNanos}. */
   public void onTick(long nowNanos) {
     if (clock.tick(nowNanos)) {
       wheel.advance(clock.localNanos(), DUE_PER_TICK, onDue);
@@ -265,17 +290,13 @@ public final class Shard {
     }
   }
 
-  /**
-   * Sets whether the shard is impaired, which defers SUSPECT and DEAD verdicts.
-   */
+  /** Sets whether the shard is impaired, which defers SUSPECT and DEAD verdicts. */
   public void impaired(boolean impaired, long nowNanos) {
     clock.input(nowNanos);
     judge.impaired(impaired);
   }
 
-  /**
-   * Returns a client's current phi, which is finite and not negative. Does not allocate.
-   */
+  /** Returns a client's current phi, which is finite and not negative. Does not allocate. */
   public double phi(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
@@ -289,6 +310,7 @@ public final class Shard {
 
   /**
    * Returns when a client's phi will reach a threshold if no beat arrives. Does not allocate.
+   *
    * @param threshold phi, above 0
    */
   public long deadlineNanos(int row, double threshold, long nowNanos) {
@@ -298,9 +320,7 @@ public final class Shard {
     return local - clock.localNanos() + nowNanos;
   }
 
-  /**
-   * Returns a client's current state.
-   */
+  /** Returns a client's current state. */
   public ClientSnapshot snapshot(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
@@ -326,16 +346,12 @@ public final class Shard {
         pacing.explain(row, numbers.lossRate()));
   }
 
-  /**
-   * Returns the interval adjuster. Use it only on the shard's thread.
-   */
+  /** Returns the interval adjuster. Use it only on the shard's thread. */
   public IntervalAdjuster pacing() {
     return pacing;
   }
 
-  /**
-   * Returns the record needed for a takeover. An undeclared interval is 0 in its spec.
-   */
+  /** Returns the record needed for a takeover. An undeclared interval is 0 in its spec. */
   public ClientRecord record(int row, String home, long nowNanos, long nowEpochMillis) {
     records.check(row);
     clock.input(nowNanos);
@@ -365,7 +381,10 @@ public final class Shard {
   }
 
   /**
-   * Visits one range of rows, so that callers can scan incrementally. Start with {@link Integer#MAX_VALUE} and pass each result to the next call. Ticks may run in between. Clients only move to lower rows, so none is skipped, but a moved client may be visited twice.
+   * Visits one range of rows, so that callers can scan incrementally. Start with {@link
+   * Integer#MAX_VALUE} and pass each result to the next call. Ticks may run in between. Clients
+   * only move to lower rows, so none is skipped, but a moved client may be visited twice.
+   *
    * @param bound exclusive upper bound of the range
    * @param rows size of the range, 1 or more
    * @return the next bound; 0 when the scan is complete
@@ -381,9 +400,7 @@ public final class Shard {
     return until;
   }
 
-  /**
-   * Returns whether any client's beat arrived within this time. May scan all clients.
-   */
+  /** Returns whether any client's beat arrived within this time. May scan all clients. */
   public boolean isAnyHeardWithin(long nanos, long nowNanos) {
     clock.input(nowNanos);
     for (int row = 0; row < records.rowsBound(); row++) {
@@ -398,16 +415,12 @@ public final class Shard {
     return false;
   }
 
-  /**
-   * Returns the number of clients.
-   */
+  /** Returns the number of clients. */
   public int size() {
     return records.size();
   }
 
-  /**
-   * Returns the number of clients with this verdict.
-   */
+  /** Returns the number of clients with this verdict. */
   public int count(Verdict verdict) {
     return judge.count(verdict);
   }
@@ -418,9 +431,7 @@ public final class Shard {
     return clients.spec(row, judge.intervalNanos(row));
   }
 
-  /**
-   * Returns whether an observed interval has replaced the client's declared one.
-   */
+  /** Returns whether an observed interval has replaced the client's declared one. */
   public boolean isFoundOut(int row) {
     records.check(row);
     return judge.model(row).isFoundOut(records.page(row), records.at(row));
@@ -439,23 +450,25 @@ public final class Shard {
   }
 
   /**
-   * Returns whether the client may be alive beyond this node's reach. That is the case if no beat has arrived since a takeover or since an ongoing partition began. SUSPECT and DEAD verdicts for such a client are partial.
+   * Returns whether the client may be alive beyond this node's reach. That is the case if no beat
+   * has arrived since a takeover or since an ongoing partition began. SUSPECT and DEAD verdicts for
+   * such a client are partial.
    */
   public boolean isOutOfSight(int row) {
     records.check(row);
     return judge.isOutOfSight(row);
   }
 
-  /**
-   * Records that a node became unreachable. Clients that beat through it may be cut off too.
-   */
+  /** Records that a node became unreachable. Clients that beat through it may be cut off too. */
   public void onCut(long nowNanos) {
     clock.input(nowNanos);
     judge.sight().cut(clock.localNanos());
   }
 
   /**
-   * Records that a node is reachable again. Clients that have been silent since the latest partition get the settling time plus a full grace period before they become DEAD.
+   * Records that a node is reachable again. Clients that have been silent since the latest
+   * partition get the settling time plus a full grace period before they become DEAD.
+   *
    * @param settleNanos time the node may need to resume forwarding beats, 0 or more
    * @param whole true if all nodes are now reachable
    */
@@ -469,44 +482,32 @@ public final class Shard {
     return registrations.refused();
   }
 
-  /**
-   * Returns the total time the shard has stalled, in nanoseconds.
-   */
+  /** Returns the total time the shard has stalled, in nanoseconds. */
   public long stalledNanos() {
     return clock.stalledNanos();
   }
 
-  /**
-   * Returns how often DEAD verdicts were throttled because many clients fell silent together.
-   */
+  /** Returns how often DEAD verdicts were throttled because many clients fell silent together. */
   public long commonCauses() {
     return judge.commonCause().episodes();
   }
 
-  /**
-   * Returns how often a DEAD verdict was postponed because of a likely common cause.
-   */
+  /** Returns how often a DEAD verdict was postponed because of a likely common cause. */
   public long deadHeldBack() {
     return judge.commonCause().heldBack();
   }
 
-  /**
-   * Returns how often a client's zone was ignored because the shard had too many zones.
-   */
+  /** Returns how often a client's zone was ignored because the shard had too many zones. */
   public long zonesRefused() {
     return clients.zones().refused();
   }
 
-  /**
-   * Returns whether verdicts are still suspended after a stall.
-   */
+  /** Returns whether verdicts are still suspended after a stall. */
   public boolean isSettling() {
     return clock.isSettling();
   }
 
-  /**
-   * Returns the bytes allocated for records and ids, including free space.
-   */
+  /** Returns the bytes allocated for records and ids, including free space. */
   public long bytesHeld() {
     return clients.bytesHeld();
   }

@@ -7,6 +7,7 @@ import java.util.List;
 
 /**
  * Limits and thresholds of a shard.
+ *
  * @param clientsMax maximum number of clients; further registrations are rejected
  * @param tickNanos how often {@code onTick} is called; deadlines fire within one tick
  * @param stallNanos a tick later than this means that the shard itself was stalled
@@ -14,8 +15,10 @@ import java.util.List;
  * @param deadPhi threshold of DEAD, at least {@code suspectPhi}
  * @param graceIntervals minimum silence before DEAD, in intervals
  * @param graceNanosMin minimum silence before DEAD
- * @param reconnectGraceNanos how long a named client may take to come back after its connection closed
- * @param learnIntervalNanosMax interval assumed for a client that declares none, until one is learned
+ * @param reconnectGraceNanos how long a named client may take to come back after its connection
+ *     closed
+ * @param learnIntervalNanosMax interval assumed for a client that declares none, until one is
+ *     learned
  * @param deadRetentionNanos how long a DEAD or LEFT client stays listed
  * @param profiles up to 15 profiles besides the default, numbered from 1
  */
@@ -35,9 +38,7 @@ public record ShardOptions(
   private static final int CLIENTS_MAX = 50_000_000;
   private static final double PHI_MAX = 16;
 
-  /**
-   * Validates the values.
-   */
+  /** Validates the values. */
   public ShardOptions {
     profiles = List.copyOf(profiles);
     check(clientsMax >= 1 && clientsMax <= CLIENTS_MAX, "clientsMax", "1 to 5e7", clientsMax);
@@ -56,9 +57,7 @@ public record ShardOptions(
     check(deadRetentionNanos >= 0, "deadRetentionNanos", "0 or more", deadRetentionNanos);
   }
 
-  /**
-   * Creates options with only the default profile.
-   */
+  /** Creates options with only the default profile. */
   public ShardOptions(
       int clientsMax,
       long tickNanos,
@@ -84,9 +83,7 @@ public record ShardOptions(
         List.of());
   }
 
-  /**
-   * Returns a copy with the given profiles.
-   */
+  /** Returns a copy with the given profiles. */
   public ShardOptions withProfiles(List<Profile> value) {
     return new ShardOptions(
         clientsMax,
@@ -102,9 +99,7 @@ public record ShardOptions(
         value);
   }
 
-  /**
-   * Returns all profiles, starting with a default profile built from these thresholds.
-   */
+  /** Returns all profiles, starting with a default profile built from these thresholds. */
   public Profiles allProfiles() {
     Profile first =
         new Profile(

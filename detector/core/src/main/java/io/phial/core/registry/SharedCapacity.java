@@ -1,7 +1,8 @@
 package io.phial.core.registry;
 
 /**
- * Limits the total number of clients across shards. A shard acquires a permit for each client it adds and releases it on removal. Implementations shared between threads must be thread-safe.
+ * Limits the total number of clients across shards. A shard acquires a permit for each client it
+ * adds and releases it on removal. Implementations shared between threads must be thread-safe.
  */
 public interface SharedCapacity {
   /** For a shard that is bounded by {@link ShardOptions#clientsMax} alone. */
@@ -16,13 +17,9 @@ public interface SharedCapacity {
         public void giveBack() {}
       };
 
-  /**
-   * Acquires a permit, or returns false if none is available.
-   */
+  /** Acquires a permit, or returns false if none is available. */
   boolean take();
 
-  /**
-   * Releases a permit.
-   */
+  /** Releases a permit. */
   void giveBack();
 }

@@ -3,12 +3,15 @@ package io.phial.core.registry;
 import java.util.Arrays;
 
 /**
- * A hierarchical timing wheel (Varghese and Lauck 1987) with four levels of 512 slots, linked through the records. Postponing a deadline needs no call: the row is rescheduled when its old slot fires. Moving a deadline earlier requires {@link #schedule}. <p>One slot spans 256 slots of the level below, so that level holds two spans. The next slot cascades down gradually while the current one runs, and no tick has to move a whole slot.
+ * A hierarchical timing wheel (Varghese and Lauck 1987) with four levels of 512 slots, linked
+ * through the records. Postponing a deadline needs no call: the row is rescheduled when its old
+ * slot fires. Moving a deadline earlier requires {@link #schedule}.
+ *
+ * <p>One slot spans 256 slots of the level below, so that level holds two spans. The next slot
+ * cascades down gradually while the current one runs, and no tick has to move a whole slot.
  */
 final class TimingWheel {
-  /**
-   * Callback for rows whose deadline has passed. May schedule or remove any row.
-   */
+  /** Callback for rows whose deadline has passed. May schedule or remove any row. */
   interface Due {
     void onDue(int row);
   }
@@ -36,9 +39,7 @@ final class TimingWheel {
     Arrays.fill(heads, RowStorage.NONE);
   }
 
-  /**
-   * Schedules or reschedules a row at its deadline.
-   */
+  /** Schedules or reschedules a row at its deadline. */
   void schedule(int row) {
     remove(row);
     place(row, tick + 1);
@@ -69,9 +70,7 @@ final class TimingWheel {
     return -2 - bucket;
   }
 
-  /**
-   * Removes a row, if present.
-   */
+  /** Removes a row, if present. */
   void remove(int row) {
     int next = table.next(row);
     int previous = table.previous(row);
@@ -89,9 +88,7 @@ final class TimingWheel {
     table.links(row, RowStorage.NONE, RowStorage.NONE);
   }
 
-  /**
-   * Replaces a moved record's row and keeps its position in the wheel.
-   */
+  /** Replaces a moved record's row and keeps its position in the wheel. */
   void moved(int from, int to) {
     int next = table.next(from);
     int previous = table.previous(from);
@@ -109,6 +106,7 @@ final class TimingWheel {
 
   /**
    * Fires expired deadlines.
+   *
    * @param budget maximum number of rows to examine; the rest wait for the next call
    * @return the number of rows examined
    */
@@ -140,9 +138,7 @@ final class TimingWheel {
     return seen;
   }
 
-  /**
-   * Moves this tick's slot to the firing list, which must be empty.
-   */
+  /** Moves this tick's slot to the firing list, which must be empty. */
   private void moveToFiring(int bucket) {
     int row = heads[bucket];
     if (row != RowStorage.NONE) {

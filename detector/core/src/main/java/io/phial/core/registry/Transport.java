@@ -1,8 +1,6 @@
 package io.phial.core.registry;
 
-/**
- * The transport that carries a client's beats.
- */
+/** The transport that carries a client's beats. */
 public enum Transport {
   /** Sequenced datagrams. */
   UDP,

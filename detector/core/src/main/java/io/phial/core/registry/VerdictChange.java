@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 /**
  * A change of one client's verdict with its evidence. Immutable.
+ *
  * @param id the client
  * @param from the previous verdict
  * @param to the new verdict; differs from {@code from}
@@ -21,7 +22,8 @@ public record VerdictChange(
     String reason,
     long atNanos) {
   /**
-   * Returns whether this change only reflects the takeover of a healthy client: ALIVE to UNKNOWN, or back to ALIVE on its first beat. Such changes come in large bursts.
+   * Returns whether this change only reflects the takeover of a healthy client: ALIVE to UNKNOWN,
+   * or back to ALIVE on its first beat. Such changes come in large bursts.
    */
   public boolean isHandover() {
     return from == Verdict.UNKNOWN

@@ -1,12 +1,11 @@
 package io.phial.core.registry;
 
-/**
- * Receives a shard's verdict changes synchronously on the shard's thread.
- */
+/** Receives a shard's verdict changes synchronously on the shard's thread. */
 @FunctionalInterface
 public interface VerdictSink {
   /**
    * Handles one change. Must not call back into the shard.
+   *
    * @param row the client's row, valid only during this call
    */
   void onVerdict(int row, VerdictChange change);

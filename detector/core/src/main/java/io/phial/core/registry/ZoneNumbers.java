@@ -5,7 +5,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Maps zone names to numbers from 1 to {@value #ZONES_MAX}; 0 means no zone. A number is freed when its last client is removed. If no number is free, the client gets no zone and is counted.
+ * Maps zone names to numbers from 1 to {@value #ZONES_MAX}; 0 means no zone. A number is freed when
+ * its last client is removed. If no number is free, the client gets no zone and is counted.
  */
 final class ZoneNumbers {
   static final int ZONES_MAX = 255;
@@ -19,9 +20,7 @@ final class ZoneNumbers {
     Arrays.fill(names, "");
   }
 
-  /**
-   * Adds a client to a zone and returns the zone's number.
-   */
+  /** Adds a client to a zone and returns the zone's number. */
   int enter(String name) {
     if (name.isEmpty()) {
       return 0;
@@ -47,9 +46,7 @@ final class ZoneNumbers {
     return 0;
   }
 
-  /**
-   * Removes a client from a zone.
-   */
+  /** Removes a client from a zone. */
   void leave(int zone) {
     if (zone != 0 && --clients[zone] == 0) {
       numbers.remove(names[zone]);
@@ -61,9 +58,7 @@ final class ZoneNumbers {
     return names[zone];
   }
 
-  /**
-   * Returns how often no zone number was free.
-   */
+  /** Returns how often no zone number was free. */
   long refused() {
     return refused;
   }

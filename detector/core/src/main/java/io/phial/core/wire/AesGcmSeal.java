@@ -10,7 +10,16 @@ import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 
 /**
- * Encrypts and authenticates frames with AES-GCM (NIST SP 800-38D) and a {@link KeyRing}. A {@link ReplayGuard} rejects replayed frames. <p>The key id (1 byte), sender's salt (8) and counter (varint) are unencrypted. The encrypted body and a 12-byte tag follow. The tag also covers the unencrypted fields and the cluster label. Salt and counter form the nonce, so the supplier must never repeat a salt for the same key. The seal takes a new salt before the counter exceeds 32 bits. <p>Not thread-safe: each seal belongs to one event loop and reuses its ciphers. Keys are expanded once, not per frame.
+ * Encrypts and authenticates frames with AES-GCM (NIST SP 800-38D) and a {@link KeyRing}. A {@link
+ * ReplayGuard} rejects replayed frames.
+ *
+ * <p>The key id (1 byte), sender's salt (8) and counter (varint) are unencrypted. The encrypted
+ * body and a 12-byte tag follow. The tag also covers the unencrypted fields and the cluster label.
+ * Salt and counter form the nonce, so the supplier must never repeat a salt for the same key. The
+ * seal takes a new salt before the counter exceeds 32 bits.
+ *
+ * <p>Not thread-safe: each seal belongs to one event loop and reuses its ciphers. Keys are expanded
+ * once, not per frame.
  */
 public final class AesGcmSeal implements FrameSeal {
   /** The kind of this seal. */
@@ -32,7 +41,9 @@ public final class AesGcmSeal implements FrameSeal {
 
   /**
    * Creates a seal.
-   * @param clusterLabel authenticated with each frame, so another cluster's frames fail even with the same key
+   *
+   * @param clusterLabel authenticated with each frame, so another cluster's frames fail even with
+   *     the same key
    * @param ring the keys
    * @param salts supplies salts that have never been used with any of these keys
    * @param guard detects replays; share it between seals that receive from the same senders

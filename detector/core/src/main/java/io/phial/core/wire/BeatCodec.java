@@ -110,7 +110,8 @@ public final class BeatCodec {
   }
 
   /**
-   * True for an authentic quiet beat, which the node acknowledges only if it has an update for the client. Its MAC differs from that of an ordinary beat.
+   * True for an authentic quiet beat, which the node acknowledges only if it has an update for the
+   * client. Its MAC differs from that of an ordinary beat.
    */
   public static boolean isQuietBeat(SessionKey key, byte[] data) {
     return (int) mac(key, DOMAIN_QUIET, session(data), counter(data))
@@ -118,7 +119,9 @@ public final class BeatCodec {
   }
 
   /**
-   * Returns the duration in an authentic silence announcement. Only the MAC distinguishes an announcement from a beat with a payload.
+   * Returns the duration in an authentic silence announcement. Only the MAC distinguishes an
+   * announcement from a beat with a payload.
+   *
    * @return 0 to {@value #SILENCE_MILLIS_MAX} ms, or -1 if the datagram is not an announcement
    */
   public static int silenceMillis(SessionKey key, byte[] data, int length) {
@@ -132,7 +135,9 @@ public final class BeatCodec {
 
   /**
    * Encodes a silence announcement, which also counts as a beat.
-   * @param silenceMillis duration from now, 0 to {@value #SILENCE_MILLIS_MAX}; 0 ends an announced silence
+   *
+   * @param silenceMillis duration from now, 0 to {@value #SILENCE_MILLIS_MAX}; 0 ends an announced
+   *     silence
    */
   public static byte[] announcement(SessionKey key, int session, int counter, int silenceMillis) {
     if (silenceMillis < 0 || silenceMillis > SILENCE_MILLIS_MAX) {
@@ -183,6 +188,7 @@ public final class BeatCodec {
 
   /**
    * Encodes the acknowledgement of a beat or goodbye.
+   *
    * @param counter the acknowledged counter; only 4 bits are sent, but the MAC covers all 16
    * @param flags {@link #REGISTER_AGAIN}, {@link #GO_ELSEWHERE}
    * @param intervalMillis the client's new interval, or 0 for no change
@@ -216,6 +222,7 @@ public final class BeatCodec {
 
   /**
    * An authentic acknowledgement.
+   *
    * @param registerAgain the session is unknown
    * @param goElsewhere the node is about to leave
    * @param info the raw 16-bit info field

@@ -8,11 +8,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arguments of a {@code HEARTBEAT} line: {@code <id> [interval=30s] [incarnation=7] [payload=text] [can=ping,moved,interval] [quiet=5m] [key=value …]}. Unknown keys and {@code can} values are ignored for forward compatibility.
+ * The arguments of a {@code HEARTBEAT} line: {@code <id> [interval=30s] [incarnation=7]
+ * [payload=text] [can=ping,moved,interval] [quiet=5m] [key=value …]}. Unknown keys and {@code can}
+ * values are ignored for forward compatibility.
+ *
  * @param id a valid client id, or empty: the connection stays anonymous
  * @param intervalMillis the declared interval, or 0 if absent
  * @param incarnation the declared incarnation, or 0 if absent
- * @param payload the client's status, 1 to {@value #PAYLOAD_CHARACTERS_MAX} printable ASCII characters without spaces; empty if absent
+ * @param payload the client's status, 1 to {@value #PAYLOAD_CHARACTERS_MAX} printable ASCII
+ *     characters without spaces; empty if absent
  * @param canPing true when the client answers {@code PING} with {@code PONG}
  * @param canMove true when the client understands {@code MOVED}
  * @param canFollow true when the client obeys an {@link IntervalLine}

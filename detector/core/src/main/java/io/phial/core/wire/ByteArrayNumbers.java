@@ -1,7 +1,8 @@
 package io.phial.core.wire;
 
 /**
- * Reads and writes numbers in byte arrays. Uses network byte order, except for hashes, which are little-endian.
+ * Reads and writes numbers in byte arrays. Uses network byte order, except for hashes, which are
+ * little-endian.
  */
 final class ByteArrayNumbers {
   private ByteArrayNumbers() {}

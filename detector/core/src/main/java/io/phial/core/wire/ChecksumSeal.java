@@ -3,7 +3,8 @@ package io.phial.core.wire;
 import java.nio.ByteBuffer;
 
 /**
- * The plain seal: a 32-bit checksum seeded with the cluster label. It detects corruption and frames from other clusters, but does not stop attackers. Thread-safe.
+ * The plain seal: a 32-bit checksum seeded with the cluster label. It detects corruption and frames
+ * from other clusters, but does not stop attackers. Thread-safe.
  */
 final class ChecksumSeal implements FrameSeal {
   private static final int TAG_BYTES = 4;

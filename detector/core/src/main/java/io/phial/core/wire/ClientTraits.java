@@ -1,11 +1,16 @@
 package io.phial.core.wire;
 
 /**
- * Properties that a client declares. The node uses them to choose an interval and to distinguish a client failure from a wider outage.
- * @param profile profile name, up to {@value #PROFILE_CHARS_MAX} characters from a-z, 0-9 and -; empty if unspecified
+ * Properties that a client declares. The node uses them to choose an interval and to distinguish a
+ * client failure from a wider outage.
+ *
+ * @param profile profile name, up to {@value #PROFILE_CHARS_MAX} characters from a-z, 0-9 and -;
+ *     empty if unspecified
  * @param mode foreground or background
- * @param natLimitSeconds idle timeout of the path to the node, 1 to {@value #NAT_SECONDS_MAX}; 0 for no known limit, {@value #UNSAID} if unspecified
- * @param zone failure domain, up to {@value #ZONE_CHARS_MAX} characters from A-Z, a-z, 0-9 and . _ -; empty if unspecified
+ * @param natLimitSeconds idle timeout of the path to the node, 1 to {@value #NAT_SECONDS_MAX}; 0
+ *     for no known limit, {@value #UNSAID} if unspecified
+ * @param zone failure domain, up to {@value #ZONE_CHARS_MAX} characters from A-Z, a-z, 0-9 and . _
+ *     -; empty if unspecified
  */
 public record ClientTraits(String profile, Mode mode, int natLimitSeconds, String zone) {
   /** Maximum length of a profile name. */

@@ -3,7 +3,8 @@ package io.phial.core.wire;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses {@link ClientTraits} from the text keys {@code profile}, {@code mode}, {@code nat} and {@code zone}.
+ * Parses {@link ClientTraits} from the text keys {@code profile}, {@code mode}, {@code nat} and
+ * {@code zone}.
  */
 public final class ClientTraitsText {
   private static final String PROFILE = "profile";

@@ -3,7 +3,8 @@ package io.phial.core.wire;
 import java.util.function.LongSupplier;
 
 /**
- * Holds the current cluster keys. They can change at runtime, so callers fetch them for each use. Thread-safe.
+ * Holds the current cluster keys. They can change at runtime, so callers fetch them for each use.
+ * Thread-safe.
  */
 public final class CurrentKeyRing {
   private final LongSupplier salts;
@@ -11,6 +12,7 @@ public final class CurrentKeyRing {
 
   /**
    * Creates the holder.
+   *
    * @param ring the initial keys
    * @param salts a thread-safe supplier of salts that have never been used with any of these keys
    */

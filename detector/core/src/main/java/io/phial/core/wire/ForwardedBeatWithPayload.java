@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A beat with a payload, forwarded to the client's owner. Do not modify the array.
+ *
  * @param sender the node that forwards
  * @param session the client's session
  * @param sequence the low 16 bits of its counter

@@ -4,7 +4,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch of client beats forwarded to their owner in one datagram. The arrays have equal lengths and must not be modified.
+ * A batch of client beats forwarded to their owner in one datagram. The arrays have equal lengths
+ * and must not be modified.
+ *
  * @param sender the node that forwards
  * @param sessions the clients' sessions
  * @param sequences the low 16 bits of their counters

@@ -2,6 +2,7 @@ package io.phial.core.wire;
 
 /**
  * A silence announcement forwarded to the client's owner.
+ *
  * @param sender the node that forwards
  * @param session the client's session
  * @param sequence the low 16 bits of its counter

@@ -32,6 +32,7 @@ public sealed interface Frame
 
   /**
    * The identity of a frame's sender.
+   *
    * @param id the node's name
    * @param birth the incarnation with which its process started
    * @param incarnation its incarnation now, at least its birth
@@ -40,11 +41,13 @@ public sealed interface Frame
 
   /**
    * A heartbeat from a node to one of its observers.
+   *
    * @param sequence increases by one with each beat from this process; the same for all observers
    * @param intervalNanos time until the next beat, encoded in milliseconds
    * @param echoSequence the last beat heard from the receiver, -1 for none
    * @param echoHoldNanos time since that beat arrived, encoded in microseconds
-   * @param health the sender's impairment code, 0 (healthy) to 15; accusations from impaired nodes are ignored
+   * @param health the sender's impairment code, 0 (healthy) to 15; accusations from impaired nodes
+   *     are ignored
    */
   record Beat(
       Speaker from,
@@ -58,10 +61,12 @@ public sealed interface Frame
 
   /**
    * A compact heartbeat for a receiver that already knows the sender's short name.
+   *
    * @param life the sender's short name: a hash of its id, birth and incarnation
    * @param sequence the low 16 bits
    * @param echoSequence the low 8 bits of the last beat heard from the receiver, -1 for none
-   * @param echoHoldNanos time since that beat arrived, encoded in units of 64 microseconds, up to 4 s
+   * @param echoHoldNanos time since that beat arrived, encoded in units of 64 microseconds, up to 4
+   *     s
    * @param health as in {@link Beat}
    * @param wanted true when the sender wants each beat echoed for now
    */
@@ -93,12 +98,14 @@ public sealed interface Frame
 
   /**
    * A reachability request or its answer.
+   *
    * @param answer true for the answer
    */
   record Call(Speaker from, boolean answer) implements Spoken {}
 
   /**
    * A digest of the sender's roster, used to avoid exchanging identical rosters.
+   *
    * @param digest covers every active node and its incarnation
    */
   record Digest(Speaker from, long digest) implements Spoken {}
@@ -108,8 +115,10 @@ public sealed interface Frame
 
   /**
    * Answers an inquiry.
+   *
    * @param node the node that answers
-   * @param holder the live node that has the requested id at another address; null if the id is free
+   * @param holder the live node that has the requested id at another address; null if the id is
+   *     free
    */
   record InquiryReply(Speaker from, NodeInfo node, @Nullable NodeInfo holder) implements Spoken {}
 

@@ -7,7 +7,17 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes frames between nodes. <p>Layout, big-endian: format (1 byte: seal kind in the high nibble, version in the low), fence (the top 2 bytes of the cluster label's XXH64), the seal's header, then the sealed type (1) and body. The decoder checks size, fence, format, seal, type and body, in that order. Any failure rejects the whole frame with a {@link MalformedFrameException}. <p>New frame types can be added freely. Changing a body requires a new version, which one release must be able to read before a later release writes it. <p>Thread-safe if its seals are, as the plain seal is.
+ * Encodes and decodes frames between nodes.
+ *
+ * <p>Layout, big-endian: format (1 byte: seal kind in the high nibble, version in the low), fence
+ * (the top 2 bytes of the cluster label's XXH64), the seal's header, then the sealed type (1) and
+ * body. The decoder checks size, fence, format, seal, type and body, in that order. Any failure
+ * rejects the whole frame with a {@link MalformedFrameException}.
+ *
+ * <p>New frame types can be added freely. Changing a body requires a new version, which one release
+ * must be able to read before a later release writes it.
+ *
+ * <p>Thread-safe if its seals are, as the plain seal is.
  */
 public final class FrameCodec {
   /** Maximum size of a UDP frame, chosen to avoid fragmentation on typical networks. */
@@ -36,6 +46,7 @@ public final class FrameCodec {
 
   /**
    * Creates a codec with the given seals.
+   *
    * @param seal used for encoding and accepted when decoding
    * @param alsoAccepted additional seals to accept, each of a different kind
    */
@@ -49,7 +60,8 @@ public final class FrameCodec {
   }
 
   /**
-   * Returns a cluster's checksum seal, which detects corruption but does not stop attackers. Thread-safe.
+   * Returns a cluster's checksum seal, which detects corruption but does not stop attackers.
+   * Thread-safe.
    */
   public static FrameSeal plainSeal(String clusterLabel) {
     return new ChecksumSeal(clusterLabel);
@@ -80,6 +92,7 @@ public final class FrameCodec {
 
   /**
    * Decodes a frame, consuming all remaining bytes in the buffer.
+   *
    * @throws MalformedFrameException when the bytes are not a frame for this node
    */
   public Frame decode(ByteBuffer in) throws MalformedFrameException {

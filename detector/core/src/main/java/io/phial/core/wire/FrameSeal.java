@@ -3,7 +3,8 @@ package io.phial.core.wire;
 import java.nio.ByteBuffer;
 
 /**
- * Protects a frame's body. The header stays unencrypted but is covered by the integrity check. Implementations need not be thread-safe: use one seal per codec and one codec per event loop.
+ * Protects a frame's body. The header stays unencrypted but is covered by the integrity check.
+ * Implementations need not be thread-safe: use one seal per codec and one codec per event loop.
  */
 public interface FrameSeal {
   /** The seal's kind, 0 to 15, as written in the frame header. */
@@ -11,6 +12,7 @@ public interface FrameSeal {
 
   /**
    * Writes the seal's header at the buffer's position, before the body.
+   *
    * @throws java.nio.BufferOverflowException when the buffer has no room for it
    */
   void begin(ByteBuffer frame);
@@ -26,6 +28,7 @@ public interface FrameSeal {
 
   /**
    * Verifies and unwraps the bytes from {@code sealStart} to the buffer's limit.
+   *
    * @param sealStart index of the first byte that {@link #begin} wrote
    * @return the plain body, valid until the next call
    * @throws MalformedFrameException if the frame is corrupt, foreign or replayed

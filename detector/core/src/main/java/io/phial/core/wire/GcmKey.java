@@ -9,7 +9,8 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * A key with reusable AES-GCM (NIST SP 800-38D) ciphers, so that it is not expanded for each use. The nonce is an 8-byte salt and a 4-byte counter. Not thread-safe.
+ * A key with reusable AES-GCM (NIST SP 800-38D) ciphers, so that it is not expanded for each use.
+ * The nonce is an 8-byte salt and a 4-byte counter. Not thread-safe.
  */
 final class GcmKey {
   /** Tag length. SP 800-38D, section 5.2.1.2, recommends 12 to 16 bytes. */

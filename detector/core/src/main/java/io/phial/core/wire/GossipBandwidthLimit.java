@@ -1,7 +1,12 @@
 package io.phial.core.wire;
 
 /**
- * Limits a node's outgoing membership traffic with a token bucket that holds one second's budget. Not thread-safe. <p>When the budget runs low, roster exchanges are dropped first, then rumours. Beats count against the budget but are never dropped, because the node would look dead. The observer count and interval already limit them.
+ * Limits a node's outgoing membership traffic with a token bucket that holds one second's budget.
+ * Not thread-safe.
+ *
+ * <p>When the budget runs low, roster exchanges are dropped first, then rumours. Beats count
+ * against the budget but are never dropped, because the node would look dead. The observer count
+ * and interval already limit them.
  */
 public final class GossipBandwidthLimit {
   /** A frame's traffic class. Membership classes are listed from highest to lowest priority. */
@@ -25,6 +30,7 @@ public final class GossipBandwidthLimit {
 
   /**
    * Creates a full bucket.
+   *
    * @param bytesPerSecond the sustained rate and burst size, 1 or more
    */
   public GossipBandwidthLimit(long bytesPerSecond) {
@@ -54,6 +60,7 @@ public final class GossipBandwidthLimit {
 
   /**
    * Charges a frame to the budget.
+   *
    * @param bytes its length, headers of IP and UDP included
    * @param nowNanos the monotonic time
    * @return false if the frame must be dropped, in which case nothing is charged

@@ -6,7 +6,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a node why its frames are rejected. A misconfigured node cannot decode a sealed reply, so this one is unencrypted: {@value #MAGIC}, then one byte for the reason. It can be forged, so a node that has already found peers only reports it.
+ * Tells a node why its frames are rejected. A misconfigured node cannot decode a sealed reply, so
+ * this one is unencrypted: {@value #MAGIC}, then one byte for the reason. It can be forged, so a
+ * node that has already found peers only reports it.
  */
 public final class GossipRefusalReply {
   private static final String MAGIC = "PHIAL-NO";

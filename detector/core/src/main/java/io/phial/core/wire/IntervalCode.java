@@ -1,7 +1,8 @@
 package io.phial.core.wire;
 
 /**
- * Encodes an interval in 10 bits for acknowledgements: {@code unit << 8 | count}, with units of 10 ms, 100 ms, 1 s and 10 s. Common intervals are exact; others are rounded down.
+ * Encodes an interval in 10 bits for acknowledgements: {@code unit << 8 | count}, with units of 10
+ * ms, 100 ms, 1 s and 10 s. Common intervals are exact; others are rounded down.
  */
 public final class IntervalCode {
   /** No interval is specified. */

@@ -1,7 +1,8 @@
 package io.phial.core.wire;
 
 /**
- * The line that sets a connected client's interval, such as {@code INTERVAL 2000ms}. Sent only to clients that declared {@code can=interval}.
+ * The line that sets a connected client's interval, such as {@code INTERVAL 2000ms}. Sent only to
+ * clients that declared {@code can=interval}.
  */
 public final class IntervalLine {
   private static final String WORD = "INTERVAL ";

@@ -9,7 +9,14 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * The keys that protect traffic between nodes, plus a permanent random cluster id. The first key encrypts; any key decrypts. <p>To rotate without downtime, finish each step on all nodes: append the new key, move it to the front, then remove the old key. <p>Immutable and thread-safe. Error messages and {@link #toString} never reveal a key or the cluster id.
+ * The keys that protect traffic between nodes, plus a permanent random cluster id. The first key
+ * encrypts; any key decrypts.
+ *
+ * <p>To rotate without downtime, finish each step on all nodes: append the new key, move it to the
+ * front, then remove the old key.
+ *
+ * <p>Immutable and thread-safe. Error messages and {@link #toString} never reveal a key or the
+ * cluster id.
  */
 public final class KeyRing {
   /** Maximum number of keys: {@value}. */
@@ -28,6 +35,7 @@ public final class KeyRing {
 
   /**
    * One AES key.
+   *
    * @param id names it in frames and logs, 1 to {@value #ID_MAX}
    * @param bytes 16 or 32 secret bytes; must not be modified
    */
@@ -52,7 +60,10 @@ public final class KeyRing {
   }
 
   /**
-   * Parses {@code id: base64} entries separated by newlines or commas, with the encryption key first. One optional {@code cluster: } entry holds 32 hexadecimal digits. Ignores blank lines and {@code #} comments.
+   * Parses {@code id: base64} entries separated by newlines or commas, with the encryption key
+   * first. One optional {@code cluster: } entry holds 32 hexadecimal digits. Ignores blank lines
+   * and {@code #} comments.
+   *
    * @throws IllegalArgumentException if the text is invalid; the message never quotes it
    */
   public static KeyRing parse(String text) {
@@ -80,7 +91,8 @@ public final class KeyRing {
 
   private static String clusterId(String text) {
     if (!text.matches(CLUSTER + "\\s*:\\s*[0-9a-f]{32}")) {
-      throw new IllegalArgumentException("cluster must be followed by a colon and 32 lowercase hex digits");
+      throw new IllegalArgumentException(
+          "cluster must be followed by a colon and 32 lowercase hex digits");
     }
     return text.substring(text.length() - 2 * CLUSTER_BYTES);
   }

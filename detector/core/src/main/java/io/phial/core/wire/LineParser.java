@@ -4,7 +4,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Parses the plain TCP protocol from arbitrarily chunked input. Buffers at most {@value #LINE_BYTES_MAX} bytes and never throws on invalid input. Not thread-safe. <p>A simple client sends {@code HEARTBEAT} without a newline and waits for the reply. These nine bytes therefore count as a message if the chunk ends there or anything but a space follows. A later newline only completes the reply. A later space continues the message as a line with arguments. Replies to valid input never depend on chunking, but the listener may get an extra {@link LineParserListener#onBeat} before {@link LineParserListener#onBeatLine}. <p>After the first beat, a dot at the start of a message is a complete beat.
+ * Parses the plain TCP protocol from arbitrarily chunked input. Buffers at most {@value
+ * #LINE_BYTES_MAX} bytes and never throws on invalid input. Not thread-safe.
+ *
+ * <p>A simple client sends {@code HEARTBEAT} without a newline and waits for the reply. These nine
+ * bytes therefore count as a message if the chunk ends there or anything but a space follows. A
+ * later newline only completes the reply. A later space continues the message as a line with
+ * arguments. Replies to valid input never depend on chunking, but the listener may get an extra
+ * {@link LineParserListener#onBeat} before {@link LineParserListener#onBeatLine}.
+ *
+ * <p>After the first beat, a dot at the start of a message is a complete beat.
  */
 public final class LineParser {
   /** Maximum line length, excluding the newline: {@value}. */
@@ -35,6 +44,7 @@ public final class LineParser {
 
   /**
    * Creates a parser at the start of a stream.
+   *
    * @param errorsMax the number of errors that ends the stream, at least 1
    */
   public LineParser(int errorsMax) {
@@ -52,14 +62,16 @@ public final class LineParser {
   }
 
   /**
-   * True between messages, after at least one beat and no errors. The parser can then be discarded and replaced with {@link #resumed}.
+   * True between messages, after at least one beat and no errors. The parser can then be discarded
+   * and replaced with {@link #resumed}.
    */
   public boolean isAtRest() {
     return greeted && errors == 0 && isBetweenMessages() && !ended;
   }
 
   /**
-   * True if no partial message is pending, so that the node can start a new line. False after a bare {@code HEARTBEAT}, whose newline may still arrive.
+   * True if no partial message is pending, so that the node can start a new line. False after a
+   * bare {@code HEARTBEAT}, whose newline may still arrive.
    */
   public boolean isBetweenMessages() {
     return length == 0 && !lineEndOwed && !discarding;

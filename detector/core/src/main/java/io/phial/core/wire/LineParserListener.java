@@ -10,7 +10,9 @@ public interface LineParserListener {
 
   /**
    * Handles a heartbeat with arguments.
-   * @param acked true if {@link #onBeat} was already called for this line, so only a newline is due; otherwise reply with {@code ACK} and a newline
+   *
+   * @param acked true if {@link #onBeat} was already called for this line, so only a newline is
+   *     due; otherwise reply with {@code ACK} and a newline
    */
   void onBeatLine(BeatLine line, boolean acked);
 
@@ -28,12 +30,14 @@ public interface LineParserListener {
 
   /**
    * Handles {@code GONE}, an agent's report that its program is gone. Ends the stream.
+   *
    * @param how a short printable reason; may be empty
    */
   void onGone(String how);
 
   /**
    * Handles an invalid line. Reply with {@code ERR}, a space, the reason and a newline.
+   *
    * @param oversized true if the line was too long
    */
   void onError(String reason, boolean oversized);

@@ -1,7 +1,8 @@
 package io.phial.core.wire;
 
 /**
- * Signals invalid network input. This is routine and changes no state: count it and drop the input. Has no stack trace, so that floods of garbage stay cheap.
+ * Signals invalid network input. This is routine and changes no state: count it and drop the input.
+ * Has no stack trace, so that floods of garbage stay cheap.
  */
 public final class MalformedFrameException extends Exception {
   /** Why the input was rejected. */

@@ -5,7 +5,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The owner's reply to {@link ForwardedBeats}, with intervals to include in the clients' next acknowledgements. Do not modify the arrays.
+ * The owner's reply to {@link ForwardedBeats}, with intervals to include in the clients' next
+ * acknowledgements. Do not modify the arrays.
+ *
  * @param sender the node that owns their slots
  * @param sessions the sessions
  * @param sequences the counter of each answered beat; the interval is for the following beat

@@ -2,6 +2,7 @@ package io.phial.core.wire;
 
 /**
  * A node's identity and addresses, as carried in rumours and the view.
+ *
  * @param id the node's own name, 1 to 64 characters of [A-Za-z0-9._-]; never an address
  * @param zone failure domain, may be empty
  * @param gossip UDP and TCP endpoint for other nodes

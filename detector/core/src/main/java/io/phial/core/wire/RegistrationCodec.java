@@ -84,7 +84,8 @@ final class RegistrationCodec {
   }
 
   /**
-   * Writes flags and mode (1 byte), NAT timeout (2), profile length (1), profile, zone length (1) and zone.
+   * Writes flags and mode (1 byte), NAT timeout (2), profile length (1), profile, zone length (1)
+   * and zone.
    */
   static void writeUsage(ClientTraits usage, byte[] data, int at) {
     if (usage.isSaid()) {

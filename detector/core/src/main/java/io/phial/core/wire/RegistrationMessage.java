@@ -4,7 +4,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The datagrams that set up a session. Each starts with the reserved session 0, the letters PH, the version and the type. Replies echo the client's nonce, so an off-path attacker cannot forge them.
+ * The datagrams that set up a session. Each starts with the reserved session 0, the letters PH, the
+ * version and the type. Replies echo the client's nonce, so an off-path attacker cannot forge them.
  */
 public sealed interface RegistrationMessage {
   /** The protocol version: {@value}. */
@@ -25,6 +26,7 @@ public sealed interface RegistrationMessage {
 
   /**
    * A client's request for a session.
+   *
    * @param cookie from the challenge, or 0
    * @param incarnation increases with each client start; 0 if unknown
    * @param intervalMillis the time between beats, or 0 to let the node learn it
@@ -75,9 +77,11 @@ public sealed interface RegistrationMessage {
 
   /**
    * Confirms a registration.
+   *
    * @param session never 0
    * @param intervalMillis the interval to use, never 0
-   * @param firstBeatMillis delay before the first beat, or -1 to let the client choose. Set only if the hello had traits, because other clients cannot parse it
+   * @param firstBeatMillis delay before the first beat, or -1 to let the client choose. Set only if
+   *     the hello had traits, because other clients cannot parse it
    */
   record Welcome(long nonce, int session, SessionKey key, int intervalMillis, int firstBeatMillis)
       implements RegistrationMessage {
@@ -101,6 +105,7 @@ public sealed interface RegistrationMessage {
 
   /**
    * Rejects a registration for now.
+   *
    * @param retryAfterMillis when to try again
    * @param reason printable ASCII; cut to {@value #REASON_BYTES_MAX} characters on the wire
    */

@@ -4,7 +4,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Detects replayed frames. Keeps a sliding window of {@value #WINDOW_BITS} counters for each sender salt (RFC 6479, section 2) and treats anything older as a replay. Beyond {@value #LIVES_MAX} salts, it evicts the least recently used and counts the eviction. Not thread-safe.
+ * Detects replayed frames. Keeps a sliding window of {@value #WINDOW_BITS} counters for each sender
+ * salt (RFC 6479, section 2) and treats anything older as a replay. Beyond {@value #LIVES_MAX}
+ * salts, it evicts the least recently used and counts the eviction. Not thread-safe.
  */
 public final class ReplayGuard {
   /** How far behind the newest counter a frame may arrive: {@value}. */

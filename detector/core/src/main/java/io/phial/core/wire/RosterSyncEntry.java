@@ -2,6 +2,7 @@ package io.phial.core.wire;
 
 /**
  * One entry in a roster exchange.
+ *
  * @param node the node's identity and addresses
  * @param birth the incarnation with which its process started; another birth is another process
  * @param incarnation its incarnation now, at least its birth

@@ -1,7 +1,8 @@
 package io.phial.core.wire;
 
 /**
- * A statement about one node, carried by beats and gossip. Rumours about an outdated incarnation are ignored.
+ * A statement about one node, carried by beats and gossip. Rumours about an outdated incarnation
+ * are ignored.
  */
 public sealed interface Rumour {
   /** The id of the node this rumour is about. */
@@ -20,6 +21,7 @@ public sealed interface Rumour {
 
   /**
    * Announces that a node is alive. A higher incarnation refutes earlier accusations and verdicts.
+   *
    * @param node the node's identity and addresses
    * @param birth the incarnation with which its process started
    * @param incarnation its incarnation now
@@ -38,6 +40,7 @@ public sealed interface Rumour {
 
   /**
    * Reports that observers agreed on a state, or that the node said goodbye.
+   *
    * @param standing UNREACHABLE, DEAD or LEFT
    * @param phi the fused suspicion, in steps of 0.01
    * @param observers how many agreed
@@ -61,6 +64,7 @@ public sealed interface Rumour {
 
   /**
    * One observer's accusation. Receivers count it but never relay it.
+   *
    * @param observer the accusing node
    * @param kind the evidence
    * @param phi the observer's own suspicion, in steps of 0.01
@@ -84,6 +88,7 @@ public sealed interface Rumour {
 
   /**
    * Reports that an observer heard the subject, which cancels accusations based on earlier beats.
+   *
    * @param observer the vouching node
    * @param sequence the last beat that it heard
    */
@@ -96,6 +101,7 @@ public sealed interface Rumour {
 
   /**
    * Asks other observers to probe the subject immediately, after a lost connection.
+   *
    * @param observer the requesting node
    */
   record ProbeRequest(String subject, long incarnation, String observer) implements Rumour {
@@ -106,11 +112,14 @@ public sealed interface Rumour {
   }
 
   /**
-   * Reports that most of the subject's beats are lost. A refutation does not cancel this, because a live node can still be hard to reach.
+   * Reports that most of the subject's beats are lost. A refutation does not cancel this, because a
+   * live node can still be hard to reach.
+   *
    * @param incarnation identifies the subject's process; later refutations do not matter
    * @param observer the reporting node
    * @param sequence the last beat received, used to order reports
-   * @param observers how many observers agreed; 0 for a single observer's report, which is counted but not relayed
+   * @param observers how many observers agreed; 0 for a single observer's report, which is counted
+   *     but not relayed
    * @param lossPercent the loss rate, 1 to 100; 0 signals recovery
    */
   record Lossy(

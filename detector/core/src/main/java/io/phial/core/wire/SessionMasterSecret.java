@@ -6,14 +6,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * The cluster-wide secret from which session keys and cookies are derived. It lets any node verify any client datagram without per-client state. Immutable and thread-safe.
+ * The cluster-wide secret from which session keys and cookies are derived. It lets any node verify
+ * any client datagram without per-client state. Immutable and thread-safe.
  */
 public final class SessionMasterSecret {
   /** Length in bytes: {@value}. */
   public static final int BYTES = 16;
 
   /**
-   * Length of a cookie time bucket in milliseconds: {@value}. A cookie is valid for one to two buckets.
+   * Length of a cookie time bucket in milliseconds: {@value}. A cookie is valid for one to two
+   * buckets.
    */
   public static final long COOKIE_BUCKET_MILLIS = 30_000;
 
@@ -34,6 +36,7 @@ public final class SessionMasterSecret {
 
   /**
    * Creates a secret from its bytes.
+   *
    * @throws IllegalArgumentException when there are not exactly {@value #BYTES}
    */
   public static SessionMasterSecret of(byte[] secret) {
@@ -43,7 +46,8 @@ public final class SessionMasterSecret {
   }
 
   /**
-   * Returns a copy that also accepts keys derived from other secrets, to allow rotation without interrupting clients.
+   * Returns a copy that also accepts keys derived from other secrets, to allow rotation without
+   * interrupting clients.
    */
   public SessionMasterSecret beside(List<SessionMasterSecret> accepted) {
     return new SessionMasterSecret(k0, k1, accepted);
@@ -64,6 +68,7 @@ public final class SessionMasterSecret {
 
   /**
    * Returns a cookie that a client echoes to prove it receives traffic at its address.
+   *
    * @param address the client's address and port as the node sees them
    * @return never 0, which stands for no cookie
    */

@@ -4,7 +4,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The owner's reply to {@link ForwardedBeats}, listing unknown sessions whose clients must register again. Do not modify the array.
+ * The owner's reply to {@link ForwardedBeats}, listing unknown sessions whose clients must register
+ * again. Do not modify the array.
+ *
  * @param sender the node that owns their slots
  * @param sessions the sessions
  */

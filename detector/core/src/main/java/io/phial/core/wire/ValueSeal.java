@@ -9,7 +9,16 @@ import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 
 /**
- * Encrypts values with AES-GCM and binds each to a location. A modified or moved value fails to decrypt, but an older value from the same location still decrypts. <p>Layout, big-endian: version (8 bytes, unencrypted), key id (1), salt (8), counter (4), ciphertext, tag (12). Salt and counter form the nonce. Each seal has its own salt and replaces it when the counter runs out, after about five days at 10,000 values per second. The tag also covers the cluster name, the location and the unencrypted fields. A zero byte follows the name where {@link AesGcmSeal} has the format byte, so values and frames cannot be swapped. <p>Thread-safe through synchronisation.
+ * Encrypts values with AES-GCM and binds each to a location. A modified or moved value fails to
+ * decrypt, but an older value from the same location still decrypts.
+ *
+ * <p>Layout, big-endian: version (8 bytes, unencrypted), key id (1), salt (8), counter (4),
+ * ciphertext, tag (12). Salt and counter form the nonce. Each seal has its own salt and replaces it
+ * when the counter runs out, after about five days at 10,000 values per second. The tag also covers
+ * the cluster name, the location and the unencrypted fields. A zero byte follows the name where
+ * {@link AesGcmSeal} has the format byte, so values and frames cannot be swapped.
+ *
+ * <p>Thread-safe through synchronisation.
  */
 public final class ValueSeal {
   private static final int VERSION_BYTES = 8;
@@ -29,6 +38,7 @@ public final class ValueSeal {
 
   /**
    * Creates a seal.
+   *
    * @param clusterLabel authenticated with each value, as in {@link AesGcmSeal}
    * @param keys supplies the current keys for each operation
    */
@@ -42,6 +52,7 @@ public final class ValueSeal {
 
   /**
    * Encrypts a value with the first key.
+   *
    * @param place the location to bind the value to
    * @param version authenticated but not encrypted
    */
@@ -69,6 +80,7 @@ public final class ValueSeal {
 
   /**
    * Decrypts a value with the matching key.
+   *
    * @throws MalformedFrameException when it was not sealed for this place under one of these keys
    */
   public synchronized byte[] open(String place, byte[] sealed) throws MalformedFrameException {
@@ -93,6 +105,7 @@ public final class ValueSeal {
 
   /**
    * Decrypts a value and rejects replays.
+   *
    * @param seen the replay history; must not be shared with another seal
    * @throws MalformedFrameException if the value is invalid or replayed
    */

@@ -7,9 +7,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
-/**
- * Checks invariants under seeded random faults.
- */
+/** Checks invariants under seeded random faults. */
 final class ClusterChaosTest {
   @Property(tries = 15, shrinking = ShrinkingMode.OFF)
   void shouldKillNobodyByTolerableFaults(@ForAll long seed) {
@@ -72,9 +70,7 @@ final class ClusterChaosTest {
     return (side >> Integer.parseInt(id.substring(1)) & 1) != 0;
   }
 
-  /**
-   * After the last fault, all nodes must see each other ALIVE with the right incarnation.
-   */
+  /** After the last fault, all nodes must see each other ALIVE with the right incarnation. */
   private static void assertSettled(SimCluster cluster) {
     cluster.loss = (from, to) -> 0;
     cluster.run(40);

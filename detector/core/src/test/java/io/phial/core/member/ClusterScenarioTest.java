@@ -16,9 +16,7 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/**
- * Scripted cluster scenarios, each run with many seeds.
- */
+/** Scripted cluster scenarios, each run with many seeds. */
 final class ClusterScenarioTest {
   @Property(tries = 12, shrinking = ShrinkingMode.OFF)
   void shouldFormAClusterOfThree(@ForAll long seed) {
@@ -77,17 +75,13 @@ final class ClusterScenarioTest {
     assertOnly(cluster, "n2");
   }
 
-  /**
-   * Seed -112818: one survivor first learned of the death from a roster entry without evidence.
-   */
+  /** Seed -112818: one survivor first learned of the death from a roster entry without evidence. */
   @Example
   void shouldTellTheEvidenceInARowOfTheRoster() {
     shouldKnowAKilledNodeAtOnce(-112818, 6);
   }
 
-  /**
-   * Seed -298: one survivor disputed a DEAD verdict although its own probe was refused.
-   */
+  /** Seed -298: one survivor disputed a DEAD verdict although its own probe was refused. */
   @Example
   void shouldNotContradictADeathThatItsOwnProbeConfirms() {
     for (int size = 3; size <= 6; size++) {
@@ -467,9 +461,7 @@ final class ClusterScenarioTest {
     return cluster.nodes.values().stream().filter(node -> !node.id.equals("n2")).toList();
   }
 
-  /**
-   * Asserts that no other node came under lasting suspicion.
-   */
+  /** Asserts that no other node came under lasting suspicion. */
   private static void assertOnly(SimCluster cluster, String id) {
     Stream.of(MemberState.UNREACHABLE, MemberState.DEAD)
         .flatMap(state -> cluster.events(state).stream())

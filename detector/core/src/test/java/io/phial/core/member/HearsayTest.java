@@ -14,9 +14,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests which roster entries a node passes on.
- */
+/** Tests which roster entries a node passes on. */
 final class HearsayTest {
   private final List<Frame> sent = new ArrayList<>();
   private final Membership membership =
@@ -50,9 +48,7 @@ final class HearsayTest {
     return new Frame.Speaker(id, 5, 5);
   }
 
-  /**
-   * Otherwise entries for dead nodes would circulate forever, gaining a day each time.
-   */
+  /** Otherwise entries for dead nodes would circulate forever, gaining a day each time. */
   @Test
   void shouldNotPassOnWhoWasGoneBeforeItCame() {
     membership.start(List.of(), 0);

@@ -16,9 +16,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tables stay within their bounds after every input, not only after cleanup.
- */
+/** Tables stay within their bounds after every input, not only after cleanup. */
 final class MembershipTableSizesTest {
   private static final Frame.Speaker TELLER = new Frame.Speaker("n0", 5, 5);
 

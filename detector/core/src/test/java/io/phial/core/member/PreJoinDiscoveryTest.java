@@ -12,9 +12,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests discovery between starting nodes and members on a lossless network.
- */
+/** Tests discovery between starting nodes and members on a lossless network. */
 final class PreJoinDiscoveryTest {
   private static final long SECOND = 1_000_000_000L;
 

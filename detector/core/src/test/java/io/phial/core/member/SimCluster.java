@@ -18,16 +18,12 @@ import java.util.function.BiPredicate;
 import java.util.function.ToDoubleBiFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Simulates a cluster in virtual time from one seed.
- */
+/** Simulates a cluster in virtual time from one seed. */
 final class SimCluster {
   static final long MILLI = 1_000_000L;
   static final long SECOND = 1000 * MILLI;
 
-  /**
-   * An event that a node published.
-   */
+  /** An event that a node published. */
   record Seen(double at, String observer, MemberEvent event) {
     @Override
     public String toString() {
@@ -56,9 +52,7 @@ final class SimCluster {
   int tickJitterMillis = 5;
   boolean resets = true;
 
-  /**
-   * If true, connections across a partition are refused instead of timing out.
-   */
+  /** If true, connections across a partition are refused instead of timing out. */
   boolean rejects;
 
   long bytes;
@@ -128,9 +122,7 @@ final class SimCluster {
     return node(observer).member(subject).state();
   }
 
-  /**
-   * Seconds until the observer gave the subject this state; NaN if it never did.
-   */
+  /** Seconds until the observer gave the subject this state; NaN if it never did. */
   double until(double since, String observer, String subject, MemberState to) {
     return seen.stream()
         .filter(s -> s.at >= since && s.observer.equals(observer))
@@ -209,9 +201,7 @@ final class SimCluster {
           .orElseThrow(() -> new AssertionError(id + " does not know " + subject));
     }
 
-    /**
-     * Like kill -9: sockets close, but the host stays up.
-     */
+    /** Like kill -9: sockets close, but the host stays up. */
     void kill() {
       up = false;
       life++;
@@ -228,9 +218,7 @@ final class SimCluster {
       }
     }
 
-    /**
-     * Simulates a firewall that resets connections to observed nodes across the partition.
-     */
+    /** Simulates a firewall that resets connections to observed nodes across the partition. */
     void resetAcrossCuts() {
       for (String subject : subjects.keySet()) {
         if (cut.test(id, subject)) {

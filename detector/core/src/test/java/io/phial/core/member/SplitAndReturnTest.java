@@ -10,13 +10,9 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests partitions, their survivors, and nodes that return late or at a new address.
- */
+/** Tests partitions, their survivors, and nodes that return late or at a new address. */
 final class SplitAndReturnTest {
-  /**
-   * A firewall REJECT looks like a closed port. The larger side must not be declared dead.
-   */
+  /** A firewall REJECT looks like a closed port. The larger side must not be declared dead. */
   @Property(tries = 30, shrinking = ShrinkingMode.OFF)
   void shouldNotTakeAFirewallForADeadProcess(
       @ForAll long seed, @ForAll @IntRange(min = 2, max = 7) int size, @ForAll boolean resets) {
@@ -38,9 +34,7 @@ final class SplitAndReturnTest {
     ClusterScenarioTest.assertAllAlive(cluster);
   }
 
-  /**
-   * A node without a disk or clock battery restarts with a new address and a clock far behind.
-   */
+  /** A node without a disk or clock battery restarts with a new address and a clock far behind. */
   @Property(tries = 10, shrinking = ShrinkingMode.OFF)
   void shouldTakeBackANodeFromElsewhereWhoseClockWentBack(@ForAll long seed) {
     SimCluster cluster = ClusterScenarioTest.warm(seed, 4);
@@ -52,9 +46,7 @@ final class SplitAndReturnTest {
     assertThat(cluster.node("n1").member("n4").node().gossip().host()).isEqualTo("10.0.0.44");
   }
 
-  /**
-   * Short beats carry a 16-bit sequence number. This gap exceeds half of that range.
-   */
+  /** Short beats carry a 16-bit sequence number. This gap exceeds half of that range. */
   @Test
   void shouldHearANodeAgainAfterHalfADay() {
     MemberOptions coarse =
@@ -72,9 +64,7 @@ final class SplitAndReturnTest {
     assertThat(cluster.seen).as(cluster::story).hasSize(before);
   }
 
-  /**
-   * With two of four nodes left, a stall or restart must not leave one permanently impaired.
-   */
+  /** With two of four nodes left, a stall or restart must not leave one permanently impaired. */
   @Property(tries = 15, shrinking = ShrinkingMode.OFF)
   void shouldBeFitAgainWhenHalfOfTheClusterIsGone(@ForAll long seed, @ForAll boolean restarts) {
     SimCluster cluster = ClusterScenarioTest.warm(seed, 4);
@@ -110,9 +100,7 @@ final class SplitAndReturnTest {
     assertThat(cluster.state("n1", "n2")).as(cluster::story).isEqualTo(MemberState.UNREACHABLE);
   }
 
-  /**
-   * An isolated node withdraws its accusations, but that is no evidence about the accused.
-   */
+  /** An isolated node withdraws its accusations, but that is no evidence about the accused. */
   @Property(tries = 30, shrinking = ShrinkingMode.OFF)
   void shouldNotTakeBackASuspicionBecauseItIsDeaf(@ForAll long seed) {
     SimCluster cluster = ClusterScenarioTest.warm(seed, 3);

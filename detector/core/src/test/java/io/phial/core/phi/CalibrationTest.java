@@ -9,9 +9,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/**
- * With one configuration, the false suspicion rate matches phi on every network.
- */
+/** With one configuration, the false suspicion rate matches phi on every network. */
 class CalibrationTest {
   private static final double[] THRESHOLDS = {2, 3, 4};
   private static final Trace LAN = Trace.lognormal(1, 1, 1e-4);

@@ -2,9 +2,7 @@ package io.phial.core.phi;
 
 import java.util.SplittableRandom;
 
-/**
- * Simulates live clients of one cohort on one trace and counts false suspicions per threshold.
- */
+/** Simulates live clients of one cohort on one trace and counts false suspicions per threshold. */
 final class Fleet {
   private final CohortStatistics cohort;
   private final CalibratedModel model;
@@ -77,25 +75,19 @@ final class Fleet {
     }
   }
 
-  /**
-   * Resets the counts.
-   */
+  /** Resets the counts. */
   void forget() {
     java.util.Arrays.fill(mistakes, 0);
     beats = 0;
     detectionNanosSum = 0;
   }
 
-  /**
-   * Returns how often the cohort detected a change.
-   */
+  /** Returns how often the cohort detected a change. */
   long alarms() {
     return cohort.alarms();
   }
 
-  /**
-   * Returns -log10 of the observed false suspicion rate.
-   */
+  /** Returns -log10 of the observed false suspicion rate. */
   double observed(int threshold) {
     return -Math.log10(Math.max(1, mistakes[threshold]) / (double) beats);
   }

@@ -10,9 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Unannounced interval changes are detected without false positives.
- */
+/** Unannounced interval changes are detected without false positives. */
 class IntervalChangeDetectorTest {
   private final PhiOptions options = PhiOptions.defaults();
   private final CalibratedModel model = new CalibratedModel(options, new CohortStatistics(options));
@@ -26,9 +24,7 @@ class IntervalChangeDetectorTest {
     }
   }
 
-  /**
-   * Returns true if the beat ended a false suspicion.
-   */
+  /** Returns true if the beat ended a false suspicion. */
   private boolean arrive(long at, int step) {
     now = at;
     boolean suspected = model.deadlineNanos(state, 0, options.learnPhi()) - now <= 0;

@@ -18,9 +18,7 @@ class PhiBetweenBeatsTest {
   private final CalibratedModel model = new CalibratedModel(options, cohort);
   private final long[] state = new long[ArrivalModel.WORDS];
 
-  /**
-   * Simulates a client with 10 % loss and a few milliseconds of jitter.
-   */
+  /** Simulates a client with 10 % loss and a few milliseconds of jitter. */
   private long losing(double lateMillis) {
     SplittableRandom random = new SplittableRandom(5);
     model.start(state, 0, SECOND, 0);
@@ -37,9 +35,7 @@ class PhiBetweenBeatsTest {
     return now;
   }
 
-  /**
-   * Returns the deadlines, in intervals, of gaps that differ only in their start time.
-   */
+  /** Returns the deadlines, in intervals, of gaps that differ only in their start time. */
   private double[] deadlines(long from, double threshold) {
     double[] deadlines = new double[GAPS];
     for (int n = 0; n < GAPS; n++) {

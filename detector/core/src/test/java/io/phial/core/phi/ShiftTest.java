@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how a cohort behaves on a changing network and on a stable one.
- */
+/** Tests how a cohort behaves on a changing network and on a stable one. */
 class ShiftTest {
   private static final double PHI = 3;
   private static final int CLIENTS = 100;

@@ -74,9 +74,7 @@ class SingleSubjectPhiTest {
     }
   }
 
-  /**
-   * The fast paths must match a model that processes every beat in full.
-   */
+  /** The fast paths must match a model that processes every beat in full. */
   @Test
   void shouldSayWhatItsModelSays() {
     PhiOptions options = PhiOptions.defaults();

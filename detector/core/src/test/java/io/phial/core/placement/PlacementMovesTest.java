@@ -17,13 +17,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests which slots may move when a node joins, leaves or gives up slots.
- */
+/** Tests which slots may move when a node joins, leaves or gives up slots. */
 final class PlacementMovesTest {
-  /**
-   * Uses random node names, so that the tests do not depend on lucky hashes.
-   */
+  /** Uses random node names, so that the tests do not depend on lucky hashes. */
   private static List<NodeInfo> named(Random random, int count) {
     Set<String> names = new HashSet<>();
     while (names.size() < count) {

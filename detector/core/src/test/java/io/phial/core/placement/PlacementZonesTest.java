@@ -13,13 +13,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how zones affect slot placement.
- */
+/** Tests how zones affect slot placement. */
 final class PlacementZonesTest {
-  /**
-   * Creates randomly named nodes and assigns them to zones in turn.
-   */
+  /** Creates randomly named nodes and assigns them to zones in turn. */
   private static List<NodeInfo> zoned(long seed, int zones, int perZone) {
     Random random = new Random(seed);
     List<NodeInfo> nodes = new ArrayList<>();

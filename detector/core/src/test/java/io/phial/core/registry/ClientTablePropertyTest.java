@@ -11,9 +11,7 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
 class ClientTablePropertyTest {
-  /**
-   * Compares the table with a plain map under adds, session changes and removals.
-   */
+  /** Compares the table with a plain map under adds, session changes and removals. */
   @Property(tries = 200)
   void shouldBehaveAsAPlainMap(
       @ForAll @Size(min = 50, max = 600) List<@IntRange(max = 5_999) Integer> operations,

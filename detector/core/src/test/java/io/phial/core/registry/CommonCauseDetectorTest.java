@@ -58,7 +58,8 @@ class CommonCauseDetectorTest {
                 + " are silent, so DEAD verdicts are limited to (9|10) per second");
     for (int row : rows) {
       if (f.shard.verdict(row) == SUSPECT) {
-        assertThat(f.shard.snapshot(row, f.now).reason()).contains("same profile and transport are silent");
+        assertThat(f.shard.snapshot(row, f.now).reason())
+            .contains("same profile and transport are silent");
       }
     }
   }

@@ -8,17 +8,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Verdicts come on time, even if a beat moved the deadline earlier.
- */
+/** Verdicts come on time, even if a beat moved the deadline earlier. */
 class DeadlineTest {
   private static final long TICK = ShardFixture.OPTIONS.tickNanos();
 
   private ShardFixture f = new ShardFixture();
 
-  /**
-   * Returns how long after its predicted deadline a client becomes SUSPECT.
-   */
+  /** Returns how long after its predicted deadline a client becomes SUSPECT. */
   private long lateNanos(int row) {
     int before = f.changes.size();
     long due = f.now + f.shard.snapshot(row, f.now).suspectInNanos();
@@ -38,9 +34,7 @@ class DeadlineTest {
     assertThat(lateNanos(row)).isBetween(0L, TICK);
   }
 
-  /**
-   * One loss weighs heavily on a new client, so each later beat shortens the tolerated silence.
-   */
+  /** One loss weighs heavily on a new client, so each later beat shortens the tolerated silence. */
   @Test
   void shouldSuspectInTimeWhateverTheBeatsTaught() {
     SplittableRandom random = new SplittableRandom(3);

@@ -12,9 +12,7 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests a client that accepts interval changes, on a path that loses beats and replies.
- */
+/** Tests a client that accepts interval changes, on a path that loses beats and replies. */
 class IntervalAdjusterTest {
   private static final Profile SERVICE =
       new Profile("s", SECOND / 10, 20 * SECOND, 6 * SECOND, 4, 8, 4, SECOND, 0, 64, 1, List.of());
@@ -34,9 +32,7 @@ class IntervalAdjusterTest {
     row = f.register(spec);
   }
 
-  /**
-   * Sends beats for this long at the last requested interval.
-   */
+  /** Sends beats for this long at the last requested interval. */
   private void beat(long nanos, double loss) {
     beat(nanos, loss, loss);
   }
@@ -159,9 +155,7 @@ class IntervalAdjusterTest {
     assertThat(f.shard.record(row, "n1", f.now, 0).spec().intervalNanos()).isEqualTo(16 * SECOND);
   }
 
-  /**
-   * The client sends events between beats, so it never appears to adopt the new interval.
-   */
+  /** The client sends events between beats, so it never appears to adopt the new interval. */
   @Test
   void shouldNotJudgeByTheIntervalOfAnOverloadThatIsOver() {
     register(FOLLOWS);

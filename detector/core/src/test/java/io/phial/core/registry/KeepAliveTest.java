@@ -14,9 +14,7 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
-/**
- * A keep-alive is an upper bound: the client may send as often as it likes.
- */
+/** A keep-alive is an upper bound: the client may send as often as it likes. */
 class KeepAliveTest {
   private static final long KEEP_ALIVE = 60 * SECOND;
 

@@ -50,14 +50,10 @@ class OverloadTrackerTest {
     assertThat(changes).isEqualTo(1);
   }
 
-  /**
-   * A simulated client with its next beat time and interval.
-   */
+  /** A simulated client with its next beat time and interval. */
   private record Beater(int row, int sequence, long nextNanos, long intervalNanos) {}
 
-  /**
-   * Returns the peak level and final utilisation over an hour, for a fleet that needs one step.
-   */
+  /** Returns the peak level and final utilisation over an hour, for a fleet that needs one step. */
   private double[] mostSteps(int loadPriority, boolean waits) {
     Profile profile =
         new Profile(

@@ -9,9 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests a shard's verdicts while other nodes are unreachable.
- */
+/** Tests a shard's verdicts while other nodes are unreachable. */
 class PartitionVisibilityTest {
   private static final long SETTLE = 10 * SECOND;
 

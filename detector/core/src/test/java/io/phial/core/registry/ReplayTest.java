@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests replayed beats and legitimate client behaviour that resembles them.
- */
+/** Tests replayed beats and legitimate client behaviour that resembles them. */
 class ReplayTest {
   private final ShardFixture f = new ShardFixture();
   private final int row = f.register(ShardFixture.udp("a", 77));

@@ -7,9 +7,7 @@ import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/**
- * Any record that decodes is safe to restore, whatever its estimate contains.
- */
+/** Any record that decodes is safe to restore, whatever its estimate contains. */
 class RestoredRecordsFuzzTest {
   private static final long SECOND = 1_000_000_000L;
 

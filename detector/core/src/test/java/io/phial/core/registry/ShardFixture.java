@@ -3,9 +3,7 @@ package io.phial.core.registry;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A shard with a manual clock that records its verdict changes.
- */
+/** A shard with a manual clock that records its verdict changes. */
 final class ShardFixture {
   static final long MILLI = 1_000_000L;
   static final long SECOND = 1_000 * MILLI;
@@ -60,16 +58,12 @@ final class ShardFixture {
     }
   }
 
-  /**
-   * Advances time without ticks, as in a stall.
-   */
+  /** Advances time without ticks, as in a stall. */
   void stall(long nanos) {
     now += nanos;
   }
 
-  /**
-   * Sends regular beats and returns the next sequence number. Pass -1 to send no numbers.
-   */
+  /** Sends regular beats and returns the next sequence number. Pass -1 to send no numbers. */
   int beat(int row, int sequence, int count, long interval) {
     for (int n = 0; n < count; n++) {
       pass(interval);

@@ -147,7 +147,8 @@ class ShardTest {
     f.shard.onGone(row, "again", f.now);
     assertThat(f.verdicts("tcp:1")).containsExactly(ALIVE, DEAD);
     assertThat(f.last().evidence()).isEqualTo(Evidence.REPORTED);
-    assertThat(f.last().reason()).endsWith("its agent reports that the process is gone: process 7 is gone");
+    assertThat(f.last().reason())
+        .endsWith("its agent reports that the process is gone: process 7 is gone");
   }
 
   @Test

@@ -12,9 +12,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/**
- * Grows and shrinks the table by many pages and compares it with plain collections.
- */
+/** Grows and shrinks the table by many pages and compares it with plain collections. */
 class ShrinkPropertyTest {
   private static final int CLIENTS = 30_000;
 
@@ -80,9 +78,7 @@ class ShrinkPropertyTest {
     assertThat(left).isEqualTo(retiredIds);
   }
 
-  /**
-   * Checks that deadlines fire in order, even for moved rows.
-   */
+  /** Checks that deadlines fire in order, even for moved rows. */
   private void checkWheel() {
     long[] last = {0};
     int[] fired = {0};
@@ -145,9 +141,7 @@ class ShrinkPropertyTest {
     check();
   }
 
-  /**
-   * Churns ids while a few long-lived ones remain in every page.
-   */
+  /** Churns ids while a few long-lived ones remain in every page. */
   @Test
   void shouldCompactIdsUnderChurn() {
     for (int n = 0; n < 200_000; n++) {

@@ -9,9 +9,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/**
- * Stalls the shard's event loop for 1 to 30 s while its clients keep beating.
- */
+/** Stalls the shard's event loop for 1 to 30 s while its clients keep beating. */
 class StallTest {
   private static final int CLIENTS = 40;
 
@@ -46,9 +44,7 @@ class StallTest {
     }
   }
 
-  /**
-   * Queued beats are read before, between or after the first two ticks.
-   */
+  /** Queued beats are read before, between or after the first two ticks. */
   @Property(tries = 60)
   void shouldGiveNoVerdictFromAStallWhoseBeatsWaited(
       @ForAll long seed,
@@ -57,9 +53,7 @@ class StallTest {
     new StallTest().stall(seed, stallMillis, ticksFirst, true);
   }
 
-  /**
-   * The socket buffers were full, so all beats sent during the stall are lost.
-   */
+  /** The socket buffers were full, so all beats sent during the stall are lost. */
   @Property(tries = 60)
   void shouldGiveNoVerdictFromAStallWhoseBeatsWereLost(
       @ForAll long seed,
@@ -95,9 +89,7 @@ class StallTest {
     assertThat(one[0]).isZero();
   }
 
-  /**
-   * A client that died during the stall is detected at most one interval late.
-   */
+  /** A client that died during the stall is detected at most one interval late. */
   @Property(tries = 20)
   void shouldStillFindWhoDiedMeanwhile(
       @ForAll long seed, @ForAll @IntRange(min = 1_000, max = 30_000) int stallMillis) {

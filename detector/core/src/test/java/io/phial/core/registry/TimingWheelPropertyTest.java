@@ -12,9 +12,7 @@ import net.jqwik.api.constraints.LongRange;
 class TimingWheelPropertyTest {
   private static final long TICK = 10;
 
-  /**
-   * Compares the wheel with a sorted map: every deadline fires once, on time, even if moved.
-   */
+  /** Compares the wheel with a sorted map: every deadline fires once, on time, even if moved. */
   @Property(tries = 200)
   void shouldFireAsASortedListWould(
       @ForAll long seed, @ForAll long start, @ForAll @LongRange(min = 1, max = 30) long scaleBits) {

@@ -197,9 +197,7 @@ final class AesGcmSealTest {
     return Arrays.copyOf(out.array(), length);
   }
 
-  /**
-   * Returns why the frame was rejected, or null if it was accepted.
-   */
+  /** Returns why the frame was rejected, or null if it was accepted. */
   private static Kind kind(FrameCodec codec, byte[] bytes) {
     try {
       codec.decode(ByteBuffer.wrap(bytes));

@@ -9,9 +9,7 @@ import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/**
- * Decoders accept input or throw a declared exception, and never trust a length field.
- */
+/** Decoders accept input or throw a declared exception, and never trust a length field. */
 class DecodersFuzzTest {
   private static final FrameCodec PLAIN = new FrameCodec("fuzz");
   private static final SessionKey KEY = SessionMasterSecret.of(new byte[16]).keyOf(0x12345678);
@@ -22,9 +20,7 @@ class DecodersFuzzTest {
     return Arrays.copyOf(out.array(), out.position());
   }
 
-  /**
-   * Fuzzes authenticated content: a bug in one node must not break the others.
-   */
+  /** Fuzzes authenticated content: a bug in one node must not break the others. */
   @Property(tries = 20_000)
   void shouldReadFramesOfNodesOrRefuseThem(@ForAll long seed) {
     RandomFrames frames = new RandomFrames(seed);
@@ -63,9 +59,7 @@ class DecodersFuzzTest {
     return new FrameCodec("fuzz", new AesGcmSeal("fuzz", ring, () -> salt, new ReplayGuard()));
   }
 
-  /**
-   * Fuzzes input from files, users and other nodes.
-   */
+  /** Fuzzes input from files, users and other nodes. */
   @Property(tries = 10_000)
   void shouldReadKeysAndAddressesOrRefuseThem(@ForAll long seed) {
     List<byte[]> valid = new ArrayList<>();

@@ -142,9 +142,7 @@ final class FrameCodecTest {
     }
   }
 
-  /**
-   * Accepts everything and uses a dummy four-byte tag.
-   */
+  /** Accepts everything and uses a dummy four-byte tag. */
   private static final class OpenSeal implements FrameSeal {
     @Override
     public int kind() {

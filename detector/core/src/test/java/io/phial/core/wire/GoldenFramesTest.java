@@ -17,7 +17,9 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Pins the exact bytes of every frame in every version. Never change a released version's file. A new version gets its own files and must still read the old ones. For a new frame type, append an example to {@link #frames}; the failure then prints the missing line.
+ * Pins the exact bytes of every frame in every version. Never change a released version's file. A
+ * new version gets its own files and must still read the old ones. For a new frame type, append an
+ * example to {@link #frames}; the failure then prints the missing line.
  */
 final class GoldenFramesTest {
   private static final HexFormat HEX = HexFormat.of();
@@ -98,9 +100,7 @@ final class GoldenFramesTest {
     }
   }
 
-  /**
-   * Reads lines of a name and hex digits; # starts a comment.
-   */
+  /** Reads lines of a name and hex digits; # starts a comment. */
   private static Map<String, byte[]> read(String file) throws IOException {
     Map<String, byte[]> frames = new LinkedHashMap<>();
     try (InputStream in = GoldenFramesTest.class.getResourceAsStream("frames-" + file + ".hex")) {

@@ -32,9 +32,7 @@ final class GossipRefusalReplyTest {
     assertThat(GossipRefusalReply.decode(new byte[0])).isNull();
   }
 
-  /**
-   * A refusal must not decode as a frame, or two nodes could refuse each other forever.
-   */
+  /** A refusal must not decode as a frame, or two nodes could refuse each other forever. */
   @Test
   void shouldBeNoFrame() {
     FrameCodec codec = new FrameCodec("phial");

@@ -14,9 +14,7 @@ import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
 
 class LineParserTest {
-  /**
-   * Responds like a node and records the calls.
-   */
+  /** Responds like a node and records the calls. */
   private static final class Recorder implements LineParserListener {
     final StringBuilder answers = new StringBuilder();
     final List<String> calls = new ArrayList<>();

@@ -10,9 +10,7 @@ import java.util.HexFormat;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks the worked example in docs/reference/protocol.md against the code.
- */
+/** Checks the worked example in docs/reference/protocol.md against the code. */
 class ProtocolDocumentTest {
   private static final HexFormat HEX = HexFormat.of();
   private static final int SESSION = 0x12345678;

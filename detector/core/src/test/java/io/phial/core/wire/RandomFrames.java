@@ -5,9 +5,7 @@ import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/**
- * Generates valid frames from a seed.
- */
+/** Generates valid frames from a seed. */
 final class RandomFrames {
   private static final String ID =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";

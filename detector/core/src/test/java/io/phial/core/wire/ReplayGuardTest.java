@@ -10,9 +10,7 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
 final class ReplayGuardTest {
-  /**
-   * Compares the guard with a plain set of seen counters.
-   */
+  /** Compares the guard with a plain set of seen counters. */
   @Property(tries = 200)
   void shouldTakeEachCounterOnceInAnyOrder(@ForAll long seed) {
     Random random = new Random(seed);

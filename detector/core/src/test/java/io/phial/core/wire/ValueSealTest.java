@@ -33,9 +33,7 @@ final class ValueSealTest {
     return new ValueSeal("test", keys(ring));
   }
 
-  /**
-   * Returns why the value was rejected, or null if it decrypts.
-   */
+  /** Returns why the value was rejected, or null if it decrypts. */
   private static Kind kind(ValueSeal seal, String place, byte[] sealed) {
     try {
       seal.open(place, sealed);
@@ -79,9 +77,7 @@ final class ValueSealTest {
     assertThat(kind(seal(KeyRing.of(2, key(1))), "map/a", sealed)).isEqualTo(Kind.WRONG_KEY);
   }
 
-  /**
-   * With the same bytes, key and nonce, only the format byte distinguishes the two.
-   */
+  /** With the same bytes, key and nonce, only the format byte distinguishes the two. */
   @Test
   void shouldNotTakeAFrameForAValue() throws Exception {
     AesGcmSeal gossip = new AesGcmSeal("test", OLD, () -> 9, new ReplayGuard());

@@ -3,23 +3,20 @@ package io.phial.node.access;
 import io.netty.channel.Channel;
 
 /**
- * A connection that replies to each message and applies backpressure. It stops reading while too many replies are unsent, which bounds their memory.
+ * A connection that replies to each message and applies backpressure. It stops reading while too
+ * many replies are unsent, which bounds their memory.
  */
 public abstract class AnsweringConnection extends NettyConnection {
   private static final int ANSWERS_WAITING_MAX = 1_024;
 
   private int answersWaiting;
 
-  /**
-   * Wraps a channel from {@link PlainAndTlsListener}. Call {@link #takeOver} to start reading.
-   */
+  /** Wraps a channel from {@link PlainAndTlsListener}. Call {@link #takeOver} to start reading. */
   protected AnsweringConnection(Channel channel) {
     super(channel);
   }
 
-  /**
-   * Sends a reply to the client.
-   */
+  /** Sends a reply to the client. */
   protected final void writeAnswer(Object message) {
     if (++answersWaiting == ANSWERS_WAITING_MAX) {
       channel().config().setAutoRead(false);

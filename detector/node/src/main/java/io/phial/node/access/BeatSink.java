@@ -7,20 +7,21 @@ import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives registrations and beats from the ingresses. Thread-safe and non-blocking, so any event loop may call it.
+ * Receives registrations and beats from the ingresses. Thread-safe and non-blocking, so any event
+ * loop may call it.
  */
 public interface BeatSink {
   /** The result of a registration. */
   sealed interface Registration {
     /**
      * The client is now monitored.
+     *
      * @param session the handle for datagrams; 0 for connections
-     * @param intervalMillis the interval that the node chose; 0 if the declared interval applies or the client is notified separately
+     * @param intervalMillis the interval that the node chose; 0 if the declared interval applies or
+     *     the client is notified separately
      */
     record Accepted(int session, int intervalMillis) implements Registration {
-      /**
-       * Accepts a client without choosing an interval.
-       */
+      /** Accepts a client without choosing an interval. */
       public Accepted(int session) {
         this(session, 0);
       }
@@ -28,6 +29,7 @@ public interface BeatSink {
 
     /**
      * The registration was rejected for now.
+     *
      * @param reason one short sentence for the client
      * @param retryAfterMillis how long to wait before retrying
      */
@@ -35,133 +37,137 @@ public interface BeatSink {
   }
 
   /**
-   * A handle for a client that is connected to this node and monitored here. Each id has one active handle. Another {@link #connect} with the same id replaces it, and calls on the old handle are ignored.
+   * A handle for a client that is connected to this node and monitored here. Each id has one active
+   * handle. Another {@link #connect} with the same id replaces it, and calls on the old handle are
+   * ignored.
    */
   interface Connected {
-    /**
-     * Records a beat.
-     */
+    /** Records a beat. */
     void beat();
 
     /**
      * Records a beat and stores its payload as the client's latest.
+     *
      * @param payload within the configured size limit; must not be modified afterwards
      */
     void beat(byte[] payload);
 
     /**
-     * Records a beat that announces a quiet period. During that period, neither silence nor a closed connection causes a verdict. The next beat ends the period.
+     * Records a beat that announces a quiet period. During that period, neither silence nor a
+     * closed connection causes a verdict. The next beat ends the period.
+     *
      * @param millis 1 to {@value io.phial.core.wire.BeatCodec#SILENCE_MILLIS_MAX}
      */
     void silent(int millis);
 
     /**
-     * Reports that the client is seen to use a shorter interval than it registered with. Counts as a beat.
+     * Reports that the client is seen to use a shorter interval than it registered with. Counts as
+     * a beat.
+     *
      * @param intervalMillis above 0
      */
     void keeps(int intervalMillis);
 
-    /**
-     * Reports that the connection closed without a goodbye.
-     */
+    /** Reports that the connection closed without a goodbye. */
     void closed();
 
     /**
-     * Reports that the connection closed after a redirect. The close causes no verdict, but this node monitors the client's silence until another node hears from it.
+     * Reports that the connection closed after a redirect. The close causes no verdict, but this
+     * node monitors the client's silence until another node hears from it.
      */
     void moving();
 
-    /**
-     * Records a goodbye.
-     */
+    /** Records a goodbye. */
     void goodbye();
 
     /**
      * Records the agent's report that the client's process is gone.
+     *
      * @param how a human-readable explanation; may be empty
      */
     void gone(String how);
 
     /**
      * Sets the client's payload, which is kept while the connection is open.
+     *
      * @param text 1 to 64 printable ASCII characters
      */
     void payload(String text);
 
     /**
-     * Forgets the client on this node without a verdict. Used when an anonymous connection declares an id and when the ingress stops.
+     * Forgets the client on this node without a verdict. Used when an anonymous connection declares
+     * an id and when the ingress stops.
      */
     void dropped();
   }
 
-  /**
-   * Callbacks from the node to a connection. They run on any thread and must not block.
-   */
+  /** Callbacks from the node to a connection. They run on any thread and must not block. */
   @FunctionalInterface
   interface Listener {
     /**
      * Called when the node has no capacity for the client, at most once per registration.
+     *
      * @param client the client as registered; the connection may have declared other values since
      */
     void refused(ClientSpec client, Registration.Refused refusal);
 
-    /**
-     * Called when another connection, on any node, has taken over the client's id.
-     */
+    /** Called when another connection, on any node, has taken over the client's id. */
     default void takenOver() {}
 
     /**
-     * Returns true if the connection already registered the client and is only updating it. Called only during {@link #connect}.
+     * Returns true if the connection already registered the client and is only updating it. Called
+     * only during {@link #connect}.
      */
     default boolean isKnown() {
       return false;
     }
 
     /**
-     * Returns true if the client's interval is a keep-alive, that is, an upper bound on its silence. Earlier messages then do not indicate a shorter interval.
+     * Returns true if the client's interval is a keep-alive, that is, an upper bound on its
+     * silence. Earlier messages then do not indicate a shorter interval.
      */
     default boolean isKeepAlive() {
       return false;
     }
 
     /**
-     * Asks the client to switch to another interval. Repeated after each beat until the client complies. Called only for clients that accept interval changes.
+     * Asks the client to switch to another interval. Repeated after each beat until the client
+     * complies. Called only for clients that accept interval changes.
+     *
      * @param client the client as registered; this call does not apply to later declarations
      */
     default void interval(ClientSpec client, int millis) {}
 
-    /**
-     * Returns the protocol name, one lower-case word.
-     */
+    /** Returns the protocol name, one lower-case word. */
     default String protocol() {
       return "tcp";
     }
   }
 
   /**
-   * Registers a client that is connected to this node. Counts as a beat. The node accepts it as long as there is capacity, and the handle is usable immediately.
+   * Registers a client that is connected to this node. Counts as a beat. The node accepts it as
+   * long as there is capacity, and the handle is usable immediately.
+   *
    * @param spec with session 0
    * @param listener receives rejections, takeovers and interval changes
    */
   Connected connect(ClientSpec spec, Listener listener);
 
-  /**
-   * Registers a UDP client with the owner of its slot, which may be another node.
-   */
+  /** Registers a UDP client with the owner of its slot, which may be another node. */
   Future<Registration> register(ClientSpec spec);
 
-  /**
-   * Batches the beats and goodbyes of one event loop. Not thread-safe.
-   */
+  /** Batches the beats and goodbyes of one event loop. Not thread-safe. */
   interface Datagrams {
     /**
      * Records an authenticated beat. It takes effect no later than the next {@link #flush}.
+     *
      * @return false if the session is definitely unknown, so the client should register again
      */
     boolean beat(int session, int sequence);
 
     /**
      * Records an authenticated beat with a payload.
+     *
      * @param payload 1 to 64 bytes; must not be modified afterwards
      */
     default boolean beat(int session, int sequence, byte[] payload) {
@@ -170,34 +176,33 @@ public interface BeatSink {
 
     /**
      * Records an authenticated beat that announces a quiet period.
+     *
      * @param millis 0 to {@value io.phial.core.wire.BeatCodec#SILENCE_MILLIS_MAX}
      */
     boolean silent(int session, int sequence, int millis);
 
-    /**
-     * Records an authenticated goodbye. It is batched like a beat.
-     */
+    /** Records an authenticated goodbye. It is batched like a beat. */
     void goodbye(int session, int sequence);
 
-    /**
-     * Delivers the current batch.
-     */
+    /** Delivers the current batch. */
     void flush();
   }
 
-  /**
-   * Creates a batch for the datagrams that one event loop reads.
-   */
+  /** Creates a batch for the datagrams that one event loop reads. */
   Datagrams datagrams(Context loop);
 
   /**
    * Returns the address to redirect this client to.
-   * @return host:port of the slot owner's plain TCP port, or null if the owner is this node or unknown
+   *
+   * @return host:port of the slot owner's plain TCP port, or null if the owner is this node or
+   *     unknown
    */
   @Nullable String elsewhere(String id);
 
   /**
-   * Applies the client's zone and profile. The profile is the one the client names, or else the one whose prefix matches its id. An unknown profile name is counted and ignored.
+   * Applies the client's zone and profile. The profile is the one the client names, or else the one
+   * whose prefix matches its id. An unknown profile name is counted and ignored.
+   *
    * @param mayChoose true if the node may override the declared interval
    * @return the client with its profile number and effective interval
    */
@@ -210,9 +215,7 @@ public interface BeatSink {
     return 0;
   }
 
-  /**
-   * Returns the client's payload size limit. The node-wide limit also applies.
-   */
+  /** Returns the client's payload size limit. The node-wide limit also applies. */
   default int payloadBytesMax(ClientSpec spec) {
     return Integer.MAX_VALUE;
   }
@@ -222,13 +225,12 @@ public interface BeatSink {
    */
   int firstBeatMillis(int intervalMillis);
 
-  /**
-   * Returns the interval in milliseconds to assign to a client that declared the given one.
-   */
+  /** Returns the interval in milliseconds to assign to a client that declared the given one. */
   int intervalMillis(long declaredNanos);
 
   /**
    * Returns the interval in milliseconds to include in a beat's acknowledgement.
+   *
    * @param sequence the beat's sequence number
    * @return 0 to include none
    */

@@ -11,23 +11,17 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Parses the parameters that clients pass in a URL.
- */
+/** Parses the parameters that clients pass in a URL. */
 public final class BeatUrlParameters {
   private static final int PARAMETERS_MAX = 8;
 
   private BeatUrlParameters() {}
 
-  /**
-   * Signals invalid client input. The message is sent to the client.
-   */
+  /** Signals invalid client input. The message is sent to the client. */
   public static final class Unreadable extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Creates an exception with a message for the client.
-     */
+    /** Creates an exception with a message for the client. */
     public Unreadable(String message) {
       // No stack trace: bad input is expected and may be frequent.
       super(message, null, false, false);
@@ -36,6 +30,7 @@ public final class BeatUrlParameters {
 
   /**
    * Parses a query string.
+   *
    * @param known the allowed parameter names
    */
   public static Map<String, String> parameters(@Nullable String query, java.util.Set<String> known)
@@ -58,9 +53,7 @@ public final class BeatUrlParameters {
     return found;
   }
 
-  /**
-   * Decodes and validates a percent-encoded id.
-   */
+  /** Decodes and validates a percent-encoded id. */
   public static String id(String encoded) throws Unreadable {
     String id = decoded(encoded.replace("+", "%2B"));
     if (!ClientIds.isValid(id)) {
@@ -75,6 +68,7 @@ public final class BeatUrlParameters {
 
   /**
    * Builds a client from the parameters {@code interval} and {@code incarnation}.
+   *
    * @param id an already validated id
    */
   public static ClientSpec spec(String id, Transport transport, Map<String, String> parameters)
@@ -88,9 +82,7 @@ public final class BeatUrlParameters {
         false);
   }
 
-  /**
-   * Parses the parameters profile, mode, nat and zone.
-   */
+  /** Parses the parameters profile, mode, nat and zone. */
   public static ClientTraits usage(Map<String, String> parameters) throws Unreadable {
     ClientTraits usage = ClientTraits.NONE;
     for (Map.Entry<String, String> entry : parameters.entrySet()) {
@@ -105,16 +97,12 @@ public final class BeatUrlParameters {
     return usage;
   }
 
-  /**
-   * Parses an interval: digits followed by ms, s, m or h. Returns 0 for null.
-   */
+  /** Parses an interval: digits followed by ms, s, m or h. Returns 0 for null. */
   public static long intervalMillis(@Nullable String text) throws Unreadable {
     return millis("interval", text);
   }
 
-  /**
-   * Parses a quiet period, which has the format of an interval. Returns 0 for null.
-   */
+  /** Parses a quiet period, which has the format of an interval. Returns 0 for null. */
   public static int silenceMillis(@Nullable String text) throws Unreadable {
     return (int) millis("quiet", text);
   }

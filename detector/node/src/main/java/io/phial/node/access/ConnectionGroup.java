@@ -4,23 +4,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The set of a port's open connections. Each connection stores its own index, so an entry costs only one reference. Confined to the connections' event loop.
+ * The set of a port's open connections. Each connection stores its own index, so an entry costs
+ * only one reference. Confined to the connections' event loop.
+ *
  * @param <T> the connection type
  */
 public final class ConnectionGroup<T extends NettyConnection> {
   private final ArrayList<T> members = new ArrayList<>();
 
-  /**
-   * Adds a connection that is not yet in any group.
-   */
+  /** Adds a connection that is not yet in any group. */
   public void add(T connection) {
     connection.place = members.size();
     members.add(connection);
   }
 
-  /**
-   * Removes a connection. Does nothing if it is in no group.
-   */
+  /** Removes a connection. Does nothing if it is in no group. */
   public void remove(T connection) {
     int place = connection.place;
     if (place >= 0) {
@@ -33,16 +31,12 @@ public final class ConnectionGroup<T extends NettyConnection> {
     }
   }
 
-  /**
-   * Returns the number of connections.
-   */
+  /** Returns the number of connections. */
   public int size() {
     return members.size();
   }
 
-  /**
-   * Returns a snapshot of the connections.
-   */
+  /** Returns a snapshot of the connections. */
   public List<T> all() {
     return List.copyOf(members);
   }

@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A timing wheel that tracks the deadlines of many connections at the cost of one reference each. Not thread-safe.
+ * A timing wheel that tracks the deadlines of many connections at the cost of one reference each.
+ * Not thread-safe.
+ *
  * @param <T> the item type
  */
 public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
-  /**
-   * How often to call {@link #turn} while the wheel has items, in milliseconds: {@value}.
-   */
+  /** How often to call {@link #turn} while the wheel has items, in milliseconds: {@value}. */
   public static final long TICK_MILLIS = 100;
 
   // A power of two, so that the tick counter can overflow safely.
@@ -22,38 +22,24 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
   private int tick;
   private int held;
 
-  /**
-   * An item with a recurring deadline.
-   */
+  /** An item with a recurring deadline. */
   public interface Item {
-    /**
-     * Returns the deadline, on the {@link System#nanoTime} clock.
-     */
+    /** Returns the deadline, on the {@link System#nanoTime} clock. */
     long dueNanos();
 
-    /**
-     * Called when the deadline has passed. Sets the next deadline.
-     */
+    /** Called when the deadline has passed. Sets the next deadline. */
     void onDue(long nowNanos);
 
-    /**
-     * Returns true when the wheel should discard the item.
-     */
+    /** Returns true when the wheel should discard the item. */
     boolean isOver();
   }
 
-  /**
-   * An item whose deadline can move earlier. It stores the tick it is scheduled for.
-   */
+  /** An item whose deadline can move earlier. It stores the tick it is scheduled for. */
   public interface Movable extends Item {
-    /**
-     * Returns the scheduled tick.
-     */
+    /** Returns the scheduled tick. */
     int tick();
 
-    /**
-     * Sets the scheduled tick, which invalidates the item's previous entries.
-     */
+    /** Sets the scheduled tick, which invalidates the item's previous entries. */
     void tick(int next);
   }
 
@@ -65,9 +51,7 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
     }
   }
 
-  /**
-   * Schedules an item. An item due beyond one revolution is rescheduled on each revolution.
-   */
+  /** Schedules an item. An item due beyond one revolution is rescheduled on each revolution. */
   public void add(T item) {
     int next = tickOf(item);
     if (item instanceof Movable movable) {
@@ -77,9 +61,7 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
     held++;
   }
 
-  /**
-   * Reschedules a {@link Movable} item whose deadline has moved earlier.
-   */
+  /** Reschedules a {@link Movable} item whose deadline has moved earlier. */
   public void sooner(T item) {
     // Each move leaves a stale entry behind. Items only move earlier, so there are few.
     if (item instanceof Movable movable && tickOf(item) - movable.tick() < 0) {
@@ -98,6 +80,7 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
 
   /**
    * Advances the wheel to the given time. Items never fire early.
+   *
    * @return false if the wheel is empty and needs no turning until the next item is added
    */
   public boolean turn(long nowNanos) {

@@ -6,71 +6,47 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Traffic counters for one transport. Thread-safe.
- */
+/** Traffic counters for one transport. Thread-safe. */
 public final class IngressCounters {
   private static final Logger LOG = LoggerFactory.getLogger(IngressCounters.class);
 
-  /**
-   * Keeps an attacker who can trigger an exception from filling the disk.
-   */
+  /** Keeps an attacker who can trigger an exception from filling the disk. */
   private static final int DEFECTS_LOGGED_MAX = 10;
 
-  /**
-   * Valid beats.
-   */
+  /** Valid beats. */
   public final Counter beats;
 
-  /**
-   * Beats that were acknowledged but skipped because they closely followed the previous one.
-   */
+  /** Beats that were acknowledged but skipped because they closely followed the previous one. */
   public final Counter coalesced;
 
-  /**
-   * Valid goodbyes.
-   */
+  /** Valid goodbyes. */
   public final Counter goodbyes;
 
-  /**
-   * Accepted registrations.
-   */
+  /** Accepted registrations. */
   public final Counter registrations;
 
-  /**
-   * Registrations rejected by the {@link BeatSink} or by an ingress limit.
-   */
+  /** Registrations rejected by the {@link BeatSink} or by an ingress limit. */
   public final Counter refused;
 
-  /**
-   * Hellos dropped because the queue was full. Their clients retry.
-   */
+  /** Hellos dropped because the queue was full. Their clients retry. */
   public final Counter dropped;
 
   /** Hellos answered by a challenge. */
   public final Counter challenges;
 
-  /**
-   * Datagrams or lines that could not be parsed.
-   */
+  /** Datagrams or lines that could not be parsed. */
   public final Counter malformed;
 
   /** Datagrams or lines that are too long. */
   public final Counter oversized;
 
-  /**
-   * Datagrams with an invalid MAC. They never get a reply.
-   */
+  /** Datagrams with an invalid MAC. They never get a reply. */
   public final Counter badMac;
 
-  /**
-   * Authenticated beats for unknown sessions.
-   */
+  /** Authenticated beats for unknown sessions. */
   public final Counter unknownSession;
 
-  /**
-   * Replies that failed to send or were dropped because the send buffer was full.
-   */
+  /** Replies that failed to send or were dropped because the send buffer was full. */
   public final Counter unsent;
 
   private final String transport;
@@ -83,24 +59,16 @@ public final class IngressCounters {
   /** Connections ended, for whatever reason. */
   public final Counter connectionsClosed;
 
-  /**
-   * Connections rejected because of the connection limit.
-   */
+  /** Connections rejected because of the connection limit. */
   public final Counter connectionsRefused;
 
-  /**
-   * Connections that the ingress closed for too many errors, silence or unread replies.
-   */
+  /** Connections that the ingress closed for too many errors, silence or unread replies. */
   public final Counter connectionsExpelled;
 
-  /**
-   * Clients whose agent reported that their process is gone.
-   */
+  /** Clients whose agent reported that their process is gone. */
   public final Counter gone;
 
-  /**
-   * Registers the counters. The transport becomes a label, so it must have few distinct values.
-   */
+  /** Registers the counters. The transport becomes a label, so it must have few distinct values. */
   public IngressCounters(MeterRegistry meters, String transport) {
     this.transport = transport;
     beats = counter(meters, "beats", transport);
@@ -124,7 +92,8 @@ public final class IngressCounters {
   }
 
   /**
-   * Counts an unexpected exception in {@code phial_ingress_errors} and logs the first few. Any count above 0 indicates a bug.
+   * Counts an unexpected exception in {@code phial_ingress_errors} and logs the first few. Any
+   * count above 0 indicates a bug.
    */
   public void defect(Throwable e) {
     errors.increment();

@@ -18,7 +18,8 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A connection that uses its Netty channel directly. A Vert.x socket and its queues would use more memory than all other state of a mostly idle client. Confined to its event loop.
+ * A connection that uses its Netty channel directly. A Vert.x socket and its queues would use more
+ * memory than all other state of a mostly idle client. Confined to its event loop.
  */
 public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   // How long a client gets to read the remaining output of a closing connection.
@@ -32,17 +33,13 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   // Index in the ConnectionGroup, or -1.
   int place = -1;
 
-  /**
-   * Wraps a channel from {@link PlainAndTlsListener}. Call {@link #takeOver} to start reading.
-   */
+  /** Wraps a channel from {@link PlainAndTlsListener}. Call {@link #takeOver} to start reading. */
   protected NettyConnection(Channel channel) {
     this.context = ContextInternal.current().unwrap();
     this.channel = channel;
   }
 
-  /**
-   * Creates the next protocol phase of a connection. Call {@link #handOver} to switch to it.
-   */
+  /** Creates the next protocol phase of a connection. Call {@link #handOver} to switch to it. */
   protected NettyConnection(NettyConnection before) {
     this.context = before.context;
     this.channel = before.channel;
@@ -50,6 +47,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
 
   /**
    * Installs this handler and starts reading.
+   *
    * @param codecs handlers to install ahead of this one
    */
   public final void takeOver(ChannelHandler... codecs) {
@@ -61,37 +59,25 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     pipeline.addLast(codecs).addLast(this);
   }
 
-  /**
-   * Replaces this handler with the one for the next protocol phase.
-   */
+  /** Replaces this handler with the one for the next protocol phase. */
   protected final void handOver(NettyConnection next) {
     ChannelPipeline pipeline = channel.pipeline();
     pipeline.replace(this, pipeline.context(this).name(), next);
   }
 
-  /**
-   * Handles incoming bytes or a decoded message. The implementation must release the message.
-   */
+  /** Handles incoming bytes or a decoded message. The implementation must release the message. */
   protected abstract void onMessage(Object message);
 
-  /**
-   * Called once when either side has closed the connection.
-   */
+  /** Called once when either side has closed the connection. */
   protected abstract void onClosed();
 
-  /**
-   * Called when a write fails.
-   */
+  /** Called when a write fails. */
   protected abstract void onUnsent();
 
-  /**
-   * Called on a decoding or I/O error, just before the connection is closed.
-   */
+  /** Called on a decoding or I/O error, just before the connection is closed. */
   protected void onFailure(Throwable cause) {}
 
-  /**
-   * Called when the channel becomes writable again.
-   */
+  /** Called when the channel becomes writable again. */
   protected void onWritable() {}
 
   @Override
@@ -100,9 +86,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     context.dispatch(() -> onMessage(message));
   }
 
-  /**
-   * Flushes all replies to one read together.
-   */
+  /** Flushes all replies to one read together. */
   @Override
   public final void channelReadComplete(ChannelHandlerContext inner) {
     reading = false;
@@ -121,25 +105,19 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /**
-   * Closes the connection after an error, such as a reset or invalid TLS data.
-   */
+  /** Closes the connection after an error, such as a reset or invalid TLS data. */
   @Override
   public final void exceptionCaught(ChannelHandlerContext inner, Throwable cause) {
     onFailure(cause);
     var unused = inner.close();
   }
 
-  /**
-   * Runs a task on the event loop. Thread-safe.
-   */
+  /** Runs a task on the event loop. Thread-safe. */
   protected final void later(Runnable task) {
     context.runOnContext(unused -> task.run());
   }
 
-  /**
-   * Runs a task inline in the connection's Vert.x context. Call on the event loop.
-   */
+  /** Runs a task inline in the connection's Vert.x context. Call on the event loop. */
   protected final void dispatch(Runnable task) {
     context.dispatch(task);
   }
@@ -152,9 +130,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     return channel.pipeline().get(SslHandler.class) != null;
   }
 
-  /**
-   * Returns an id for an anonymous client, derived from its remote address.
-   */
+  /** Returns an id for an anonymous client, derived from its remote address. */
   protected final String anonymousId() {
     InetSocketAddress remote = (InetSocketAddress) channel.remoteAddress();
     String host = remote.getAddress().getHostAddress();
@@ -162,31 +138,23 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     return ClientIds.ANONYMOUS_PREFIX + (v6 ? "[" + host + "]" : host) + ":" + remote.getPort();
   }
 
-  /**
-   * Returns the allocator for buffers passed to {@link #write}.
-   */
+  /** Returns the allocator for buffers passed to {@link #write}. */
   protected final ByteBufAllocator alloc() {
     return channel.alloc();
   }
 
-  /**
-   * Sends bytes, or a message that the codecs can encode.
-   */
+  /** Sends bytes, or a message that the codecs can encode. */
   protected final void write(Object message) {
     var unused = written(message);
   }
 
-  /**
-   * Like {@link #write}, but returns a future that completes when the message is sent.
-   */
+  /** Like {@link #write}, but returns a future that completes when the message is sent. */
   final ChannelFuture written(Object message) {
     ChannelFuture written = reading ? channel.write(message) : channel.writeAndFlush(message);
     return written.addListener(sent -> check(sent.isSuccess()));
   }
 
-  /**
-   * Returns false while the client is too far behind in reading.
-   */
+  /** Returns false while the client is too far behind in reading. */
   protected final boolean isWritable() {
     // A closed channel is not writable either, but that does not indicate a slow reader.
     return channel.isWritable() || !channel.isActive();
@@ -198,46 +166,34 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /**
-   * Flushes pending writes, so that {@link #isWritable} reflects only unread data.
-   */
+  /** Flushes pending writes, so that {@link #isWritable} reflects only unread data. */
   protected final void flush() {
     channel.flush();
   }
 
-  /**
-   * Adjusts TCP keep-alive to the client's profile; see {@link ServerSocketSetup#suit}.
-   */
+  /** Adjusts TCP keep-alive to the client's profile; see {@link ServerSocketSetup#suit}. */
   protected final void suit(ServerSocketSetup sockets, long longestNanos) {
     sockets.suit(channel, longestNanos);
   }
 
-  /**
-   * Closes the connection even if writes are pending.
-   */
+  /** Closes the connection even if writes are pending. */
   final void cut() {
     var unused = channel.close();
   }
 
-  /**
-   * Resets the connection, discarding unsent data.
-   */
+  /** Resets the connection, discarding unsent data. */
   protected final void reset() {
     ConnectionCloser.reset(channel);
   }
 
-  /**
-   * Closes the connection once pending writes are sent, or after a timeout.
-   */
+  /** Closes the connection once pending writes are sent, or after a timeout. */
   protected final void closeInOrder() {
     var unused =
         channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
     closeSoon();
   }
 
-  /**
-   * Resets the connection if it is still open after {@value #CLOSING_MILLIS_MAX} ms.
-   */
+  /** Resets the connection if it is still open after {@value #CLOSING_MILLIS_MAX} ms. */
   protected final void closeSoon() {
     if (channel.isOpen()) {
       var late =

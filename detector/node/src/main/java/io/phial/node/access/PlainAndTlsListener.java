@@ -22,7 +22,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Listens on a protocol's plain port and TLS port. Confined to the event loop that serves their connections, except for the port getters. <p>Vert.x accepts the TLS connections. Netty accepts the plain ones directly, because Vert.x adds about 110 bytes per connection, a tenth of what Netty needs for an idle one.
+ * Listens on a protocol's plain port and TLS port. Confined to the event loop that serves their
+ * connections, except for the port getters.
+ *
+ * <p>Vert.x accepts the TLS connections. Netty accepts the plain ones directly, because Vert.x adds
+ * about 110 bytes per connection, a tenth of what Netty needs for an idle one.
  */
 public final class PlainAndTlsListener {
   private final Vertx vertx;
@@ -38,7 +42,9 @@ public final class PlainAndTlsListener {
 
   /**
    * Creates a listener without opening the ports.
-   * @param connected receives each channel before the first read and wraps it in a {@link NettyConnection}
+   *
+   * @param connected receives each channel before the first read and wraps it in a {@link
+   *     NettyConnection}
    */
   public PlainAndTlsListener(
       Vertx vertx,
@@ -55,6 +61,7 @@ public final class PlainAndTlsListener {
 
   /**
    * Opens the ports. Call once, on the event loop that will serve them.
+   *
    * @param wanted the plain port; 0 for any free port, {@link ClientProtocolSettings#OFF} for none
    * @param tlsWanted the TLS port, with the same special values
    */
@@ -130,22 +137,19 @@ public final class PlainAndTlsListener {
             });
   }
 
-  /**
-   * Returns the plain port, or 0 if it is not bound. Thread-safe.
-   */
+  /** Returns the plain port, or 0 if it is not bound. Thread-safe. */
   public int port() {
     return port;
   }
 
-  /**
-   * Returns the TLS port, or 0 if it is not bound. Thread-safe.
-   */
+  /** Returns the TLS port, or 0 if it is not bound. Thread-safe. */
   public int tlsPort() {
     return tlsPort;
   }
 
   /**
    * Closes the ports and their remaining connections.
+   *
    * @param left the connections that are still open
    */
   public Future<Void> close(Iterable<? extends NettyConnection> left) {

@@ -6,12 +6,11 @@ import io.phial.core.wire.Endpoint;
 import io.vertx.core.Future;
 
 /**
- * Receives beats from clients that have neither a connection nor a session. Each beat carries the client id and goes to the slot's owner. Thread-safe and non-blocking.
+ * Receives beats from clients that have neither a connection nor a session. Each beat carries the
+ * client id and goes to the slot's owner. Thread-safe and non-blocking.
  */
 public interface SessionlessBeatSink {
-  /**
-   * The node that monitors a client.
-   */
+  /** The node that monitors a client. */
   sealed interface Owner {
     /** This node. */
     record Here() implements Owner {}
@@ -24,15 +23,11 @@ public interface SessionlessBeatSink {
      */
     record There(String node, Endpoint http) implements Owner {}
 
-    /**
-     * No owner is known, because this node is not in a view yet.
-     */
+    /** No owner is known, because this node is not in a view yet. */
     record Nobody() implements Owner {}
   }
 
-  /**
-   * Like {@link BeatSink#profiled}. Call it on the node that owns the client.
-   */
+  /** Like {@link BeatSink#profiled}. Call it on the node that owns the client. */
   default ClientSpec profiled(ClientSpec spec, ClientTraits usage, boolean mayChoose) {
     return spec;
   }
@@ -42,13 +37,12 @@ public interface SessionlessBeatSink {
     return Integer.MAX_VALUE;
   }
 
-  /**
-   * Returns the owner of a client's slot.
-   */
+  /** Returns the owner of a client's slot. */
   Owner ownerOf(String id);
 
   /**
    * Records a beat of a client that this node owns. The first beat registers the client.
+   *
    * @param spec with session 0; an interval of 0 keeps what was declared before
    * @param protocol the protocol name, one lower-case word
    * @param payload the new payload, or empty to keep the previous one
@@ -56,14 +50,14 @@ public interface SessionlessBeatSink {
   Future<BeatSink.Registration> beat(ClientSpec spec, String protocol, byte[] payload);
 
   /**
-   * Starts a quiet period for a client that this node owns and that has just sent a beat. The next beat ends the period.
+   * Starts a quiet period for a client that this node owns and that has just sent a beat. The next
+   * beat ends the period.
+   *
    * @param millis 1 to {@value io.phial.core.wire.BeatCodec#SILENCE_MILLIS_MAX}
    * @return false if the client is unknown
    */
   Future<Boolean> silent(String id, int millis);
 
-  /**
-   * Records a goodbye of a client that this node owns. Completes with false if it is unknown.
-   */
+  /** Records a goodbye of a client that this node owns. Completes with false if it is unknown. */
   Future<Boolean> goodbye(String id);
 }

@@ -4,7 +4,8 @@ import io.vertx.core.Vertx;
 import java.util.function.BooleanSupplier;
 
 /**
- * A periodic timer that runs only while there is work, so that ports without connections use no CPU. Confined to one event loop.
+ * A periodic timer that runs only while there is work, so that ports without connections use no
+ * CPU. Confined to one event loop.
  */
 public final class TimerOnDemand {
   private static final long NONE = -1;
@@ -16,6 +17,7 @@ public final class TimerOnDemand {
 
   /**
    * Creates a stopped timer.
+   *
    * @param turn the periodic task; returns false to stop the timer
    */
   public TimerOnDemand(Vertx vertx, long millis, BooleanSupplier turn) {
@@ -24,9 +26,7 @@ public final class TimerOnDemand {
     this.turn = turn;
   }
 
-  /**
-   * Starts the timer unless it is already running.
-   */
+  /** Starts the timer unless it is already running. */
   public void begin() {
     if (timer == NONE) {
       timer =
@@ -40,9 +40,7 @@ public final class TimerOnDemand {
     }
   }
 
-  /**
-   * Stops the timer until the next {@link #begin}.
-   */
+  /** Stops the timer until the next {@link #begin}. */
   public void end() {
     vertx.cancelTimer(timer);
     timer = NONE;

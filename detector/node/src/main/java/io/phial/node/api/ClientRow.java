@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client as the API reports it.
+ *
  * @param id the client id
  * @param verdict the current verdict
  * @param phi suspicion, three decimals
@@ -20,13 +21,15 @@ import org.jspecify.annotations.Nullable;
  * @param home the node that monitors the client
  * @param slot the client's slot, 0 to 4095
  * @param reason one sentence that explains the verdict
- * @param suspectInMs time until SUSPECT if the client stays silent; negative if overdue but deferred; null in lists and for DEAD or LEFT clients
+ * @param suspectInMs time until SUSPECT if the client stays silent; negative if overdue but
+ *     deferred; null in lists and for DEAD or LEFT clients
  * @param deadInMs time until DEAD, with the same special values
  * @param partial true if an unreachable node may have newer information; null in lists
  * @param protocol the protocol of its beats; null in lists and if unknown
  * @param profile the name of its profile; null in lists and when it has none
  * @param intervalReason one sentence that explains the interval; null in lists
- * @param payload the latest payload, or null; binary data is Base64 with the prefix <code>base64:</code>
+ * @param payload the latest payload, or null; binary data is Base64 with the prefix <code>base64:
+ *     </code>
  * @param payloadAgeMs the payload's age; null in lists and without a payload
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -50,17 +53,13 @@ public record ClientRow(
     @Nullable String intervalReason,
     @Nullable String payload,
     @Nullable Long payloadAgeMs) {
-  /**
-   * Checks the required fields, since a row may come from another node.
-   */
+  /** Checks the required fields, since a row may come from another node. */
   public ClientRow {
     Objects.requireNonNull(id, "id");
     Objects.requireNonNull(verdict, "verdict");
   }
 
-  /**
-   * Creates a detailed row from a snapshot.
-   */
+  /** Creates a detailed row from a snapshot. */
   public static ClientRow of(ClientSnapshot client, String home, int slot) {
     boolean over = client.verdict() == Verdict.DEAD || client.verdict() == Verdict.LEFT;
     return new ClientRow(
@@ -85,9 +84,7 @@ public record ClientRow(
         null);
   }
 
-  /**
-   * Returns a copy with the given partial flag.
-   */
+  /** Returns a copy with the given partial flag. */
   public ClientRow partial(boolean othersMayKnowBetter) {
     return new ClientRow(
         id,
@@ -111,9 +108,7 @@ public record ClientRow(
         payloadAgeMs);
   }
 
-  /**
-   * Returns a copy with protocol, profile and payload. Any non-null protocol implies TCP.
-   */
+  /** Returns a copy with protocol, profile and payload. Any non-null protocol implies TCP. */
   public ClientRow with(
       @Nullable String newProtocol,
       @Nullable String newProfile,
@@ -141,9 +136,7 @@ public record ClientRow(
         newPayloadAgeMs);
   }
 
-  /**
-   * Returns a copy without the details that lists omit.
-   */
+  /** Returns a copy without the details that lists omit. */
   public ClientRow inList() {
     return new ClientRow(
         id,

@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Which clients to list.
+ *
  * @param verdict only those with this verdict; null for all
  * @param limit at most this many, {@value #LIMIT_MIN} to {@value #LIMIT_MAX}
  * @param after only ids that sort after this one; empty for the first page
@@ -13,44 +14,32 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClientsQuery(
     @Nullable Verdict verdict, int limit, String after, boolean local, String prefix) {
-  /**
-   * Replaces nulls with empty strings. Older nodes send no prefix.
-   */
+  /** Replaces nulls with empty strings. Older nodes send no prefix. */
   public ClientsQuery {
     after = after == null ? "" : after;
     prefix = prefix == null ? "" : prefix;
   }
 
-  /**
-   * Creates a query without a prefix.
-   */
+  /** Creates a query without a prefix. */
   public ClientsQuery(@Nullable Verdict verdict, int limit, String after, boolean local) {
     this(verdict, limit, after, local, "");
   }
 
-  /**
-   * The minimum limit. It returns only the total, which is cheap without a prefix.
-   */
+  /** The minimum limit. It returns only the total, which is cheap without a prefix. */
   public static final int LIMIT_MIN = 0;
 
-  /**
-   * The maximum limit. Larger results need paging.
-   */
+  /** The maximum limit. Larger results need paging. */
   public static final int LIMIT_MAX = 10_000;
 
   /** The limit when none is given. */
   public static final int LIMIT_DEFAULT = 1000;
 
-  /**
-   * Returns a copy restricted to the queried node's own clients.
-   */
+  /** Returns a copy restricted to the queried node's own clients. */
   public ClientsQuery asLocal() {
     return new ClientsQuery(verdict, limit, after, true, prefix);
   }
 
-  /**
-   * Returns true if a verdict passes this query's filter.
-   */
+  /** Returns true if a verdict passes this query's filter. */
   public boolean matches(Verdict candidate) {
     return verdict == null || verdict == candidate;
   }

@@ -16,9 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks the readers of the event stream, limits their number and cleans up after them.
- */
+/** Tracks the readers of the event stream, limits their number and cleans up after them. */
 final class EventStreams {
   private static final Set<String> PARAMETERS = Set.of("after");
 
@@ -49,9 +47,7 @@ final class EventStreams {
         .register(registry);
   }
 
-  /**
-   * Starts the keep-alive timer.
-   */
+  /** Starts the keep-alive timer. */
   void start() {
     timer = vertx.setPeriodic(keepAliveMillis, id -> readers.forEach(EventSubscriber::keepAlive));
   }
@@ -84,7 +80,8 @@ final class EventStreams {
   }
 
   /**
-   * Finds where a reader resumes. The header takes precedence over the parameter, because a reconnecting browser sends the header along with the original URL.
+   * Finds where a reader resumes. The header takes precedence over the parameter, because a
+   * reconnecting browser sends the header along with the original URL.
    */
   private Supplier<EventJournal.Start> start(HttpServerRequest request, @Nullable String after) {
     String lastId = request.getHeader("last-event-id");
@@ -95,7 +92,8 @@ final class EventStreams {
       return () -> new EventJournal.Start(journal.end(), 0);
     }
     if (!journal.isId(after)) {
-      throw RequestException.bad("after", "an id of this stream, or 0 for all retained events", after);
+      throw RequestException.bad(
+          "after", "an id of this stream, or 0 for all retained events", after);
     }
     return () -> journal.after(after);
   }

@@ -11,7 +11,10 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * One reader of the event stream. It pulls from the journal only as fast as its connection drains, so it needs just a small write queue. Other events stay in the journal or are reported as missed. <p>All methods except {@link #wake} run on the connection's context.
+ * One reader of the event stream. It pulls from the journal only as fast as its connection drains,
+ * so it needs just a small write queue. Other events stay in the journal or are reported as missed.
+ *
+ * <p>All methods except {@link #wake} run on the connection's context.
  */
 final class EventSubscriber {
   private static final int WRITE_QUEUE_BYTES_MAX = 32 * 1024;
@@ -32,6 +35,7 @@ final class EventSubscriber {
 
   /**
    * Creates a reader. Call {@link #start} to begin writing.
+   *
    * @param start supplies the start position once the journal is loaded
    * @param onMissed receives the number of skipped events
    */
@@ -70,9 +74,7 @@ final class EventSubscriber {
     }
   }
 
-  /**
-   * Signals new events. Thread-safe; queues at most one task at a time.
-   */
+  /** Signals new events. Thread-safe; queues at most one task at a time. */
   private void wake() {
     if (isWoken.compareAndSet(false, true)) {
       context.runOnContext(
@@ -114,9 +116,7 @@ final class EventSubscriber {
     return text.toString();
   }
 
-  /**
-   * Formats a "missed" event. Its count is null if unknown.
-   */
+  /** Formats a "missed" event. Its count is null if unknown. */
   private String gap(long missed) {
     boolean known = missed != EventJournal.Start.UNKNOWN;
     if (known) {
@@ -125,9 +125,7 @@ final class EventSubscriber {
     return "event: missed\ndata: {\"missed\":" + (known ? missed : "null") + "}\n\n";
   }
 
-  /**
-   * Sends a comment line, unless the write queue is full.
-   */
+  /** Sends a comment line, unless the write queue is full. */
   void keepAlive() {
     if (!isClosed && !response.writeQueueFull()) {
       write(hasBegun ? ": keep-alive\n\n" : LOADING);
@@ -138,17 +136,13 @@ final class EventSubscriber {
     response.write(Buffer.buffer(text)).onFailure(cause -> close());
   }
 
-  /**
-   * Stops reading the journal but leaves the connection open.
-   */
+  /** Stops reading the journal but leaves the connection open. */
   void close() {
     isClosed = true;
     subscription.close();
   }
 
-  /**
-   * Stops reading and ends the response, on shutdown.
-   */
+  /** Stops reading and ends the response, on shutdown. */
   void end() {
     close();
     response.end().onFailure(cause -> response.reset());

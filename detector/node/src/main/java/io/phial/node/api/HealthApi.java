@@ -11,17 +11,18 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves only {@code /livez}, {@code /readyz} and {@code /metrics} on a separate port, for supervisors and scrapers that must not reach the API. Runs on the context that calls {@link #start}. <p>{@code /livez} waits up to {@link #LIVE_TIMEOUT} for the shards' event loops, so it fails for a stuck node but not for a slow one.
+ * Serves only {@code /livez}, {@code /readyz} and {@code /metrics} on a separate port, for
+ * supervisors and scrapers that must not reach the API. Runs on the context that calls {@link
+ * #start}.
+ *
+ * <p>{@code /livez} waits up to {@link #LIVE_TIMEOUT} for the shards' event loops, so it fails for
+ * a stuck node but not for a slow one.
  */
 public final class HealthApi {
-  /**
-   * How long {@code /livez} waits for the event loops to respond.
-   */
+  /** How long {@code /livez} waits for the event loops to respond. */
   static final Duration LIVE_TIMEOUT = Duration.ofSeconds(20);
 
-  /**
-   * The timeout for the other endpoints.
-   */
+  /** The timeout for the other endpoints. */
   static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
 
   private static final int LINE_BYTES_MAX = 1024;
@@ -37,6 +38,7 @@ public final class HealthApi {
 
   /**
    * Creates the server without opening the port.
+   *
    * @param bind numeric address to listen on
    * @param port the port, or 0 to disable the server
    */
@@ -50,9 +52,7 @@ public final class HealthApi {
     routes.addMonitoring(queries, metrics, LIVE_TIMEOUT);
   }
 
-  /**
-   * Opens the port. Call once.
-   */
+  /** Opens the port. Call once. */
   public Future<Void> start() {
     if (port == 0) {
       return Future.succeededFuture();

@@ -11,15 +11,14 @@ import java.util.TreeMap;
 
 /**
  * The response of a health endpoint.
+ *
  * @param checks maps each check's name to {@value #OK} or a short description of the failure
  * @param problems issues that an operator should fix although the node works, one sentence each
  */
 @JsonPropertyOrder({"status", "checks", "problems"})
 public record HealthReport(
     Map<String, String> checks, @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> problems) {
-  /**
-   * The result of a check that passed.
-   */
+  /** The result of a check that passed. */
   public static final String OK = "ok";
 
   /** Sorts the checks. */
@@ -28,9 +27,7 @@ public record HealthReport(
     problems = List.copyOf(problems);
   }
 
-  /**
-   * Creates a report without problems.
-   */
+  /** Creates a report without problems. */
   public HealthReport(Map<String, String> checks) {
     this(checks, List.of());
   }

@@ -27,15 +27,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP API of a node. It answers queries and delegates other requests. Runs on one event loop. <p>Request and response sizes, connections, event readers and response times are bounded. An invalid request gets <code>{"error":…}</code> with status 400, 404 or 405. If the node cannot answer, the status is 503. Responses never contain stack traces.
+ * The HTTP API of a node. It answers queries and delegates other requests. Runs on one event loop.
+ *
+ * <p>Request and response sizes, connections, event readers and response times are bounded. An
+ * invalid request gets <code>{"error":…}</code> with status 400, 404 or 405. If the node cannot
+ * answer, the status is 503. Responses never contain stack traces.
  */
 public final class HttpApi {
   private static final int LINE_BYTES_MAX = 4096;
   private static final int HEADER_BYTES_MAX = 8192;
 
-  /**
-   * Larger results are encoded on a worker thread, to keep the event loop free.
-   */
+  /** Larger results are encoded on a worker thread, to keep the event loop free. */
   private static final int ROWS_ON_LOOP_MAX = 128;
 
   private static final Set<String> CLIENTS_PARAMETERS =
@@ -56,6 +58,7 @@ public final class HttpApi {
 
   /**
    * Creates the API without opening its ports.
+   *
    * @param bind numeric address to listen on
    * @param journal the cluster's log of events
    */
@@ -85,29 +88,24 @@ public final class HttpApi {
 
   /**
    * Sets a handler for requests other than queries. Call before starting.
+   *
    * @param taker returns true if it handles the request; runs on the API's event loop
    */
   public void others(Predicate<HttpServerRequest> taker) {
     routes.others(taker);
   }
 
-  /**
-   * Sets the socket configuration, which TLS requires. Call before starting.
-   */
+  /** Sets the socket configuration, which TLS requires. Call before starting. */
   public void sockets(ServerSocketSetup value) {
     sockets = value;
   }
 
-  /**
-   * Returns the TLS port, or 0 if it is not bound.
-   */
+  /** Returns the TLS port, or 0 if it is not bound. */
   public int tlsPort() {
     return tlsPort;
   }
 
-  /**
-   * Opens the ports and completes with the plain port. Call once.
-   */
+  /** Opens the ports and completes with the plain port. Call once. */
   public Future<Integer> start() {
     context = vertx.getOrCreateContext();
     return DedicatedEventLoop.call(context, this::open);
@@ -136,9 +134,7 @@ public final class HttpApi {
             });
   }
 
-  /**
-   * Ends the event streams and closes the ports after a short wait for pending responses.
-   */
+  /** Ends the event streams and closes the ports after a short wait for pending responses. */
   public Future<Void> stop() {
     return DedicatedEventLoop.callIfStarted(context, this::close);
   }

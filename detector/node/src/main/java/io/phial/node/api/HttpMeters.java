@@ -7,9 +7,7 @@ import io.phial.node.sockets.ConnectionLimit;
 import io.vertx.core.http.HttpConnection;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * The metrics of one HTTP port. Thread-safe.
- */
+/** The metrics of one HTTP port. Thread-safe. */
 final class HttpMeters {
   private final MeterRegistry registry;
   private final String prefix;
@@ -19,6 +17,7 @@ final class HttpMeters {
 
   /**
    * Registers the counters.
+   *
    * @param prefix the metric name prefix
    */
   HttpMeters(MeterRegistry registry, String prefix) {
@@ -37,9 +36,7 @@ final class HttpMeters {
         .register(registry);
   }
 
-  /**
-   * Counts a new connection and evicts another one if the limit is exceeded.
-   */
+  /** Counts a new connection and evicts another one if the limit is exceeded. */
   void connected(HttpConnection connection, ConnectionLimit room) {
     connections.incrementAndGet();
     connection.closeHandler(
@@ -61,9 +58,7 @@ final class HttpMeters {
         .increment();
   }
 
-  /**
-   * Counts a response by status code.
-   */
+  /** Counts a response by status code. */
   void answered(int status) {
     Counter.builder(prefix + ".answers")
         .description("Answers by status.")
@@ -72,9 +67,7 @@ final class HttpMeters {
         .increment();
   }
 
-  /**
-   * Counts input that is not a valid request.
-   */
+  /** Counts input that is not a valid request. */
   void broken() {
     invalid.increment();
   }

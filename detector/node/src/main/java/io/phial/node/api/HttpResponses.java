@@ -18,9 +18,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Sends at most one response per request and turns failures into short error messages.
- */
+/** Sends at most one response per request and turns failures into short error messages. */
 final class HttpResponses {
   private static final Logger LOG = LoggerFactory.getLogger(HttpResponses.class);
   static final String JSON = "application/json";
@@ -52,9 +50,7 @@ final class HttpResponses {
             });
   }
 
-  /**
-   * Responds to a health request. A check that times out counts as failed.
-   */
+  /** Responds to a health request. A check that times out counts as failed. */
   void health(HttpServerRequest request, Supplier<Future<HealthReport>> check) {
     RequestUriParser.parameters(request.query(), Set.of());
     inTime(check.get())
@@ -63,7 +59,8 @@ final class HttpResponses {
   }
 
   /**
-   * Adds the timeout and moves completion to the request's context, so that the response is not built on another thread, such as a shard's event loop.
+   * Adds the timeout and moves completion to the request's context, so that the response is not
+   * built on another thread, such as a shard's event loop.
    */
   private <T> Future<T> inTime(Future<T> future) {
     Context own = vertx.getOrCreateContext();
@@ -74,9 +71,7 @@ final class HttpResponses {
     return promise.future();
   }
 
-  /**
-   * Sends an error response.
-   */
+  /** Sends an error response. */
   void error(HttpServerRequest request, int status, String message) {
     if (status == 405) {
       request.response().putHeader("allow", "GET, HEAD");
@@ -86,9 +81,7 @@ final class HttpResponses {
     json(request, status, Map.of("error", message));
   }
 
-  /**
-   * Sends a 503. The cause appears only in the log.
-   */
+  /** Sends a 503. The cause appears only in the log. */
   void failed(HttpServerRequest request, Throwable cause) {
     LOG.debug("request failed path={}", request.path(), cause);
     error(request, 503, sentence(cause));
@@ -110,7 +103,8 @@ final class HttpResponses {
         .putHeader("cache-control", "no-store")
         .putHeader("x-content-type-options", "nosniff")
         .end(body)
-        .onFailure(failure -> LOG.debug("could not send response path={}", request.path(), failure));
+        .onFailure(
+            failure -> LOG.debug("could not send response path={}", request.path(), failure));
   }
 
   private String sentence(Throwable cause) {

@@ -21,7 +21,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Read-only routes and their servers, with a connection limit. The API port and the health port both use this class. Confined to one event loop.
+ * Read-only routes and their servers, with a connection limit. The API port and the health port
+ * both use this class. Confined to one event loop.
  */
 final class HttpRoutes {
   private final Vertx vertx;
@@ -41,6 +42,7 @@ final class HttpRoutes {
 
   /**
    * Adds a route.
+   *
    * @param path the path; a trailing <code>/{}</code> matches any last segment
    * @param action throws {@link RequestException} for an invalid request
    */
@@ -48,9 +50,7 @@ final class HttpRoutes {
     routes.put(path, action);
   }
 
-  /**
-   * Adds {@code /livez} with its own timeout, {@code /readyz} and {@code /metrics}.
-   */
+  /** Adds {@code /livez} with its own timeout, {@code /readyz} and {@code /metrics}. */
   void addMonitoring(NodeQueries queries, Metrics metrics, Duration liveTimeout) {
     HttpResponses live = new HttpResponses(vertx, meters, liveTimeout);
     get("/livez", request -> live.health(request, queries::live));
@@ -84,9 +84,7 @@ final class HttpRoutes {
         .exceptionHandler(cause -> meters.broken());
   }
 
-  /**
-   * Closes all servers. Pending responses may finish within the grace period.
-   */
+  /** Closes all servers. Pending responses may finish within the grace period. */
   Future<Void> shutdown(Duration grace) {
     return Future.join(servers.stream().map(server -> server.shutdown(grace)).toList()).mapEmpty();
   }

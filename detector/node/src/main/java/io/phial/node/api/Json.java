@@ -5,9 +5,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 
-/**
- * Converts this package's records to and from JSON, for the API and for replies between nodes.
- */
+/** Converts this package's records to and from JSON, for the API and for replies between nodes. */
 public final class Json {
   static final JsonMapper MAPPER =
       JsonMapper.builder()
@@ -17,9 +15,7 @@ public final class Json {
 
   private Json() {}
 
-  /**
-   * Encodes a record as UTF-8 JSON.
-   */
+  /** Encodes a record as UTF-8 JSON. */
   public static byte[] encode(Object value) {
     try {
       return MAPPER.writeValueAsBytes(value);
@@ -30,6 +26,7 @@ public final class Json {
 
   /**
    * Decodes a record from UTF-8 JSON.
+   *
    * @throws IllegalArgumentException if the JSON is not a valid record of that type
    */
   public static <T> T decode(byte[] json, Class<T> type) {

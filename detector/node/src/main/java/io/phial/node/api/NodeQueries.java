@@ -4,15 +4,14 @@ import io.vertx.core.Future;
 import java.util.Optional;
 
 /**
- * The queries behind the API. They run on the API's event loop and must not block. A future may complete on any thread. If it fails or exceeds {@code http.query-timeout}, the API returns 503.
+ * The queries behind the API. They run on the API's event loop and must not block. A future may
+ * complete on any thread. If it fails or exceeds {@code http.query-timeout}, the API returns 503.
  */
 public interface NodeQueries {
   /** The nodes as this one sees them. */
   Future<NodesAnswer> nodes();
 
-  /**
-   * Returns this node's current view.
-   */
+  /** Returns this node's current view. */
   ViewAnswer view();
 
   /**
@@ -23,17 +22,14 @@ public interface NodeQueries {
 
   /**
    * Looks up a client anywhere in the cluster. The result is empty for an unknown client.
+   *
    * @param local true to query only this node
    */
   Future<Optional<ClientRow>> client(String id, boolean local);
 
-  /**
-   * Checks liveness. The check fails only when a restart would help.
-   */
+  /** Checks liveness. The check fails only when a restart would help. */
   Future<HealthReport> live();
 
-  /**
-   * Checks whether this node is ready to accept clients.
-   */
+  /** Checks whether this node is ready to accept clients. */
   Future<HealthReport> ready();
 }

@@ -5,6 +5,7 @@ import io.phial.core.wire.NodeInfo;
 
 /**
  * A node as the API reports it.
+ *
  * @param id its name
  * @param zone its failure domain, may be empty
  * @param state its membership state
@@ -30,9 +31,7 @@ public record NodeRow(
     Endpoints endpoints,
     String reason) {
 
-  /**
-   * A node's addresses, each as host:port.
-   */
+  /** A node's addresses, each as host:port. */
   public record Endpoints(String gossip, String tcp, String udp, String http) {
     static Endpoints of(NodeInfo node) {
       return new Endpoints(
@@ -45,6 +44,7 @@ public record NodeRow(
 
   /**
    * Creates a row for a node known only from before a restart.
+   *
    * @param state LEFT or DEAD if that was its saved state, otherwise UNKNOWN
    */
   public static NodeRow remembered(NodeInfo node, String state, long incarnation) {

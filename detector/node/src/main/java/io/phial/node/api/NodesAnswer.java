@@ -4,6 +4,7 @@ import java.util.List;
 
 /**
  * The nodes of the cluster as one node sees them.
+ *
  * @param self the id of the node that answers
  * @param epoch the view's epoch; 0 before the first view
  * @param usable false while the shared view cannot be reached

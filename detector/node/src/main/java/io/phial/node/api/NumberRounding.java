@@ -2,9 +2,7 @@ package io.phial.node.api;
 
 import io.phial.node.events.VerdictEvent;
 
-/**
- * Rounds numbers for the API.
- */
+/** Rounds numbers for the API. */
 final class NumberRounding {
 
   private static final double NANOS_PER_MILLI = 1e6;

@@ -1,8 +1,6 @@
 package io.phial.node.api;
 
-/**
- * Rejects a request with an HTTP status and a message for the caller.
- */
+/** Rejects a request with an HTTP status and a message for the caller. */
 final class RequestException extends RuntimeException {
   private final int status;
 

@@ -7,27 +7,19 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decodes and validates request paths and query strings.
- */
+/** Decodes and validates request paths and query strings. */
 final class RequestUriParser {
-  /**
-   * The length limit for client ids, which are printable ASCII without spaces.
-   */
+  /** The length limit for client ids, which are printable ASCII without spaces. */
   static final int ID_CHARACTERS_MAX = 128;
 
   private RequestUriParser() {}
 
-  /**
-   * Decodes a path segment, preserving plus signs.
-   */
+  /** Decodes a path segment, preserving plus signs. */
   static String segment(String encoded) {
     return decode("path", encoded.replace("+", "%2B"));
   }
 
-  /**
-   * Decodes and validates a client id in a path segment.
-   */
+  /** Decodes and validates a client id in a path segment. */
   static String clientId(String encoded) {
     return checkId("id", segment(encoded));
   }
@@ -48,8 +40,10 @@ final class RequestUriParser {
 
   /**
    * Parses a query string.
+   *
    * @param query the text after the question mark, or null
-   * @param known the allowed names; others are rejected, because a misspelled filter would silently return the wrong result
+   * @param known the allowed names; others are rejected, because a misspelled filter would silently
+   *     return the wrong result
    */
   static Map<String, String> parameters(@Nullable String query, Set<String> known) {
     Map<String, String> found = new LinkedHashMap<>();

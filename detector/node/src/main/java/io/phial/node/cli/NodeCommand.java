@@ -32,7 +32,10 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "node",
     description = "Run a node until SIGTERM or Ctrl-C.",
-    footer = {"", "All settings, their defaults and environment names: docs/reference/settings.md."})
+    footer = {
+      "",
+      "All settings, their defaults and environment names: docs/reference/settings.md."
+    })
 final class NodeCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(NodeCommand.class);
 

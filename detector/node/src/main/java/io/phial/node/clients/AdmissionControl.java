@@ -9,7 +9,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rate-limits the registrations at one node, because each loads the slot's owner and the shared store. Connections have their own bucket, since they cannot beat while they wait. Thread-safe.
+ * Rate-limits the registrations at one node, because each loads the slot's owner and the shared
+ * store. Connections have their own bucket, since they cannot beat while they wait. Thread-safe.
  */
 final class AdmissionControl {
   private final RegistrationRateLimit datagrams;
@@ -48,16 +49,12 @@ final class AdmissionControl {
     }
   }
 
-  /**
-   * Returns the rejection for a connectionless client, or null if it may register now.
-   */
+  /** Returns the rejection for a connectionless client, or null if it may register now. */
   @Nullable Refused refuseDatagrams(String id) {
     return refusal(datagrams, id);
   }
 
-  /**
-   * Returns the rejection for a connected client, or null if it may register now.
-   */
+  /** Returns the rejection for a connected client, or null if it may register now. */
   @Nullable Refused refuseConnection(String id) {
     return refusal(connections, id);
   }

@@ -17,7 +17,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches beats that belong to other nodes. A batch is sent when it is full or at the next flush, so nothing piles up. The flush timer runs only while beats arrive. A lost batch counts as ordinary packet loss. Thread-safe.
+ * Batches beats that belong to other nodes. A batch is sent when it is full or at the next flush,
+ * so nothing piles up. The flush timer runs only while beats arrive. A lost batch counts as
+ * ordinary packet loss. Thread-safe.
  */
 final class BeatForwarder {
   private final ConcurrentHashMap<Endpoint, Batch> batches = new ConcurrentHashMap<>();
@@ -31,6 +33,7 @@ final class BeatForwarder {
 
   /**
    * Creates the forwarder. The callbacks must be thread-safe.
+   *
    * @param soon schedules the next flush a few milliseconds from now
    */
   BeatForwarder(
@@ -46,7 +49,8 @@ final class BeatForwarder {
   }
 
   /**
-   * Sets the reachable nodes. Beats for other nodes are dropped and counted: a silent node cannot judge them, and they would fill the sockets that it reads first when it resumes.
+   * Sets the reachable nodes. Beats for other nodes are dropped and counted: a silent node cannot
+   * judge them, and they would fill the sockets that it reads first when it resumes.
    */
   void reachable(Set<String> nodes) {
     reachable = Set.copyOf(nodes);
@@ -87,16 +91,12 @@ final class BeatForwarder {
     }
   }
 
-  /**
-   * Forwards a beat with a payload immediately.
-   */
+  /** Forwards a beat with a payload immediately. */
   void word(NodeInfo owner, int session, int sequence, byte[] payload) {
     alone(owner, new ForwardedBeatWithPayload(sender, session, (char) sequence, payload));
   }
 
-  /**
-   * Forwards a silence announcement immediately.
-   */
+  /** Forwards a silence announcement immediately. */
   void silence(NodeInfo owner, int session, int sequence, int millis) {
     alone(owner, new ForwardedSilenceAnnouncement(sender, session, (char) sequence, millis));
   }
@@ -116,9 +116,7 @@ final class BeatForwarder {
     send.accept(owner.gossip(), frame);
   }
 
-  /**
-   * Sends the pending batches and removes those of idle nodes.
-   */
+  /** Sends the pending batches and removes those of idle nodes. */
   void flush() {
     batches.forEach(
         (to, batch) -> {

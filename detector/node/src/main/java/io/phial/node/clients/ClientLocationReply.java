@@ -3,7 +3,9 @@ package io.phial.node.clients;
 import io.vertx.core.buffer.Buffer;
 
 /**
- * A reply to a node that suspects a client and asks where it is. Older versions read and write only the first byte.
+ * A reply to a node that suspects a client and asks where it is. Older versions read and write only
+ * the first byte.
+ *
  * @param here whether the client is connected to the replying node, or announced a silence there
  * @param sentAwayMillis how long ago that node told the client to retry later
  * @param waitMillis the client's remaining wait; 0 if it is not waiting
@@ -19,9 +21,7 @@ record ClientLocationReply(boolean here, int sentAwayMillis, int waitMillis) {
     return here || waitMillis > 0;
   }
 
-  /**
-   * Returns the reply that takes precedence.
-   */
+  /** Returns the reply that takes precedence. */
   ClientLocationReply or(ClientLocationReply other) {
     return here || (!other.here && waitMillis >= other.waitMillis) ? this : other;
   }

@@ -57,9 +57,7 @@ public final class ClientMonitor {
   private final WarmRestart warm;
   private final ClusterQueries queries;
 
-  /**
-   * Creates the monitor without starting it.
-   */
+  /** Creates the monitor without starting it. */
   public ClientMonitor(
       Vertx vertx,
       NodeConfig config,
@@ -104,16 +102,12 @@ public final class ClientMonitor {
     clientRouter.meter(meters);
   }
 
-  /**
-   * Returns the sink for clients with a connection or a session.
-   */
+  /** Returns the sink for clients with a connection or a session. */
   public BeatSink beats() {
     return clientRouter;
   }
 
-  /**
-   * Returns the sink for clients that send their id with every beat.
-   */
+  /** Returns the sink for clients that send their id with every beat. */
   public SessionlessBeatSink sessionlessBeats() {
     return sessionless;
   }
@@ -152,9 +146,7 @@ public final class ClientMonitor {
         .mapEmpty();
   }
 
-  /**
-   * Restores the saved records that the store lacks, and starts periodic saving.
-   */
+  /** Restores the saved records that the store lacks, and starts periodic saving. */
   public Future<Void> restore() {
     return warm.revive().onSuccess(this::onRestored).mapEmpty();
   }
@@ -180,18 +172,14 @@ public final class ClientMonitor {
     takeover.onView(previous, next);
   }
 
-  /**
-   * Handles a membership update of the nodes that share clients. Runs on the gossip loop.
-   */
+  /** Handles a membership update of the nodes that share clients. Runs on the gossip loop. */
   public void onMembers(GossipLoop.Snapshot now) {
     partitions.onSnapshot(now);
     forwarder.reachable(now.ids(MemberState.ALIVE, MemberState.SUSPECT));
     publisher.present(now.ids(MemberState.ALIVE, MemberState.SUSPECT, MemberState.UNREACHABLE));
   }
 
-  /**
-   * Handles forwarded beats, or replies to them, from another node.
-   */
+  /** Handles forwarded beats, or replies to them, from another node. */
   public void onForwarded(Endpoint from, Frame frame) {
     forwarded.onFrame(from, frame);
   }
@@ -201,16 +189,12 @@ public final class ClientMonitor {
     shards.all().forEach(shard -> shard.command((c, at) -> c.shard().impaired(paused, at)));
   }
 
-  /**
-   * Drops all clients without publishing verdicts, because other nodes judge them now.
-   */
+  /** Drops all clients without publishing verdicts, because other nodes judge them now. */
   public void forgetAll() {
     takeover.forgetAll();
   }
 
-  /**
-   * Whether any client beat within the given nanoseconds. Never fails.
-   */
+  /** Whether any client beat within the given nanoseconds. Never fails. */
   public Future<Boolean> isAnyHeardWithin(long nanos) {
     List<Future<Boolean>> answers =
         shards.all().stream()

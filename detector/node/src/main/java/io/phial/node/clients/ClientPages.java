@@ -17,22 +17,18 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the clients that this node judges. Each shard first finds the ids of the page, then builds their rows. Both steps run in short chunks so that the event loop keeps handling beats. A page is therefore not a consistent snapshot. Thread-safe.
+ * Lists the clients that this node judges. Each shard first finds the ids of the page, then builds
+ * their rows. Both steps run in short chunks so that the event loop keeps handling beats. A page is
+ * therefore not a consistent snapshot. Thread-safe.
  */
 final class ClientPages {
-  /**
-   * Rows scanned per chunk. Takes well under a millisecond after JIT compilation.
-   */
+  /** Rows scanned per chunk. Takes well under a millisecond after JIT compilation. */
   private static final int LOOKS = 2_048;
 
-  /**
-   * Rows built per chunk. Building a row costs at least ten times as much as scanning one.
-   */
+  /** Rows built per chunk. Building a row costs at least ten times as much as scanning one. */
   private static final int ROWS = 128;
 
-  /**
-   * Extra ids that replace clients that change before their rows are built.
-   */
+  /** Extra ids that replace clients that change before their rows are built. */
   private static final int SPARE = 256;
 
   private static final long PAUSE_MILLIS = 1;
@@ -45,9 +41,7 @@ final class ClientPages {
     this.selfId = selfId;
   }
 
-  /**
-   * Returns one page, sorted by id. Fails if a shard is overloaded.
-   */
+  /** Returns one page, sorted by id. Fails if a shard is overloaded. */
   Future<ClientsAnswer> page(ClientsQuery query) {
     List<Search> searches = clients.all().stream().map(shard -> new Search(shard, query)).toList();
     return Future.all(searches.stream().map(search -> run(search.shard, search)).toList())
@@ -80,13 +74,9 @@ final class ClientPages {
     return query.limit() == 0 ? 0 : query.limit() + SPARE;
   }
 
-  /**
-   * Work that runs in chunks on a shard's thread.
-   */
+  /** Work that runs in chunks on a shard's thread. */
   private interface Stretches {
-    /**
-     * Runs the next chunk and returns whether more remain.
-     */
+    /** Runs the next chunk and returns whether more remain. */
     boolean next(long nowNanos);
   }
 
@@ -110,9 +100,7 @@ final class ClientPages {
     }
   }
 
-  /**
-   * Finds a bounded number of the lowest ids after the previous page, and counts all matches.
-   */
+  /** Finds a bounded number of the lowest ids after the previous page, and counts all matches. */
   private static final class Search implements Stretches {
     private final ClientShard shard;
     private final ClientsQuery query;
@@ -156,9 +144,7 @@ final class ClientPages {
     }
   }
 
-  /**
-   * Builds the rows for a shard's ids, skipping clients that are gone or no longer match.
-   */
+  /** Builds the rows for a shard's ids, skipping clients that are gone or no longer match. */
   private final class Rows implements Stretches {
     private final ClientShard shard;
     private final ClientsQuery query;
@@ -185,9 +171,7 @@ final class ClientPages {
     }
   }
 
-  /**
-   * Returns everything this node knows about a client. Shard thread only.
-   */
+  /** Returns everything this node knows about a client. Shard thread only. */
   ClientRow rowOf(ClientShard shard, int row, long nowNanos) {
     ClientSnapshot client = shard.shard().snapshot(row, nowNanos);
     String id = client.spec().id();

@@ -24,14 +24,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes incoming beats to the shard that judges the client. A connected client is judged on this node, a datagram client on the owner of its slot. Thread-safe.
+ * Routes incoming beats to the shard that judges the client. A connected client is judged on this
+ * node, a datagram client on the owner of its slot. Thread-safe.
  */
 final class ClientRouter implements BeatSink {
   private static final int RETRY_MILLIS = 500;
 
-  /**
-   * Result for an unknown session: the client must register again.
-   */
+  /** Result for an unknown session: the client must register again. */
   static final int UNKNOWN = -1;
 
   private final ClientShards clients;
@@ -79,9 +78,7 @@ final class ClientRouter implements BeatSink {
     told.meter(meters);
   }
 
-  /**
-   * Registers the bus handlers. Call once, before the store starts.
-   */
+  /** Registers the bus handlers. Call once, before the store starts. */
   void serve() {
     claims.serve();
     bus.serve(
@@ -110,9 +107,7 @@ final class ClientRouter implements BeatSink {
     return connection;
   }
 
-  /**
-   * Returns the rejection for a connectionless client, or null if it may register now.
-   */
+  /** Returns the rejection for a connectionless client, or null if it may register now. */
   Registration.@Nullable Refused refuseNewcomer(String id) {
     return gate.refuseDatagrams(id);
   }
@@ -205,9 +200,7 @@ final class ClientRouter implements BeatSink {
         clients, slotOwners, forwarder, unknown, taker(), clients.on(loop));
   }
 
-  /**
-   * Returns the datagram handler, which runs on the target shard's thread.
-   */
+  /** Returns the datagram handler, which runs on the target shard's thread. */
   DatagramDispatcher.Taker taker() {
     return new DatagramDispatcher.Taker() {
       @Override
@@ -242,7 +235,9 @@ final class ClientRouter implements BeatSink {
   }
 
   /**
-   * Handles a datagram beat with a payload on the shard's thread. Duplicates are ignored, so an old payload cannot be replayed.
+   * Handles a datagram beat with a payload on the shard's thread. Duplicates are ignored, so an old
+   * payload cannot be replayed.
+   *
    * @return as {@link #takeDatagram}
    */
   int takePayload(ClientShard shard, int session, int sequence, byte[] payload, long nowNanos) {
@@ -258,6 +253,7 @@ final class ClientRouter implements BeatSink {
 
   /**
    * Handles a silence announcement on the shard's thread. Duplicates are ignored.
+   *
    * @return 0, or {@link #UNKNOWN} when the session is not known here
    */
   int takeSilence(ClientShard shard, int session, int sequence, int millis, long nowNanos) {
@@ -275,7 +271,9 @@ final class ClientRouter implements BeatSink {
 
   /**
    * Handles a datagram beat or goodbye on the shard's thread.
-   * @return the interval for the client's next ack in milliseconds, 0 for none, or {@link #UNKNOWN} if the client must register again
+   *
+   * @return the interval for the client's next ack in milliseconds, 0 for none, or {@link #UNKNOWN}
+   *     if the client must register again
    */
   int takeDatagram(ClientShard shard, int session, int sequence, boolean goodbye, long nowNanos) {
     int row = SessionAllocator.rowOf(shard.shard(), session);
@@ -297,9 +295,7 @@ final class ClientRouter implements BeatSink {
     return answer(shard, row, session, sequence, nowNanos);
   }
 
-  /**
-   * Returns the result of {@link #takeDatagram} for a known client.
-   */
+  /** Returns the result of {@link #takeDatagram} for a known client. */
   private int answer(ClientShard shard, int row, int session, int sequence, long nowNanos) {
     if (SessionAllocator.isToRenew(session, sequence) || shard.shard().isLost(row, sequence)) {
       return UNKNOWN;
@@ -307,9 +303,7 @@ final class ClientRouter implements BeatSink {
     return toTellMillis(shard, row, nowNanos);
   }
 
-  /**
-   * Returns the interval to send to a client after a beat, in milliseconds; 0 for none.
-   */
+  /** Returns the interval to send to a client after a beat, in milliseconds; 0 for none. */
   int toTellMillis(ClientShard shard, int row, long nowNanos) {
     IntervalAdjuster pacing = shard.shard().pacing();
     long before = pacing.changes();
@@ -321,9 +315,7 @@ final class ClientRouter implements BeatSink {
     return millis;
   }
 
-  /**
-   * Queues a new interval for the ack of the client's next beat. Thread-safe.
-   */
+  /** Queues a new interval for the ack of the client's next beat. Thread-safe. */
   void tell(int session, int sequence, int millis, long nowNanos) {
     if (millis > 0) {
       told.put(session, sequence, millis, nowNanos);
@@ -335,9 +327,7 @@ final class ClientRouter implements BeatSink {
     return told.take(session, sequence);
   }
 
-  /**
-   * Removes expired entries. Call periodically.
-   */
+  /** Removes expired entries. Call periodically. */
   void sweep(long nowNanos) {
     unknown.sweep(nowNanos);
     told.sweep(nowNanos);

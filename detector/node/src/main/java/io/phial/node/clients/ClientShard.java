@@ -27,67 +27,53 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one {@link Shard} and its clients' connections on one event loop. Work arrives as tasks in a bounded queue, which is drained in batches. A full queue rejects and counts tasks, so a slow shard cannot grow the heap.
+ * Runs one {@link Shard} and its clients' connections on one event loop. Work arrives as tasks in a
+ * bounded queue, which is drained in batches. A full queue rejects and counts tasks, so a slow
+ * shard cannot grow the heap.
  */
 final class ClientShard extends VerticleBase {
   private static final Logger LOG = LoggerFactory.getLogger(ClientShard.class);
   private static final int DRAIN_MAX = 2048;
 
   /**
-   * Time limit per turn on the shared event loop. 2,048 tasks usually take 1 to 2 ms, but registrations in a cold JVM on a busy machine took seconds.
+   * Time limit per turn on the shared event loop. 2,048 tasks usually take 1 to 2 ms, but
+   * registrations in a cold JVM on a busy machine took seconds.
    */
   private static final long TURN_NANOS_MAX = 50_000_000L;
 
-  /**
-   * Tasks per clock check. One task can hold a frame of beats that each change a verdict.
-   */
+  /** Tasks per clock check. One task can hold a frame of beats that each change a verdict. */
   private static final int LOOK_AT_CLOCK = 8;
 
-  /**
-   * After this long, judging resumes even though queued tasks may hold beats.
-   */
+  /** After this long, judging resumes even though queued tasks may hold beats. */
   private static final long BEHIND_NANOS_MAX = 5_000_000_000L;
 
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
-  /**
-   * A tick this late means that the process paused and beats may be unread.
-   */
+  /** A tick this late means that the process paused and beats may be unread. */
   private static final long PAUSE_NANOS = 5_000_000L;
 
-  /**
-   * Work that runs on the shard's thread.
-   */
+  /** Work that runs on the shard's thread. */
   @FunctionalInterface
   interface Task {
-    /**
-     * Runs the task. All tasks of a batch get the same time.
-     */
+    /** Runs the task. All tasks of a batch get the same time. */
     void run(ClientShard clients, long nowNanos);
   }
 
-  /**
-   * Receives verdict changes on the shard's thread, after their task. May use the shard.
-   */
+  /** Receives verdict changes on the shard's thread, after their task. May use the shard. */
   @FunctionalInterface
   interface Sinks {
-    /**
-     * Handles one change.
-     */
+    /** Handles one change. */
     void onVerdict(ClientShard clients, VerdictChange change, long nowNanos);
   }
 
-  /**
-   * The executor of a shard. Passes the current time to each task.
-   */
+  /** The executor of a shard. Passes the current time to each task. */
   interface Loop {
-    /**
-     * Schedules a task. Thread-safe.
-     */
+    /** Schedules a task. Thread-safe. */
     void run(LongConsumer task);
 
     /**
      * Schedules a task with a delay. Thread-safe.
+     *
      * @param millis at least 1
      */
     void later(long millis, LongConsumer task);
@@ -123,14 +109,10 @@ final class ClientShard extends VerticleBase {
   /** The timer of the next tick. */
   private long ticking;
 
-  /**
-   * The shard is empty and ticks only often enough to detect stalls.
-   */
+  /** The shard is empty and ticks only often enough to detect stalls. */
   private boolean resting;
 
-  /**
-   * Number of takeover loads in progress.
-   */
+  /** Number of takeover loads in progress. */
   private int loading;
 
   private @Nullable View caughtUp;
@@ -161,16 +143,12 @@ final class ClientShard extends VerticleBase {
     return Future.succeededFuture();
   }
 
-  /**
-   * Returns the shard. Shard thread only.
-   */
+  /** Returns the shard. Shard thread only. */
   Shard shard() {
     return shard;
   }
 
-  /**
-   * Returns the client's current connection to this node, or null. Shard thread only.
-   */
+  /** Returns the client's current connection to this node, or null. Shard thread only. */
   @Nullable ConnectedClient connection(String id) {
     return connections.get(id);
   }
@@ -179,86 +157,65 @@ final class ClientShard extends VerticleBase {
     return connections;
   }
 
-  /**
-   * Worse verdicts that wait for a check whether the client moved. At most one per client.
-   */
+  /** Worse verdicts that wait for a check whether the client moved. At most one per client. */
   Map<String, PendingVerdict> asking() {
     return asking;
   }
 
   /**
-   * Newly connected clients with a pending read of their previous record. Their records are not written until it completes, or the read might return this node's own write.
+   * Newly connected clients with a pending read of their previous record. Their records are not
+   * written until it completes, or the read might return this node's own write.
    */
   Map<String, Future<?>> claiming() {
     return claiming;
   }
 
-  /**
-   * Returns the clients' latest payloads. Shard thread only.
-   */
+  /** Returns the clients' latest payloads. Shard thread only. */
   LatestPayloads words() {
     return words;
   }
 
-  /**
-   * Returns the reusable batch, which is empty between tasks. Shard thread only.
-   */
+  /** Returns the reusable batch, which is empty between tasks. Shard thread only. */
   ShardBeatBatch beats() {
     return beats;
   }
 
-  /**
-   * Number of clients at the last tick. Thread-safe.
-   */
+  /** Number of clients at the last tick. Thread-safe. */
   int sizeSeen() {
     return sizeSeen;
   }
 
-  /**
-   * DEAD verdicts deferred for a common cause, as of the last tick. Thread-safe.
-   */
+  /** DEAD verdicts deferred for a common cause, as of the last tick. Thread-safe. */
   long heldBackSeen() {
     return heldBackSeen;
   }
 
-  /**
-   * How often many clients fell silent together, as of the last tick. Thread-safe.
-   */
+  /** How often many clients fell silent together, as of the last tick. Thread-safe. */
   long commonCausesSeen() {
     return commonCausesSeen;
   }
 
-  /**
-   * Datagrams rejected for a reused sequence number, as of the last tick. Thread-safe.
-   */
+  /** Datagrams rejected for a reused sequence number, as of the last tick. Thread-safe. */
   long repeatedSeen() {
     return repeatedSeen;
   }
 
-  /**
-   * Overload level of this event loop. Thread-safe.
-   */
+  /** Overload level of this event loop. Thread-safe. */
   int loadStepsSeen() {
     return loadStepsSeen;
   }
 
-  /**
-   * Fraction of the last second that this event loop was busy. Thread-safe.
-   */
+  /** Fraction of the last second that this event loop was busy. Thread-safe. */
   double busySeen() {
     return busySeen;
   }
 
-  /**
-   * Number of interval changes, updated every second. Thread-safe.
-   */
+  /** Number of interval changes, updated every second. Thread-safe. */
   long intervalsChangedSeen() {
     return intervalsChangedSeen;
   }
 
-  /**
-   * Makes the shard lengthen client intervals under overload. Call before the start.
-   */
+  /** Makes the shard lengthen client intervals under overload. Call before the start. */
   void watchLoad(double busyMax) {
     load = new EventLoopLoad(busyMax);
   }
@@ -268,9 +225,7 @@ final class ClientShard extends VerticleBase {
     endLoading();
   }
 
-  /**
-   * Records that all loads for this view have started.
-   */
+  /** Records that all loads for this view have started. */
   void caughtUp(View view) {
     caughtUp = view;
     endLoading();
@@ -284,22 +239,19 @@ final class ClientShard extends VerticleBase {
 
   /**
    * Whether an unknown session may belong to a client that is still loading.
+   *
    * @param current the current view, which is visible shortly before its takeover begins
    */
   boolean isLoading(@Nullable View current) {
     return loading > 0 || !Objects.equals(current, caughtUp);
   }
 
-  /**
-   * Beats that arrived before their clients' records. Shard thread only.
-   */
+  /** Beats that arrived before their clients' records. Shard thread only. */
   EarlyBeats earlyBeats() {
     return earlyBeats;
   }
 
-  /**
-   * Builds a client's record, or returns null if the client is unknown. Shard thread only.
-   */
+  /** Builds a client's record, or returns null if the client is unknown. Shard thread only. */
   @Nullable ClientRecord record(String id, String home, long nowNanos) {
     int row = shard.rowOf(id);
     return row == Shard.NONE ? null : shard.record(row, home, nowNanos, System.currentTimeMillis());
@@ -307,6 +259,7 @@ final class ClientShard extends VerticleBase {
 
   /**
    * Queues a task.
+   *
    * @return false if the queue is full; the rejection is counted
    */
   boolean offer(Task task) {
@@ -318,9 +271,7 @@ final class ClientShard extends VerticleBase {
     return true;
   }
 
-  /**
-   * Runs a task immediately. Shard thread only.
-   */
+  /** Runs a task immediately. Shard thread only. */
   void now(Task task) {
     run(task, System.nanoTime());
   }
@@ -339,14 +290,16 @@ final class ClientShard extends VerticleBase {
   }
 
   /**
-   * Runs a task that must not be rejected, bypassing the queue. Use it only for work that occurs a few times per view, never for work that clients trigger.
+   * Runs a task that must not be rejected, bypassing the queue. Use it only for work that occurs a
+   * few times per view, never for work that clients trigger.
    */
   void command(Task task) {
     requireLoop().run(now -> run(task, now));
   }
 
   /**
-   * Queues a task, or bypasses the queue if it is full. Use it only for tasks that have another bound, such as one per connection.
+   * Queues a task, or bypasses the queue if it is full. Use it only for tasks that have another
+   * bound, such as one per connection.
    */
   void insist(Task task) {
     if (!offer(task)) {
@@ -356,6 +309,7 @@ final class ClientShard extends VerticleBase {
 
   /**
    * Runs a task on the shard's thread after a delay.
+   *
    * @param millis less than 1 counts as 1
    */
   void later(long millis, Task task) {
@@ -370,16 +324,12 @@ final class ClientShard extends VerticleBase {
     return own;
   }
 
-  /**
-   * Runs the shard on the given loop. Call this instead of deploying it.
-   */
+  /** Runs the shard on the given loop. Call this instead of deploying it. */
   void runOn(Loop other) {
     loop = other;
   }
 
-  /**
-   * Queues a query. Fails if the queue is full.
-   */
+  /** Queues a query. Fails if the queue is full. */
   <T> Future<T> ask(BiFunction<ClientShard, Long, T> question) {
     Promise<T> answer = Promise.promise();
     boolean taken =
@@ -403,16 +353,12 @@ final class ClientShard extends VerticleBase {
     }
   }
 
-  /**
-   * Runs the queued tasks, all with the same timestamp. Shard thread only.
-   */
+  /** Runs the queued tasks, all with the same timestamp. Shard thread only. */
   void drain(long nowNanos) {
     drain(nowNanos, Long.MAX_VALUE);
   }
 
-  /**
-   * Runs queued tasks for a limited time. The rest runs after the next socket poll.
-   */
+  /** Runs queued tasks for a limited time. The rest runs after the next socket poll. */
   void drain(long nowNanos, long turnNanosMax) {
     try {
       runWaiting(nowNanos, turnNanosMax);
@@ -441,9 +387,7 @@ final class ClientShard extends VerticleBase {
     }
   }
 
-  /**
-   * Runs queued tasks for one turn and returns whether the queue is empty.
-   */
+  /** Runs queued tasks for one turn and returns whether the queue is empty. */
   private boolean isDrained(long nowNanos) {
     long begunNanos = System.nanoTime();
     for (long left = TURN_NANOS_MAX; left > 0 && !inbox.isEmpty(); ) {
@@ -499,16 +443,12 @@ final class ClientShard extends VerticleBase {
             });
   }
 
-  /**
-   * Idle tick period: short enough to neither look like a stall nor miss one.
-   */
+  /** Idle tick period: short enough to neither look like a stall nor miss one. */
   long restNanos() {
     return Math.max(options.tickNanos(), options.stallNanos() * 4 / 5);
   }
 
-  /**
-   * Whether the shard is empty and ticks slowly. Shard thread only.
-   */
+  /** Whether the shard is empty and ticks slowly. Shard thread only. */
   boolean isResting() {
     return resting;
   }
@@ -522,7 +462,9 @@ final class ClientShard extends VerticleBase {
   }
 
   /**
-   * Judges the clients that are due. Skips the tick while the backlog exceeds one turn; skipped ticks count as a stall, not as client silence. After a stall, the whole queue is drained first so that every queued beat counts before the stall ends. Shard thread only.
+   * Judges the clients that are due. Skips the tick while the backlog exceeds one turn; skipped
+   * ticks count as a stall, not as client silence. After a stall, the whole queue is drained first
+   * so that every queued beat counts before the stall ends. Shard thread only.
    */
   void tick(long nowNanos) {
     if (!behind && (!shard.isSettling() || isDrained(nowNanos))) {

@@ -13,15 +13,14 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The shards of this node. A client's slot determines its shard, so no lookup is needed.
- */
+/** The shards of this node. A client's slot determines its shard, so no lookup is needed. */
 final class ClientShards {
   private final List<ClientShard> shards = new ArrayList<>();
   private final Profiles profiles;
 
   /**
    * Creates the shards without starting them.
+   *
    * @param options shard options; the client limit applies to all shards together
    * @param payloadsMax how many clients' payloads to keep across all shards
    * @param queueMax queue capacity per shard
@@ -41,9 +40,7 @@ final class ClientShards {
     }
   }
 
-  /**
-   * One limit for all shards. Ids spread unevenly, and no shard should fill up early.
-   */
+  /** One limit for all shards. Ids spread unevenly, and no shard should fill up early. */
   private static final class Places implements SharedCapacity {
     private final int max;
     private final AtomicInteger taken = new AtomicInteger();
@@ -75,9 +72,7 @@ final class ClientShards {
     return shards.get(indexOfSlot(slot));
   }
 
-  /**
-   * Returns the index of a slot's shard in {@link #all}.
-   */
+  /** Returns the index of a slot's shard in {@link #all}. */
   int indexOfSlot(int slot) {
     return slot % shards.size();
   }
@@ -90,9 +85,7 @@ final class ClientShards {
     return ofSlot(Slots.slotOfSession(session));
   }
 
-  /**
-   * Number of clients as of each shard's last tick. Thread-safe.
-   */
+  /** Number of clients as of each shard's last tick. Thread-safe. */
   int size() {
     return shards.stream().mapToInt(ClientShard::sizeSeen).sum();
   }

@@ -41,7 +41,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers API queries from this node's shards and, over the bus, from the other nodes. If a node times out, the answer is marked partial.
+ * Answers API queries from this node's shards and, over the bus, from the other nodes. If a node
+ * times out, the answer is marked partial.
  */
 public final class ClusterQueries implements NodeQueries {
   private static final String CLIENTS = "clients";
@@ -49,9 +50,7 @@ public final class ClusterQueries implements NodeQueries {
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
   private static final Class<ClientsAnswer> ANSWER = ClientsAnswer.class;
 
-  /**
-   * Larger pages are encoded, decoded and merged on a worker thread.
-   */
+  /** Larger pages are encoded, decoded and merged on a worker thread. */
   private static final int ROWS_ON_LOOP_MAX = 128;
 
   private final Vertx vertx;
@@ -65,6 +64,7 @@ public final class ClusterQueries implements NodeQueries {
 
   /**
    * Creates the query service.
+   *
    * @param vertx provides worker threads for large pages
    */
   ClusterQueries(
@@ -84,9 +84,7 @@ public final class ClusterQueries implements NodeQueries {
     this.memory = memory;
   }
 
-  /**
-   * Registers the bus handlers. Call once, before the store starts.
-   */
+  /** Registers the bus handlers. Call once, before the store starts. */
   void serve() {
     bus.serve(
         CLIENTS,
@@ -122,9 +120,7 @@ public final class ClusterQueries implements NodeQueries {
             slotOwners.selfId(), slotOwners.epoch(), store.isUsable(), members.problems(), rows));
   }
 
-  /**
-   * Adds saved nodes that have not been seen since the cluster restarted.
-   */
+  /** Adds saved nodes that have not been seen since the cluster restarted. */
   private void addRemembered(List<NodeRow> rows) {
     Set<String> present = rows.stream().map(NodeRow::id).collect(Collectors.toSet());
     for (SavedNodeState.Row row : memory.get().nodes()) {
@@ -199,9 +195,7 @@ public final class ClusterQueries implements NodeQueries {
                     () -> merge(query, parts.stream().map(Future::result).toList())));
   }
 
-  /**
-   * Lists this node's clients. The answer is partial during a takeover.
-   */
+  /** Lists this node's clients. The answer is partial during a takeover. */
   private Future<ClientsAnswer> localPage(ClientsQuery query) {
     View view = slotOwners.view();
     return Future.all(
@@ -217,9 +211,7 @@ public final class ClusterQueries implements NodeQueries {
             });
   }
 
-  /**
-   * Runs a task inline for a small page, or on a worker for a large one.
-   */
+  /** Runs a task inline for a small page, or on a worker for a large one. */
   private <T> Future<T> work(int rows, Callable<T> task) {
     if (rows > ROWS_ON_LOOP_MAX) {
       return vertx.executeBlocking(task, false);
@@ -265,6 +257,7 @@ public final class ClusterQueries implements NodeQueries {
 
   /**
    * The result of a client lookup.
+   *
    * @param row null if no responding node knows the client
    * @param isWhole false if a node that may have better information did not respond
    */
@@ -272,9 +265,7 @@ public final class ClusterQueries implements NodeQueries {
     private static final Found UNANSWERED = new Found(null, false);
   }
 
-  /**
-   * Looks up a client across the cluster.
-   */
+  /** Looks up a client across the cluster. */
   Future<Found> find(String id) {
     return localClient(id)
         .compose(
@@ -306,9 +297,7 @@ public final class ClusterQueries implements NodeQueries {
         body.length() == 0 ? null : Json.decode(body.getBytes(), ClientRow.class), true);
   }
 
-  /**
-   * Picks the answer with the latest beat. ALIVE is conclusive even if answers are missing.
-   */
+  /** Picks the answer with the latest beat. ALIVE is conclusive even if answers are missing. */
   private static Found best(List<Found> answers) {
     ClientRow best = null;
     boolean isWhole = true;
@@ -340,9 +329,7 @@ public final class ClusterQueries implements NodeQueries {
     return slotOwners.footing(members.all()).isPartial(guess);
   }
 
-  /**
-   * Returns the peers that are likely to respond. Silent ones would delay every query.
-   */
+  /** Returns the peers that are likely to respond. Silent ones would delay every query. */
   public List<String> peers() {
     return members.sharing().members().stream()
         .filter(m -> m.state() == MemberState.ALIVE || m.state() == MemberState.SUSPECT)
@@ -379,8 +366,10 @@ public final class ClusterQueries implements NodeQueries {
     // majority can serve its clients.
     boolean others = now.majority();
     checks.put("view", member ? HealthReport.OK : "this node is not in the view");
-    checks.put("gossip", now.impaired() && others ? "this node has paused judging" : HealthReport.OK);
-    checks.put("join", now.shutOut() ? "the nodes listed in join reject this node" : HealthReport.OK);
+    checks.put(
+        "gossip", now.impaired() && others ? "this node has paused judging" : HealthReport.OK);
+    checks.put(
+        "join", now.shutOut() ? "the nodes listed in join reject this node" : HealthReport.OK);
     return Future.succeededFuture(new HealthReport(checks, members.problems()));
   }
 }

@@ -13,7 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves client status without keeping state. Changes come from this node's journal, and current verdicts from queries to all nodes.
+ * Serves client status without keeping state. Changes come from this node's journal, and current
+ * verdicts from queries to all nodes.
  */
 final class ClusterStatusFeed implements StatusFeed {
   private final EventJournal journal;

@@ -11,7 +11,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * A client connected to this node. The object doubles as its beat task, so a beat allocates nothing. Only the shard's thread accesses its state.
+ * A client connected to this node. The object doubles as its beat task, so a beat allocates
+ * nothing. Only the shard's thread accesses its state.
  */
 final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
   private static final long MILLI = 1_000_000L;
@@ -57,6 +58,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
 
   /**
    * Records that the client is alive but must retry later. No node expects a beat before then.
+   *
    * @param waitMillis the retry delay sent to the client
    */
   void sentAway(int waitMillis) {
@@ -71,16 +73,12 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
         });
   }
 
-  /**
-   * Notifies the connection that it no longer represents its client.
-   */
+  /** Notifies the connection that it no longer represents its client. */
   void takenOver() {
     listener.takenOver();
   }
 
-  /**
-   * Returns the protocol name, one lower-case word.
-   */
+  /** Returns the protocol name, one lower-case word. */
   String protocol() {
     return listener.protocol();
   }
@@ -193,6 +191,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
 
   /**
    * Registers the client with the shard.
+   *
    * @param again true if the client may use an interval that it received since it connected
    */
   private void register(ClientShard clients, long nowNanos, boolean again) {
@@ -222,9 +221,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
     }
   }
 
-  /**
-   * Handles a beat.
-   */
+  /** Handles a beat. */
   @Override
   public void run(ClientShard clients, long nowNanos) {
     ConnectedClient speaker = clients.connections().get(spec.id());

@@ -22,16 +22,16 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Ensures that a connected client is judged by its home, the node with its newest connection. Notifies the previous home and answers other nodes' queries. Thread-safe.
+ * Ensures that a connected client is judged by its home, the node with its newest connection.
+ * Notifies the previous home and answers other nodes' queries. Thread-safe.
  */
 final class ConnectionOwnership {
-  /**
-   * Bus operation: a client of the receiving node has connected elsewhere.
-   */
+  /** Bus operation: a client of the receiving node has connected elsewhere. */
   static final String MOVED = "moved";
 
   /**
-   * Bus operation: asks whether a client is connected to the receiving node, announced a silence there or is waiting to retry. The reply is a {@link ClientLocationReply}.
+   * Bus operation: asks whether a client is connected to the receiving node, announced a silence
+   * there or is waiting to retry. The reply is a {@link ClientLocationReply}.
    */
   static final String CONNECTED = "connected";
 
@@ -57,23 +57,21 @@ final class ConnectionOwnership {
     this.sentAway = sentAway;
   }
 
-  /**
-   * Registers the bus handlers. Call once, before the store starts.
-   */
+  /** Registers the bus handlers. Call once, before the store starts. */
   void serve() {
     bus.serve(CONNECTED, this::onConnected);
     bus.serve(MOVED, this::onMoved);
   }
 
-  /**
-   * Reads a client's record from the shared store.
-   */
+  /** Reads a client's record from the shared store. */
   Future<Optional<ClientRecord>> record(String id) {
     return store.readRecord(id);
   }
 
   /**
-   * Makes this node the home of a connected client. The previous home drops the client without a verdict, and the record then names this node. Shard thread only.
+   * Makes this node the home of a connected client. The previous home drops the client without a
+   * verdict, and the record then names this node. Shard thread only.
+   *
    * @param before the client's record from before this connection
    */
   void claim(ClientShard own, String id, Future<Optional<ClientRecord>> before) {
@@ -94,9 +92,7 @@ final class ConnectionOwnership {
         .ifPresent(home -> tellMoved(home, id));
   }
 
-  /**
-   * Returns the node that judged the client. A record may still name a slot's previous owner.
-   */
+  /** Returns the node that judged the client. A record may still name a slot's previous owner. */
   private String homeOf(ClientRecord record) {
     NodeInfo owner = slotOwners.ownerOf(Slots.slotOf(record.spec().id()));
     return record.spec().transport() == Transport.UDP && owner != null ? owner.id() : record.home();
@@ -134,34 +130,26 @@ final class ConnectionOwnership {
     }
   }
 
-  /**
-   * Whether LEFT or DEAD was published. A pending DEAD is recorded once it is confirmed.
-   */
+  /** Whether LEFT or DEAD was published. A pending DEAD is recorded once it is confirmed. */
   private static boolean isOver(ClientShard shard, String id, int row) {
     Verdict verdict = shard.shard().verdict(row);
     return verdict == Verdict.LEFT || (verdict == Verdict.DEAD && !shard.asking().containsKey(id));
   }
 
-  /**
-   * Whether the client announced a silence. If so, its home stays here when it disconnects.
-   */
+  /** Whether the client announced a silence. If so, its home stays here when it disconnects. */
   private boolean isSilent(ClientShard shard, String id, long nowNanos) {
     ClientRecord record = shard.record(id, slotOwners.selfId(), nowNanos);
     return record != null && record.quietUntilEpochMillis() > 0;
   }
 
-  /**
-   * Writes a connected client's record now, or when its pending claim ends.
-   */
+  /** Writes a connected client's record now, or when its pending claim ends. */
   void saveClaimed(ClientShard shard, ClientSpec spec, long nowNanos) {
     if (!spec.anonymous() && !shard.claiming().containsKey(spec.id())) {
       save(shard, spec.id(), nowNanos);
     }
   }
 
-  /**
-   * Writes the record of a local client. Shard thread only.
-   */
+  /** Writes the record of a local client. Shard thread only. */
   void save(ClientShard shard, String id, long nowNanos) {
     ClientRecord record = shard.record(id, slotOwners.selfId(), nowNanos);
     if (record != null) {
@@ -182,9 +170,7 @@ final class ConnectionOwnership {
     return here ? ClientLocationReply.HERE : sentAway.of(id, nowNanos);
   }
 
-  /**
-   * Clients asked to retry later. The node that judges them queries this table.
-   */
+  /** Clients asked to retry later. The node that judges them queries this table. */
   RetryLaterClients sentAway() {
     return sentAway;
   }
@@ -223,9 +209,7 @@ final class ConnectionOwnership {
     return Future.succeededFuture(Buffer.buffer());
   }
 
-  /**
-   * Drops a client without an event. Another node has reported on it and has the newer record.
-   */
+  /** Drops a client without an event. Another node has reported on it and has the newer record. */
   private void forget(ClientShard shard, String id) {
     store.withdrawRecord(id);
     shard.asking().remove(id);
@@ -236,7 +220,10 @@ final class ConnectionOwnership {
   }
 
   /**
-   * Handles another node's verdict. If the client is connected here and ALIVE, this node refutes SUSPECT or DEAD and asks that node to drop the client. If it is not connected here, this node avoids publishing the same DEAD or LEFT again.
+   * Handles another node's verdict. If the client is connected here and ALIVE, this node refutes
+   * SUSPECT or DEAD and asks that node to drop the client. If it is not connected here, this node
+   * avoids publishing the same DEAD or LEFT again.
+   *
    * @param refute publishes the better verdict
    */
   void onDoubt(String node, VerdictEvent doubt, Consumer<VerdictEvent> refute) {

@@ -10,33 +10,25 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dispatches the datagrams of one event loop in batches: directly to the shard on the same loop, through queues to other shards, and through the forwarder to other nodes. A beat for the same loop allocates nothing. Confined to its event loop.
+ * Dispatches the datagrams of one event loop in batches: directly to the shard on the same loop,
+ * through queues to other shards, and through the forwarder to other nodes. A beat for the same
+ * loop allocates nothing. Confined to its event loop.
  */
 final class DatagramDispatcher implements BeatSink.Datagrams {
   private static final int BATCH_MAX = 256;
 
-  /**
-   * Handles one datagram on its shard's thread.
-   */
+  /** Handles one datagram on its shard's thread. */
   interface Taker {
-    /**
-     * Handles a beat or goodbye.
-     */
+    /** Handles a beat or goodbye. */
     void take(ClientShard shard, int session, int sequence, boolean goodbye, long nowNanos);
 
-    /**
-     * Called after the shard has processed a beat.
-     */
+    /** Called after the shard has processed a beat. */
     void taken(ClientShard shard, int session, int sequence, int row, long nowNanos);
 
-    /**
-     * Handles a beat with a payload.
-     */
+    /** Handles a beat with a payload. */
     void word(ClientShard shard, int session, int sequence, byte[] payload, long nowNanos);
 
-    /**
-     * Handles a silence announcement.
-     */
+    /** Handles a silence announcement. */
     void silent(ClientShard shard, int session, int sequence, int millis, long nowNanos);
   }
 

@@ -6,7 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Buffers beats whose records are still loading after a takeover, so that they count as soon as the client is loaded. When the buffer is full, the overflow is counted and the client is judged from its next beat. Confined to its shard's thread.
+ * Buffers beats whose records are still loading after a takeover, so that they count as soon as the
+ * client is loaded. When the buffer is full, the overflow is counted and the client is judged from
+ * its next beat. Confined to its shard's thread.
  */
 final class EarlyBeats {
   private static final int SESSIONS_MAX = 1 << 17;
@@ -26,9 +28,7 @@ final class EarlyBeats {
     }
   }
 
-  /**
-   * Removes and returns a session's latest sequence number, or -1 if there is none.
-   */
+  /** Removes and returns a session's latest sequence number, or -1 if there is none. */
   int take(int session) {
     Integer sequence = sequences.remove(session);
     return sequence == null ? -1 : sequence;

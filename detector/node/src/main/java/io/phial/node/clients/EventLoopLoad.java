@@ -6,7 +6,9 @@ import java.lang.management.ThreadMXBean;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures an event loop's load as the larger of its CPU time and its total tick delay. The delay reveals overload on a shared or throttled CPU, where the loop never gets a whole core. Confined to that loop.
+ * Measures an event loop's load as the larger of its CPU time and its total tick delay. The delay
+ * reveals overload on a shared or throttled CPU, where the loop never gets a whole core. Confined
+ * to that loop.
  */
 final class EventLoopLoad {
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
@@ -21,22 +23,19 @@ final class EventLoopLoad {
   private boolean began;
   private double busy;
 
-  /**
-   * Starts measuring. A busy fraction above {@code busyMax} counts as overload.
-   */
+  /** Starts measuring. A busy fraction above {@code busyMax} counts as overload. */
   EventLoopLoad(double busyMax) {
     this.steps = new OverloadTracker(busyMax);
   }
 
-  /**
-   * Records how late a tick ran.
-   */
+  /** Records how late a tick ran. */
   void late(long nanos) {
     lateNanos += Math.max(0, nanos - USUAL_NANOS);
   }
 
   /**
    * Call about once a second on the loop.
+   *
    * @param reachNanos how long a step takes to show in the load
    * @return the new overload level
    */
@@ -51,9 +50,7 @@ final class EventLoopLoad {
     return steps.onSecond(busy, TimeUnit.NANOSECONDS.toSeconds(reachNanos));
   }
 
-  /**
-   * Busy fraction of the last second, from 0 to about 1.
-   */
+  /** Busy fraction of the last second, from 0 to about 1. */
   double busy() {
     return busy;
   }

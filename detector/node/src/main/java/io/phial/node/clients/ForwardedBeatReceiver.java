@@ -16,9 +16,7 @@ import java.util.Arrays;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 
-/**
- * Passes forwarded beats to their shards and reports unknown sessions to the sender.
- */
+/** Passes forwarded beats to their shards and reports unknown sessions to the sender. */
 final class ForwardedBeatReceiver {
   private final ClientShards clients;
   private final SlotOwners slotOwners;
@@ -42,9 +40,7 @@ final class ForwardedBeatReceiver {
     this.misrouted = Counter.builder("phial.forwarded.misrouted").register(meters);
   }
 
-  /**
-   * Handles a frame from another node. Thread-safe.
-   */
+  /** Handles a frame from another node. Thread-safe. */
   void onFrame(Endpoint from, Frame frame) {
     if (frame instanceof ForwardedBeats beats) {
       for (ClientShard shard : clients.all()) {
@@ -82,9 +78,7 @@ final class ForwardedBeatReceiver {
     }
   }
 
-  /**
-   * Handles an unbatched message and returns the router's result to the sender.
-   */
+  /** Handles an unbatched message and returns the router's result to the sender. */
   private void takeAlone(
       Endpoint from, int session, char sequence, BiFunction<ClientShard, Long, Integer> take) {
     clients
@@ -121,9 +115,7 @@ final class ForwardedBeatReceiver {
     answer.send(from);
   }
 
-  /**
-   * The reply to the forwarding node: unknown sessions and new intervals.
-   */
+  /** The reply to the forwarding node: unknown sessions and new intervals. */
   private final class Answer {
     private final int[] unknown;
     private final int[] told;

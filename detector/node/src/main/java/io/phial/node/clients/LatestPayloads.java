@@ -8,7 +8,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest payloads of one shard's clients. They are kept apart from the fixed-size records, and most clients send none. Shard thread only. <p>A full table evicts and counts the oldest payload. Payloads of removed clients are swept incrementally.
+ * The latest payloads of one shard's clients. They are kept apart from the fixed-size records, and
+ * most clients send none. Shard thread only.
+ *
+ * <p>A full table evicts and counts the oldest payload. Payloads of removed clients are swept
+ * incrementally.
  */
 final class LatestPayloads {
   private static final int SWEPT_AT_ONCE = 4096;
@@ -20,6 +24,7 @@ final class LatestPayloads {
 
   /**
    * A client's latest payload.
+   *
    * @param protocol the protocol it arrived over; empty if the connection provides that
    * @param payload empty if the client sent none
    * @param atNanos arrival time
@@ -52,9 +57,7 @@ final class LatestPayloads {
     return words.size();
   }
 
-  /**
-   * Checks a batch of payloads and removes those whose client is gone.
-   */
+  /** Checks a batch of payloads and removes those whose client is gone. */
   void sweep(Predicate<String> isHere) {
     if (toSweep.isEmpty()) {
       toSweep.addAll(words.keySet());

@@ -5,9 +5,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/**
- * Converts payloads to text for display and JSON.
- */
+/** Converts payloads to text for display and JSON. */
 final class PayloadText {
   private static final String BASE64 = "base64:";
 

@@ -7,7 +7,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * New intervals that wait for a datagram client's next ack. The slot's owner supplies them, and each is delivered once. Size and age are bounded; a dropped or lost entry is added again after the client's next beat. Thread-safe. <p>An entry is valid for only a few beats. A client can switch nodes, get a newer interval there and return. A stale entry would then give it an interval that the owner does not expect.
+ * New intervals that wait for a datagram client's next ack. The slot's owner supplies them, and
+ * each is delivered once. Size and age are bounded; a dropped or lost entry is added again after
+ * the client's next beat. Thread-safe.
+ *
+ * <p>An entry is valid for only a few beats. A client can switch nodes, get a newer interval there
+ * and return. A stale entry would then give it an interval that the owner does not expect.
  */
 public final class PendingIntervals {
   private static final int SESSIONS_MAX = 1 << 16;
@@ -22,23 +27,17 @@ public final class PendingIntervals {
   private final ConcurrentHashMap<Integer, Told> waiting = new ConcurrentHashMap<>();
   private final LongAdder full = new LongAdder();
 
-  /**
-   * Registers the overflow counter.
-   */
+  /** Registers the overflow counter. */
   void meter(MeterRegistry meters) {
     FunctionCounter.builder(PendingReregistrations.FULL, full, LongAdder::sum)
         .tag("table", "pending_intervals")
         .register(meters);
   }
 
-  /**
-   * Creates an empty table.
-   */
+  /** Creates an empty table. */
   public PendingIntervals() {}
 
-  /**
-   * Stores the interval that the owner chose for the beat with this sequence number.
-   */
+  /** Stores the interval that the owner chose for the beat with this sequence number. */
   public void put(int session, int sequence, int millis, long nowNanos) {
     if (waiting.size() < SESSIONS_MAX) {
       waiting.put(session, new Told(sequence, millis, nowNanos));
@@ -47,9 +46,7 @@ public final class PendingIntervals {
     }
   }
 
-  /**
-   * Removes and returns the interval for this beat's ack, in milliseconds; 0 for none.
-   */
+  /** Removes and returns the interval for this beat's ack, in milliseconds; 0 for none. */
   public int take(int session, int sequence) {
     if (waiting.isEmpty()) {
       return 0;
@@ -62,16 +59,12 @@ public final class PendingIntervals {
     return later <= BEATS_MAX ? told.millis() : 0;
   }
 
-  /**
-   * Removes the entry of a client that registered again and got its interval that way.
-   */
+  /** Removes the entry of a client that registered again and got its interval that way. */
   public void remove(int session) {
     waiting.remove(session);
   }
 
-  /**
-   * Removes expired entries.
-   */
+  /** Removes expired entries. */
   public void sweep(long nowNanos) {
     waiting.values().removeIf(told -> nowNanos - told.atNanos() > KEEP_NANOS);
   }

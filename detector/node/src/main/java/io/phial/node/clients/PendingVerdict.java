@@ -5,6 +5,7 @@ import io.phial.core.registry.VerdictChange;
 
 /**
  * A worse verdict that waits for a check whether the client moved to another node.
+ *
  * @param change the local decision
  * @param sinceNanos when it was made
  */
@@ -13,9 +14,7 @@ record PendingVerdict(VerdictChange change, long sinceNanos) {
     return change.id();
   }
 
-  /**
-   * The last published verdict.
-   */
+  /** The last published verdict. */
   Verdict published() {
     return change.from();
   }

@@ -13,7 +13,8 @@ import io.phial.node.config.NodeConfig;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Selects a client's profile at registration and enforces its interval and payload limits. Thread-safe.
+ * Selects a client's profile at registration and enforces its interval and payload limits.
+ * Thread-safe.
  */
 final class ProfileSelector {
   private static final int INTERVAL_MILLIS_DEFAULT = 1000;
@@ -30,9 +31,7 @@ final class ProfileSelector {
     this.profiles = profiles;
   }
 
-  /**
-   * Registers the counters for unknown profiles and oversized payloads.
-   */
+  /** Registers the counters for unknown profiles and oversized payloads. */
   void meter(MeterRegistry meters) {
     FunctionCounter.builder("phial.profiles.unknown", unknownProfiles, LongAdder::sum)
         .register(meters);
@@ -42,6 +41,7 @@ final class ProfileSelector {
 
   /**
    * Assigns a client its profile and its declared zone.
+   *
    * @see BeatSink#profiled
    */
   ClientSpec profiled(ClientSpec declared, ClientTraits usage, boolean mayChoose) {
@@ -94,9 +94,7 @@ final class ProfileSelector {
     return profiles.of(spec.profile()).payloadBytesMax();
   }
 
-  /**
-   * Whether a payload fits the client's limit. Counts oversized payloads.
-   */
+  /** Whether a payload fits the client's limit. Counts oversized payloads. */
   boolean isPayloadWithin(int bytes, ClientSpec spec) {
     if (bytes <= payloadBytesMax(spec)) {
       return true;
@@ -105,9 +103,7 @@ final class ProfileSelector {
     return false;
   }
 
-  /**
-   * Clamps an interval to the configured bounds, in milliseconds. 0 or less gives the default.
-   */
+  /** Clamps an interval to the configured bounds, in milliseconds. 0 or less gives the default. */
   int intervalMillis(long declaredNanos) {
     long millis = declaredNanos <= 0 ? INTERVAL_MILLIS_DEFAULT : declaredNanos / 1_000_000;
     long atMost = Math.min(limits.intervalMax().toMillis(), millis);

@@ -12,15 +12,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Periodically rewrites the records of live clients, so that a takeover finds recent estimates and the store recovers lost records. Small slices avoid bursts on the shards and the store. With many clients a pass takes longer than the period; otherwise it would load the store as much as the beats load this node.
+ * Periodically rewrites the records of live clients, so that a takeover finds recent estimates and
+ * the store recovers lost records. Small slices avoid bursts on the shards and the store. With many
+ * clients a pass takes longer than the period; otherwise it would load the store as much as the
+ * beats load this node.
  */
 final class RecordCheckpointer {
   private static final int SLICES = 64;
   private static final double RECORDS_PER_MILLI = 1;
 
-  /**
-   * Polling period while the node has no clients.
-   */
+  /** Polling period while the node has no clients. */
   private static final long REST_MILLIS = 2_000;
 
   private final ClientShards clients;
@@ -49,9 +50,7 @@ final class RecordCheckpointer {
         });
   }
 
-  /**
-   * Credits the elapsed time and queues the next slice if the write budget allows.
-   */
+  /** Credits the elapsed time and queues the next slice if the write budget allows. */
   void pass(long millis) {
     double price = (double) clients.size() / SLICES;
     credit += millis * RECORDS_PER_MILLI;

@@ -3,9 +3,7 @@ package io.phial.node.clients;
 import io.phial.node.access.BeatSink.Registration;
 import io.vertx.core.buffer.Buffer;
 
-/**
- * Encodes and decodes registration replies between nodes.
- */
+/** Encodes and decodes registration replies between nodes. */
 final class RegistrationReplyCodec {
   private RegistrationReplyCodec() {}
 

@@ -18,7 +18,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Forwards registrations of datagram clients to their slots' owners. A registration is sent immediately unless two requests to that owner are in flight; then it joins the next batch. A mass reconnect after an outage therefore needs few bus requests. Thread-safe.
+ * Forwards registrations of datagram clients to their slots' owners. A registration is sent
+ * immediately unless two requests to that owner are in flight; then it joins the next batch. A mass
+ * reconnect after an outage therefore needs few bus requests. Thread-safe.
  */
 final class RemoteRegistrations {
   /** Bus operation: register datagram clients at their owner. */
@@ -34,9 +36,7 @@ final class RemoteRegistrations {
   private final NodeBus bus;
   private final ConcurrentHashMap<String, Owner> owners = new ConcurrentHashMap<>();
 
-  /**
-   * A client waiting for its reply.
-   */
+  /** A client waiting for its reply. */
   private record Waiting(ClientSpec spec, Promise<Registration> answer) {}
 
   RemoteRegistrations(NodeBus bus) {
@@ -140,7 +140,10 @@ final class RemoteRegistrations {
       int end = from > body.length() ? from : from + body.getUnsignedShort(at);
       if (end > body.length() || parts.size() == BATCH_MAX) {
         throw new IllegalArgumentException(
-            "registration batch is truncated or longer than " + BATCH_MAX + " entries, at byte " + at);
+            "registration batch is truncated or longer than "
+                + BATCH_MAX
+                + " entries, at byte "
+                + at);
       }
       parts.add(body.getBuffer(from, end));
       at = end;
@@ -152,14 +155,13 @@ final class RemoteRegistrations {
   static List<Registration> decodeAnswers(Buffer body, int expected) {
     List<Registration> answers = parts(body).stream().map(RegistrationReplyCodec::decode).toList();
     if (answers.size() != expected) {
-      throw new IllegalArgumentException("number of replies must be " + expected + ", was " + answers.size());
+      throw new IllegalArgumentException(
+          "number of replies must be " + expected + ", was " + answers.size());
     }
     return answers;
   }
 
-  /**
-   * Handles a batch on the owner and replies in request order.
-   */
+  /** Handles a batch on the owner and replies in request order. */
   static Future<Buffer> answer(
       Buffer request, Function<ClientSpec, Future<Registration>> register) {
     List<Future<Registration>> answers =

@@ -9,7 +9,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks connecting clients that this node asked to retry later. The node that judges such a client checks here before it publishes a verdict. A full table evicts the oldest entry, and that client is judged by its silence. Thread-safe.
+ * Tracks connecting clients that this node asked to retry later. The node that judges such a client
+ * checks here before it publishes a verdict. A full table evicts the oldest entry, and that client
+ * is judged by its silence. Thread-safe.
  */
 final class RetryLaterClients {
   private record Wait(long sinceNanos, long untilNanos) {}
@@ -22,9 +24,7 @@ final class RetryLaterClients {
     this.clientsMax = clientsMax;
   }
 
-  /**
-   * Registers the counter for entries evicted before their retry time.
-   */
+  /** Registers the counter for entries evicted before their retry time. */
   void meter(MeterRegistry meters) {
     FunctionCounter.builder(PendingReregistrations.FULL, full, LongAdder::sum)
         .tag("table", "retry_later_clients")
@@ -54,9 +54,7 @@ final class RetryLaterClients {
         (int) ((wait.untilNanos - nowNanos) / 1_000_000) + 1);
   }
 
-  /**
-   * Removes expired entries. Call periodically.
-   */
+  /** Removes expired entries. Call periodically. */
   synchronized void sweep(long nowNanos) {
     clients.values().removeIf(wait -> wait.untilNanos - nowNanos <= 0);
   }

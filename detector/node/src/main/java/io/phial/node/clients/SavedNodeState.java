@@ -14,6 +14,7 @@ import java.util.List;
 
 /**
  * The cluster state that a node keeps across a restart.
+ *
  * @param incarnation the highest incarnation that this node used
  * @param era identifies one run of the cluster; empty if unknown
  * @param nodes all known nodes, including this one
@@ -25,6 +26,7 @@ public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
 
   /**
    * A saved node.
+   *
    * @param state its last gossip state
    */
   record Row(NodeInfo node, String state, long incarnation) {
@@ -33,9 +35,7 @@ public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
     }
   }
 
-  /**
-   * Encodes the incarnation and era as the first entry, then one entry per node.
-   */
+  /** Encodes the incarnation and era as the first entry, then one entry per node. */
   List<byte[]> encode() {
     List<byte[]> entries = new ArrayList<>();
     byte[] name = era.getBytes(StandardCharsets.US_ASCII);
@@ -53,6 +53,7 @@ public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
 
   /**
    * Decodes the state.
+   *
    * @throws IOException if the entries are malformed
    */
   static SavedNodeState decode(List<byte[]> entries) throws IOException {

@@ -13,7 +13,8 @@ import io.phial.node.view.SlotOwners;
 import io.vertx.core.Future;
 
 /**
- * Handles beats that carry the client id, on the slot's owner. They are judged like datagrams without a sequence number, so it does not matter which node receives them. Thread-safe.
+ * Handles beats that carry the client id, on the slot's owner. They are judged like datagrams
+ * without a sequence number, so it does not matter which node receives them. Thread-safe.
  */
 final class SessionlessBeats implements SessionlessBeatSink {
   private static final int RETRY_MILLIS = 5000;
@@ -76,9 +77,7 @@ final class SessionlessBeats implements SessionlessBeatSink {
         0, toTellMillis > 0 ? toTellMillis : chosenMillis(shard.shard(), spec));
   }
 
-  /**
-   * Returns the interval that the node chose, or 0 if the client sets its own.
-   */
+  /** Returns the interval that the node chose, or 0 if the client sets its own. */
   private static int chosenMillis(Shard shard, ClientSpec spec) {
     if (!spec.terms().chosen()) {
       return 0;

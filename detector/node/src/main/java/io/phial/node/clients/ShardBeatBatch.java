@@ -3,12 +3,11 @@ package io.phial.node.clients;
 import io.phial.core.registry.Shard;
 
 /**
- * A batch of datagram beats with one timestamp. With many clients, memory latency dominates the cost of a beat, and a batch fetches its records in parallel. Confined to its shard's thread.
+ * A batch of datagram beats with one timestamp. With many clients, memory latency dominates the
+ * cost of a beat, and a batch fetches its records in parallel. Confined to its shard's thread.
  */
 final class ShardBeatBatch {
-  /**
-   * Maximum batch size.
-   */
+  /** Maximum batch size. */
   static final int BEATS_MAX = 64;
 
   private final int[] sessions = new int[BEATS_MAX];
@@ -32,7 +31,9 @@ final class ShardBeatBatch {
 
   /**
    * Passes the beats to the shard in order and resets the batch.
-   * @return the number of unknown sessions. Until the next add, {@link #session} and {@link #sequence} describe them, and {@link #known} and {@link #row} describe the others
+   *
+   * @return the number of unknown sessions. Until the next add, {@link #session} and {@link
+   *     #sequence} describe them, and {@link #known} and {@link #row} describe the others
    */
   int take(Shard shard, long nowNanos) {
     // Reset first, so that an exception below cannot leave the batch full.

@@ -9,12 +9,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Notifies the shards when clients may be cut off together with a node, as decided by {@link PartitionTracker}. Runs on the gossip loop.
+ * Notifies the shards when clients may be cut off together with a node, as decided by {@link
+ * PartitionTracker}. Runs on the gossip loop.
  */
 final class ShardPartitionNotifier {
-  /**
-   * Time for a returning node to join the store, load its slots and forward beats.
-   */
+  /** Time for a returning node to join the store, load its slots and forward beats. */
   private static final Duration SETTLE = Duration.ofSeconds(15);
 
   private final String selfId;
@@ -26,9 +25,7 @@ final class ShardPartitionNotifier {
     this.clients = clients;
   }
 
-  /**
-   * Handles a membership update.
-   */
+  /** Handles a membership update. */
   void onSnapshot(GossipLoop.Snapshot now) {
     Map<String, MemberState> others = new HashMap<>();
     for (Member member : now.members()) {

@@ -22,7 +22,14 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * A file of byte strings that is replaced atomically: written to a temporary file, synced and renamed. Methods block, so call them on a worker. <p>Layout, big-endian: {@code PHIALSNP} (8 bytes), version (1), write time in epoch milliseconds (8), entry count (4), each entry prefixed by its length (2), then the CRC-32C of all preceding bytes (4, RFC 3720 appendix B.4). The whole file is rejected if it is truncated, corrupt, of another version or has too many entries.
+ * A file of byte strings that is replaced atomically: written to a temporary file, synced and
+ * renamed. Methods block, so call them on a worker.
+ *
+ * <p>Layout, big-endian: {@code PHIALSNP} (8 bytes), version (1), write time in epoch milliseconds
+ * (8), entry count (4), each entry prefixed by its length (2), then the CRC-32C of all preceding
+ * bytes (4, RFC 3720 appendix B.4). The whole file is rejected if it is truncated, corrupt, of
+ * another version or has too many entries.
+ *
  * @param path the file's location
  * @param entriesMax maximum number of entries
  */
@@ -33,6 +40,7 @@ record SnapshotFile(Path path, int entriesMax) {
 
   /**
    * The content of a file.
+   *
    * @param atEpochMillis when it was written
    * @param entries in the order of writing
    */
@@ -40,6 +48,7 @@ record SnapshotFile(Path path, int entriesMax) {
 
   /**
    * Replaces the file. A failure leaves the previous file intact.
+   *
    * @throws IllegalArgumentException when an entry is too long or there are too many
    * @throws IOException if the write fails
    */
@@ -82,7 +91,9 @@ record SnapshotFile(Path path, int entriesMax) {
 
   /**
    * Reads the file.
-   * @throws IOException if the file is unreadable, corrupt or of another version; the message says which
+   *
+   * @throws IOException if the file is unreadable, corrupt or of another version; the message says
+   *     which
    */
   Content read() throws IOException {
     try (CheckedInputStream checked =

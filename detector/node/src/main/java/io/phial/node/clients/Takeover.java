@@ -24,7 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies a new view to this node's clients. Clients of lost slots are dropped without an event. Clients of gained slots, and clients that were connected to a dead node, are loaded from the store. Each gets a full grace period, so silence before the takeover does not count. Runs on the view coordinator's loop.
+ * Applies a new view to this node's clients. Clients of lost slots are dropped without an event.
+ * Clients of gained slots, and clients that were connected to a dead node, are loaded from the
+ * store. Each gets a full grace period, so silence before the takeover does not count. Runs on the
+ * view coordinator's loop.
  */
 final class Takeover {
   private static final Logger LOG = LoggerFactory.getLogger(Takeover.class);
@@ -40,25 +43,17 @@ final class Takeover {
   private final VerdictPublisher publisher;
   private final long spreadNanos;
 
-  /**
-   * Schedules delayed tasks on the view coordinator's loop.
-   */
+  /** Schedules delayed tasks on the view coordinator's loop. */
   @FunctionalInterface
   interface Later {
-    /**
-     * Runs the task once after the delay.
-     */
+    /** Runs the task once after the delay. */
     void run(long millis, Runnable task);
   }
 
-  /**
-   * The slots whose clients this node has loaded. Guarded by this.
-   */
+  /** The slots whose clients this node has loaded. Guarded by this. */
   private final BitSet loaded = new BitSet(Slots.COUNT);
 
-  /**
-   * Counts the views after which a split store may merge. Guarded by this.
-   */
+  /** Counts the views after which a split store may merge. Guarded by this. */
   private int merges;
 
   Takeover(
@@ -140,9 +135,7 @@ final class Takeover {
     }
   }
 
-  /**
-   * Reads the records of this node's slots again, because other nodes may have added some.
-   */
+  /** Reads the records of this node's slots again, because other nodes may have added some. */
   synchronized void again() {
     View view = slotOwners.view();
     if (view != null && !loaded.isEmpty()) {
@@ -151,9 +144,7 @@ final class Takeover {
     }
   }
 
-  /**
-   * Drops all clients without events. This node was declared dead and others judge them now.
-   */
+  /** Drops all clients without events. This node was declared dead and others judge them now. */
   synchronized void forgetAll() {
     loaded.clear();
     eachShard(
@@ -184,6 +175,7 @@ final class Takeover {
 
   /**
    * What to load for a view. Obsolete once this node is declared dead.
+   *
    * @param homes nodes whose connections ended
    */
   private record Gain(
@@ -236,7 +228,9 @@ final class Takeover {
               // Retry even after newer views. The restore skips slots that this node no longer
               // owns.
               LOG.warn(
-                  "takeover epoch={} is waiting for the store: {}", gain.view().epoch(), e.toString());
+                  "takeover epoch={} is waiting for the store: {}",
+                  gain.view().epoch(),
+                  e.toString());
               later.run(RETRY_MILLIS, () -> load(gain));
             });
   }
@@ -361,7 +355,10 @@ final class Takeover {
                 clients.ofId(id).offer((shard, now) -> settle(shard, id, home, homes, now));
               }
             })
-        .onFailure(e -> LOG.debug("cannot check for moved clients; will check before their next verdict", e));
+        .onFailure(
+            e ->
+                LOG.debug(
+                    "cannot check for moved clients; will check before their next verdict", e));
   }
 
   private void settle(

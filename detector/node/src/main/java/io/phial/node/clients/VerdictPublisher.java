@@ -29,7 +29,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Publishes a shard's verdict if this node is still responsible for the client, and drops the client otherwise. For a datagram client, this node must own the slot. For a named, connected client, no other node may hold a connection. Runs on the shards' threads.
+ * Publishes a shard's verdict if this node is still responsible for the client, and drops the
+ * client otherwise. For a datagram client, this node must own the slot. For a named, connected
+ * client, no other node may hold a connection. Runs on the shards' threads.
  */
 final class VerdictPublisher implements ClientShard.Sinks {
   private static final Future<ClientLocationReply> UNKNOWN =
@@ -41,14 +43,14 @@ final class VerdictPublisher implements ClientShard.Sinks {
   private static final long SUSPECT_NANOS_MAX = TimeUnit.SECONDS.toNanos(4);
   private static final long DEAD_NANOS_MAX = TimeUnit.SECONDS.toNanos(12);
 
-  /**
-   * Receives this node's verdicts.
-   */
+  /** Receives this node's verdicts. */
   @FunctionalInterface
   interface VerdictListener {
     /**
      * Handles a verdict.
-     * @param partial whether the client may be cut off from this node, so that others may know better
+     *
+     * @param partial whether the client may be cut off from this node, so that others may know
+     *     better
      * @param handover whether the event only reports that a healthy client changed nodes
      */
     void say(VerdictEvent event, boolean partial, boolean handover);
@@ -215,9 +217,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
         .map(ClientLocationReply::decode);
   }
 
-  /**
-   * Sets the nodes that may hold a client: all that are not gone, including silent ones.
-   */
+  /** Sets the nodes that may hold a client: all that are not gone, including silent ones. */
   void present(Set<String> nodes) {
     present = Set.copyOf(nodes);
   }
@@ -282,9 +282,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
         && view.nodes().stream().anyMatch(node -> node.id().equals(home));
   }
 
-  /**
-   * Drops a client that moved to another node. Publishes ALIVE if it was UNKNOWN or SUSPECT.
-   */
+  /** Drops a client that moved to another node. Publishes ALIVE if it was UNKNOWN or SUSPECT. */
   void moved(ClientShard shard, String id, Verdict published, long nowNanos) {
     store.withdrawRecord(id);
     forget(shard, id);

@@ -31,7 +31,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves the state that must survive a restart of the whole cluster: the known nodes, this node's incarnation and its client records, including DEAD and LEFT ones. Does nothing without a data directory. <p>The first node writes a random name, the era, into an empty store. If the era differs from the snapshot's, the whole cluster restarted and this node restores the records that the store lacks. If it matches, the other nodes have newer records and the saved clients are ignored. Records older than {@value #AGE_DAYS_MAX} days are skipped. <p>The client file is rewritten every checkpoint period and at a graceful stop. Later changes are lost if all nodes crash.
+ * Saves the state that must survive a restart of the whole cluster: the known nodes, this node's
+ * incarnation and its client records, including DEAD and LEFT ones. Does nothing without a data
+ * directory.
+ *
+ * <p>The first node writes a random name, the era, into an empty store. If the era differs from the
+ * snapshot's, the whole cluster restarted and this node restores the records that the store lacks.
+ * If it matches, the other nodes have newer records and the saved clients are ignored. Records
+ * older than {@value #AGE_DAYS_MAX} days are skipped.
+ *
+ * <p>The client file is rewritten every checkpoint period and at a graceful stop. Later changes are
+ * lost if all nodes crash.
  */
 final class WarmRestart {
   private static final Logger LOG = LoggerFactory.getLogger(WarmRestart.class);
@@ -60,16 +70,15 @@ final class WarmRestart {
   private int slice;
 
   /**
-   * One pass over all clients. Only a complete pass is saved, because the next restart would lose any client missing from the file. Parts arrive from the shards' threads.
+   * One pass over all clients. Only a complete pass is saved, because the next restart would lose
+   * any client missing from the file. Parts arrive from the shards' threads.
    */
   private static final class Round {
     private final List<byte[]> records = new ArrayList<>();
     private int left = SLICES;
     private @Nullable Throwable failure;
 
-    /**
-     * Adds a part and returns whether it was the last.
-     */
+    /** Adds a part and returns whether it was the last. */
     synchronized boolean take(AsyncResult<List<byte[]>> part) {
       if (part.succeeded()) {
         records.addAll(part.result());
@@ -106,9 +115,7 @@ final class WarmRestart {
     this.failed = Counter.builder("phial.snapshots.failed").register(meters);
   }
 
-  /**
-   * Reads the saved nodes. Fails if the directory is unusable.
-   */
+  /** Reads the saved nodes. Fails if the directory is unusable. */
   Future<SavedNodeState> load() {
     if (!enabled) {
       return Future.succeededFuture(SavedNodeState.NONE);
@@ -139,6 +146,7 @@ final class WarmRestart {
 
   /**
    * Restores the records that the store has lost. Call after joining the store.
+   *
    * @return true if records were restored, so that all nodes should reload their slots
    */
   Future<Boolean> revive() {
@@ -191,9 +199,7 @@ final class WarmRestart {
     return records.stream().filter(record -> !known.contains(record.spec().id())).toList();
   }
 
-  /**
-   * Writes in chunks to avoid overflowing the store's write queue.
-   */
+  /** Writes in chunks to avoid overflowing the store's write queue. */
   private Future<Boolean> put(List<ClientRecord> records, int from) {
     int until = Math.min(records.size(), from + CHUNK);
     store.putRecords(records.subList(from, until));
@@ -204,9 +210,7 @@ final class WarmRestart {
     return vertx.timer(CHUNK_MILLIS, TimeUnit.MILLISECONDS).compose(waited -> put(records, until));
   }
 
-  /**
-   * Waits for the write queue to drain, because other nodes cannot see queued records.
-   */
+  /** Waits for the write queue to drain, because other nodes cannot see queued records. */
   private Future<Boolean> written(long waitedMillis) {
     if (store.recordsWaiting() == 0 || waitedMillis >= WRITTEN_MILLIS_MAX) {
       return Future.succeededFuture(true);
@@ -236,9 +240,7 @@ final class WarmRestart {
     return records;
   }
 
-  /**
-   * Starts saving once per checkpoint period.
-   */
+  /** Starts saving once per checkpoint period. */
   void start(long periodMillis) {
     if (enabled) {
       vertx.setPeriodic(Math.max(10, periodMillis / SLICES), id -> step());
@@ -294,9 +296,7 @@ final class WarmRestart {
     return records;
   }
 
-  /**
-   * Saves a final snapshot before this node drops its clients and stops.
-   */
+  /** Saves a final snapshot before this node drops its clients and stops. */
   Future<@Nullable Void> saveAll() {
     if (!enabled) {
       return Future.succeededFuture();

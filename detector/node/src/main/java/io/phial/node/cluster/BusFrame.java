@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * A bus message: the name's length in one byte, the name in ASCII, then the body.
+ *
  * @param name the operation or topic, 1 to 64 printable ASCII characters
  * @param body the payload
  */
@@ -26,11 +27,13 @@ record BusFrame(String name, Buffer body) {
 
   /**
    * Reads a frame.
+   *
    * @throws IllegalArgumentException if the frame is malformed
    */
   static BusFrame decode(Buffer frame) {
     if (frame.length() < 1 || frame.length() < 1 + frame.getUnsignedByte(0)) {
-      throw new IllegalArgumentException("frame must contain its name, length was " + frame.length());
+      throw new IllegalArgumentException(
+          "frame must contain its name, length was " + frame.length());
     }
     int bodyAt = 1 + frame.getUnsignedByte(0);
     String name = new String(frame.getBytes(1, bodyAt), StandardCharsets.US_ASCII);

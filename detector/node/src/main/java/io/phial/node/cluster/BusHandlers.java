@@ -17,15 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's request handlers and topic listeners. They run on one context of the node's own Vert.x, because the bus's Vert.x can be closed at any time.
+ * This node's request handlers and topic listeners. They run on one context of the node's own
+ * Vert.x, because the bus's Vert.x can be closed at any time.
  */
 final class BusHandlers {
   private static final Logger LOG = LoggerFactory.getLogger(BusHandlers.class);
   private static final int HANDLER_SECONDS_MAX = 60;
 
-  /**
-   * Maximum requests in flight per direction.
-   */
+  /** Maximum requests in flight per direction. */
   static final int REQUESTS_MAX = 1_024;
 
   /** The largest body of a request, reply or publication. */
@@ -50,16 +49,12 @@ final class BusHandlers {
     listeners.computeIfAbsent(topic, t -> new CopyOnWriteArrayList<>()).add(listener);
   }
 
-  /**
-   * Runs a task on the handlers' context. Drops it if the node's Vert.x is closed.
-   */
+  /** Runs a task on the handlers' context. Drops it if the node's Vert.x is closed. */
   void run(Runnable task) {
     context.runOnContext(v -> task.run());
   }
 
-  /**
-   * Handles a request, or rejects it if too many are in flight. Completes on any thread.
-   */
+  /** Handles a request, or rejects it if too many are in flight. Completes on any thread. */
   Future<Buffer> answer(BusFrame request) {
     NodeBus.Handler handler = handlers.get(request.name());
     if (handler == null) {
@@ -90,9 +85,7 @@ final class BusHandlers {
     }
   }
 
-  /**
-   * Returns the body, or fails if it is too large.
-   */
+  /** Returns the body, or fails if it is too large. */
   Future<Buffer> bounded(Buffer body) {
     if (body.length() <= BODY_BYTES_MAX) {
       return Future.succeededFuture(body);

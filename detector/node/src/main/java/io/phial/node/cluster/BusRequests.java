@@ -11,7 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends this node's requests and publications: directly to itself, and over the current session's bus to other nodes. Their number and size are bounded.
+ * Sends this node's requests and publications: directly to itself, and over the current session's
+ * bus to other nodes. Their number and size are bounded.
  */
 final class BusRequests {
   private final String selfId;

@@ -8,7 +8,9 @@ import io.vertx.core.buffer.Buffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts each bus frame for one receiver or one request, and rejects replays. All sessions of this process share one instance, so replay protection survives a rejoin. Without keys, frames are plain text. Thread-safe.
+ * Encrypts each bus frame for one receiver or one request, and rejects replays. All sessions of
+ * this process share one instance, so replay protection survives a rejoin. Without keys, frames are
+ * plain text. Thread-safe.
  */
 final class BusSeal {
   private final @Nullable ValueSeal seal;
@@ -17,6 +19,7 @@ final class BusSeal {
 
   /**
    * Creates the bus seal.
+   *
    * @param seal used only for frames, so that large ones do not block other users
    */
   BusSeal(@Nullable ValueSeal seal, ClusterMeters meters) {
@@ -28,9 +31,7 @@ final class BusSeal {
     return seal == null ? frame : Buffer.buffer(seal.seal(place, 0, frame.getBytes()));
   }
 
-  /**
-   * Decrypts a frame for a destination. Counts invalid or replayed frames and returns null.
-   */
+  /** Decrypts a frame for a destination. Counts invalid or replayed frames and returns null. */
   @Nullable Buffer open(String place, @Nullable Object frame) {
     try {
       if (!(frame instanceof Buffer bytes)) {
@@ -43,18 +44,14 @@ final class BusSeal {
     }
   }
 
-  /**
-   * Returns the label that binds a reply to its encrypted request.
-   */
+  /** Returns the label that binds a reply to its encrypted request. */
   String answerTo(Buffer question) {
     return seal == null
         ? ""
         : "answer to " + ValueSeal.idOf(question.getBytes(0, ValueSeal.OVERHEAD_BYTES));
   }
 
-  /**
-   * Counts an authentic frame that cannot be parsed.
-   */
+  /** Counts an authentic frame that cannot be parsed. */
   void malformed() {
     meters.frameDropped(Kind.MALFORMED);
   }

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The configured store and bus.
+ *
  * @param store view and records
  * @param bus rare messages between nodes
  * @param keys the gossip keys, which also encrypt the store and the bus; null for plain text
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentKeyRing keys) {
   /**
    * Creates the store and the bus without opening them.
+   *
    * @param incarnation this node's gossip incarnation, read at each join
    * @param isKnown tests whether this node has heard from a gossip address
    */
@@ -54,9 +56,7 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
     return new ClusterBackend(hazelcast, hazelcast, keys);
   }
 
-  /**
-   * Derives a member's gossip address. The port offset is the same on all nodes.
-   */
+  /** Derives a member's gossip address. The port offset is the same on all nodes. */
   static Endpoint gossipOf(InetSocketAddress member, int distance) {
     int port = member.getPort() - distance;
     return new Endpoint(NetUtil.toAddressString(member.getAddress()), port);
@@ -76,9 +76,7 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
         config.clients().deadRetention());
   }
 
-  /**
-   * Offset from the gossip port to the Hazelcast port; the same on all nodes.
-   */
+  /** Offset from the gossip port to the Hazelcast port; the same on all nodes. */
   private static int distance(NodeConfig config) {
     return config.hazelcast().port() - config.gossip().port();
   }

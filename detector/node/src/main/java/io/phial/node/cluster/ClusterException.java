@@ -1,30 +1,21 @@
 package io.phial.node.cluster;
 
 /**
- * A failed cluster operation. Such failures are routine, so there is no stack trace. The message is one short sentence and contains no caller data.
+ * A failed cluster operation. Such failures are routine, so there is no stack trace. The message is
+ * one short sentence and contains no caller data.
  */
 public final class ClusterException extends RuntimeException {
   private final Reason reason;
 
-  /**
-   * The kind of failure.
-   */
+  /** The kind of failure. */
   public enum Reason {
-    /**
-     * This node is not connected to the store. The operation was not attempted.
-     */
+    /** This node is not connected to the store. The operation was not attempted. */
     AWAY(1),
-    /**
-     * The operation timed out. A write may still have happened.
-     */
+    /** The operation timed out. A write may still have happened. */
     TIMEOUT(2),
-    /**
-     * The target node is not a member, or does not serve the operation.
-     */
+    /** The target node is not a member, or does not serve the operation. */
     UNKNOWN(3),
-    /**
-     * Too many operations are in flight, or a body is too large.
-     */
+    /** Too many operations are in flight, or a body is too large. */
     REFUSED(4),
     /** The other side, or Hazelcast, answered with an error. */
     FAILED(5);
@@ -35,9 +26,7 @@ public final class ClusterException extends RuntimeException {
       this.code = code;
     }
 
-    /**
-     * The reason's code on the bus.
-     */
+    /** The reason's code on the bus. */
     int code() {
       return code;
     }
@@ -69,16 +58,12 @@ public final class ClusterException extends RuntimeException {
     return new ClusterException(Reason.FAILED, what + ": " + brief(cause));
   }
 
-  /**
-   * Returns the kind of failure.
-   */
+  /** Returns the kind of failure. */
   public Reason reason() {
     return reason;
   }
 
-  /**
-   * Summarises an error in one line of at most 200 characters.
-   */
+  /** Summarises an error in one line of at most 200 characters. */
   static String brief(Throwable cause) {
     String message = cause.getMessage();
     String line = cause.getClass().getSimpleName() + (message == null ? "" : ": " + message);

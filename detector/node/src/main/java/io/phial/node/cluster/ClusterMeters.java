@@ -8,9 +8,7 @@ import io.phial.core.wire.MalformedFrameException.Kind;
 import java.util.Locale;
 import java.util.function.Supplier;
 
-/**
- * Metrics of the store and the bus, all prefixed {@code phial_cluster_}. Thread-safe.
- */
+/** Metrics of the store and the bus, all prefixed {@code phial_cluster_}. Thread-safe. */
 final class ClusterMeters {
   private final MeterRegistry registry;
   final Counter recordsWritten;
@@ -42,18 +40,14 @@ final class ClusterMeters {
             .register(registry);
   }
 
-  /**
-   * Counts a completed operation.
-   */
+  /** Counts a completed operation. */
   void operation(String operation, boolean ok) {
     registry
         .counter("phial_cluster_operations", "operation", operation, "ok", String.valueOf(ok))
         .increment();
   }
 
-  /**
-   * Counts a rejected bus frame.
-   */
+  /** Counts a rejected bus frame. */
   void frameDropped(Kind reason) {
     registry
         .counter("phial_cluster_frames_dropped", "reason", reason.name().toLowerCase(Locale.ROOT))

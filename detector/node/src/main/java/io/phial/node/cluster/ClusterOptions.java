@@ -5,13 +5,17 @@ import java.util.List;
 
 /**
  * Validated settings of {@link HazelcastCluster}.
+ *
  * @param nodeId this node's id; unique in the cluster, at most one live process may use it
- * @param clusterName separates this cluster from others that reach its port; the same on all members
- * @param bindAddress the address that Hazelcast and the event bus bind and advertise; an IP literal, never a wildcard
+ * @param clusterName separates this cluster from others that reach its port; the same on all
+ *     members
+ * @param bindAddress the address that Hazelcast and the event bus bind and advertise; an IP
+ *     literal, never a wildcard
  * @param hazelcastPort the Hazelcast port; there is no fallback if it is in use
  * @param busPort the event bus port; 0 picks a free port, which is hard to allow in a firewall
  * @param members {@code host:port} of the members to contact; may include this one
- * @param operationTimeout timeout per operation. To survive the loss of a member that owns the data, set it above the few seconds that gossip needs to declare a hung node DEAD
+ * @param operationTimeout timeout per operation. To survive the loss of a member that owns the
+ *     data, set it above the few seconds that gossip needs to declare a hung node DEAD
  * @param startTimeout timeout for {@code start} and {@code rejoin}
  * @param eventsMax entries of the event log kept by the cluster; the same on all members
  * @param deadRetention how long to keep the records of DEAD and LEFT clients; 0 keeps none

@@ -15,7 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Encrypts the values in Hazelcast with the gossip keys, binding each to its map and key. Without keys, a value is stored as plain text after its version. Decryption failures are counted, and the first is logged. Thread-safe.
+ * Encrypts the values in Hazelcast with the gossip keys, binding each to its map and key. Without
+ * keys, a value is stored as plain text after its version. Decryption failures are counted, and the
+ * first is logged. Thread-safe.
  */
 final class ClusterSeal {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSeal.class);
@@ -41,9 +43,7 @@ final class ClusterSeal {
     return bus;
   }
 
-  /**
-   * The Hazelcast cluster name. It contains a secret, so never log it.
-   */
+  /** The Hazelcast cluster name. It contains a secret, so never log it. */
   String hazelcastName() {
     return hazelcastName;
   }
@@ -56,6 +56,7 @@ final class ClusterSeal {
 
   /**
    * Decrypts a map entry's value.
+   *
    * @throws IllegalArgumentException if the value is not authentic or belongs to another entry
    */
   byte[] unpack(String map, String key, byte[] packed) {
@@ -73,9 +74,7 @@ final class ClusterSeal {
     return map + "/" + key;
   }
 
-  /**
-   * Decrypts a value. On failure, counts it and returns empty.
-   */
+  /** Decrypts a value. On failure, counts it and returns empty. */
   Optional<byte[]> open(String map, String key, byte[] packed) {
     try {
       return Optional.of(unpack(map, key, packed));
@@ -93,15 +92,14 @@ final class ClusterSeal {
 
   /**
    * Decrypts and decodes a client record.
+   *
    * @throws IllegalArgumentException if the record is invalid
    */
   ClientRecord unpackRecord(String id, byte[] packed) {
     return SharedValueDecoder.decode(unpack(HazelcastSettings.CLIENTS_MAP, id, packed));
   }
 
-  /**
-   * Reads a client record. On failure, counts it and returns empty.
-   */
+  /** Reads a client record. On failure, counts it and returns empty. */
   Optional<ClientRecord> record(String id, byte[] packed) {
     try {
       return Optional.of(unpackRecord(id, packed));
@@ -117,7 +115,9 @@ final class ClusterSeal {
   }
 
   /**
-   * Reads the view. If decryption fails because an old key was removed too early, returns the cached view of the same epoch. Running nodes then keep working until the next view is written.
+   * Reads the view. If decryption fails because an old key was removed too early, returns the
+   * cached view of the same epoch. Running nodes then keep working until the next view is written.
+   *
    * @throws ClusterException if the view is unreadable and not cached
    */
   View view(byte[] packed) {
@@ -140,29 +140,24 @@ final class ClusterSeal {
     meters.recordsMalformed.increment();
     if (cause.getCause() instanceof MalformedFrameException && !warned.getAndSet(true)) {
       LOG.warn(
-          "cannot decrypt a value in the shared store ({}); further failures are only" + " counted: gossip.keys must be the same on all nodes",
+          "cannot decrypt a value in the shared store ({}); further failures are only"
+              + " counted: gossip.keys must be the same on all nodes",
           cause.getMessage());
     }
   }
 
-  /**
-   * Returns the key ring during a rotation (two or more keys), otherwise null.
-   */
+  /** Returns the key ring during a rotation (two or more keys), otherwise null. */
   @Nullable KeyRing changing() {
     KeyRing ring = keys == null ? null : keys.ring();
     return ring == null || ring.ids().size() < 2 ? null : ring;
   }
 
-  /**
-   * Whether a value is encrypted with the first key.
-   */
+  /** Whether a value is encrypted with the first key. */
   boolean isCurrent(byte[] packed) {
     return values == null || values.isCurrent(packed);
   }
 
-  /**
-   * Re-encrypts a value with the first key. Returns empty if it cannot be decrypted.
-   */
+  /** Re-encrypts a value with the first key. Returns empty if it cannot be decrypted. */
   Optional<byte[]> renew(String map, String key, byte[] packed) {
     try {
       byte[] value = unpack(map, key, packed);

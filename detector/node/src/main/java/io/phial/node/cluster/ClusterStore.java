@@ -10,12 +10,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The shared store, which holds the view, the client records and the event log. It is slow, so beats never wait for it. <p>Thread-safe and non-blocking. Futures complete within the operation timeout, on the caller's Vert.x context if there is one. They fail while the store is unavailable.
+ * The shared store, which holds the view, the client records and the event log. It is slow, so
+ * beats never wait for it.
+ *
+ * <p>Thread-safe and non-blocking. Futures complete within the operation timeout, on the caller's
+ * Vert.x context if there is one. They fail while the store is unavailable.
  */
 public interface ClusterStore extends SharedLog {
-  /**
-   * Returned by {@link #viewEpoch} before the first probe and after a failed one.
-   */
+  /** Returned by {@link #viewEpoch} before the first probe and after a failed one. */
   long EPOCH_UNKNOWN = -1;
 
   /** Joins the cluster; completes when the store can be used. */
@@ -25,76 +27,71 @@ public interface ClusterStore extends SharedLog {
   Future<Optional<View>> readView();
 
   /**
-   * Returns the cached epoch of the stored view, 0 if there is no view, or {@link #EPOCH_UNKNOWN}. The value is less than two seconds old while the store responds.
+   * Returns the cached epoch of the stored view, 0 if there is no view, or {@link #EPOCH_UNKNOWN}.
+   * The value is less than two seconds old while the store responds.
    */
   long viewEpoch();
 
   /**
-   * Writes {@code next} if the stored epoch is still {@code expectedEpoch} (0 when there is no view yet).
+   * Writes {@code next} if the stored epoch is still {@code expectedEpoch} (0 when there is no view
+   * yet).
+   *
    * @return true if written, false if another node wrote first
    */
   Future<Boolean> writeView(long expectedEpoch, View next);
 
-  /**
-   * Adds a callback for possible view changes. It runs on any thread and must not block.
-   */
+  /** Adds a callback for possible view changes. It runs on any thread and must not block. */
   void onViewHint(Runnable hint);
 
-  /**
-   * Queues records to be written in batches. A full queue drops and counts its oldest record.
-   */
+  /** Queues records to be written in batches. A full queue drops and counts its oldest record. */
   void putRecords(Collection<ClientRecord> records);
 
   /**
-   * Queues the records of DEAD or LEFT clients for the next owner of their slots. They are kept for the configured retention, subject to a quota. A single-node store removes them instead.
+   * Queues the records of DEAD or LEFT clients for the next owner of their slots. They are kept for
+   * the configured retention, subject to a quota. A single-node store removes them instead.
    */
   void retireRecords(Collection<ClientRecord> records);
 
   /** Queues records to be removed. */
   void removeRecords(Collection<String> ids);
 
-  /**
-   * Cancels a client's queued change, because another node has a newer record.
-   */
+  /** Cancels a client's queued change, because another node has a newer record. */
   void withdrawRecord(String id);
 
-  /**
-   * Returns the number of queued record changes, which other nodes may not see yet.
-   */
+  /** Returns the number of queued record changes, which other nodes may not see yet. */
   int recordsWaiting();
 
   /** One client's record. */
   Future<Optional<ClientRecord>> readRecord(String id);
 
   /**
-   * Reads all records in the given slots, plus those of clients connected to the given nodes. Datagram clients match by slot only, regardless of the home in their record.
+   * Reads all records in the given slots, plus those of clients connected to the given nodes.
+   * Datagram clients match by slot only, regardless of the home in their record.
    */
   Future<List<ClientRecord>> readRecords(BitSet slots, Collection<String> homes);
 
   /**
-   * Evicts a node that gossip declared dead. If the node has already restarted and joined the store again, the new member stays.
+   * Evicts a node that gossip declared dead. If the node has already restarted and joined the store
+   * again, the new member stays.
+   *
    * @param incarnation the last incarnation of the dead node
    */
   void memberDead(String nodeId, long incarnation);
 
   /**
-   * Leaves and rejoins after this node was declared dead. Queued records are dropped and counted, because other nodes took the clients over. Callers must write the records of their current clients again.
+   * Leaves and rejoins after this node was declared dead. Queued records are dropped and counted,
+   * because other nodes took the clients over. Callers must write the records of their current
+   * clients again.
    */
   Future<Void> rejoin();
 
-  /**
-   * Leaves the cluster permanently.
-   */
+  /** Leaves the cluster permanently. */
   Future<Void> stop();
 
-  /**
-   * Returns the number of store members, including this node; 0 while unavailable.
-   */
+  /** Returns the number of store members, including this node; 0 while unavailable. */
   int members();
 
-  /**
-   * Returns the ids of the store members, including this node; empty while unavailable.
-   */
+  /** Returns the ids of the store members, including this node; empty while unavailable. */
   default Set<String> memberIds() {
     return Set.of();
   }

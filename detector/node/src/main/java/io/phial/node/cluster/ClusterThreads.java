@@ -11,9 +11,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The threads of the store and the bus. They keep Hazelcast's completions off default executors and separate blocking from non-blocking work. Idle threads exit.
+ * The threads of the store and the bus. They keep Hazelcast's completions off default executors and
+ * separate blocking from non-blocking work. Idle threads exit.
+ *
  * @param worker short tasks such as completions and encoding; rejects tasks under overload
- * @param records writes client records one batch at a time; separate so that overload cannot stop it
+ * @param records writes client records one batch at a time; separate so that overload cannot stop
+ *     it
  * @param scan record scans; tightly bounded, because they block while a member hangs
  * @param log event log reads, one at a time; may block
  * @param renewal slow re-encryption during key rotation
@@ -46,9 +49,7 @@ record ClusterThreads(
         timer);
   }
 
-  /**
-   * Creates a pool with a bounded queue whose threads exit when idle.
-   */
+  /** Creates a pool with a bounded queue whose threads exit when idle. */
   static ExecutorService pool(String name, int threads, int queueMax) {
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(

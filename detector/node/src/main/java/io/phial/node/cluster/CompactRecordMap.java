@@ -8,7 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A compact map from client id to encoded record. Each entry is one array, prefixed by the id, in a hash table with linear probing. One table per slot keeps resizing fast. Not thread-safe.
+ * A compact map from client id to encoded record. Each entry is one array, prefixed by the id, in a
+ * hash table with linear probing. One table per slot keeps resizing fast. Not thread-safe.
  */
 final class CompactRecordMap {
 
@@ -49,9 +50,7 @@ final class CompactRecordMap {
     return (int) SipHash.hash(k0, k1, data, from, length) & table.length - 1;
   }
 
-  /**
-   * Returns the index of an id, or the free index to insert it at. A table is never full.
-   */
+  /** Returns the index of an id, or the free index to insert it at. A table is never full. */
   private int find(byte[][] table, byte[] id) {
     int i = home(table, id, 0, id.length);
     while (table[i] != null && !isOf(table[i], id)) {
@@ -74,9 +73,7 @@ final class CompactRecordMap {
     return entry == null ? null : record(entry);
   }
 
-  /**
-   * Adds or replaces a record.
-   */
+  /** Adds or replaces a record. */
   void put(int slot, String id, byte[] record) {
     byte[] name = bytes(id);
     byte[] entry = new byte[1 + name.length + record.length];
@@ -116,9 +113,7 @@ final class CompactRecordMap {
     }
   }
 
-  /**
-   * Removes an entry and closes the gap, so that probing does not stop early.
-   */
+  /** Removes an entry and closes the gap, so that probing does not stop early. */
   private void removeAt(int slot, int at) {
     byte[][] table = tables[slot];
     int mask = table.length - 1;
@@ -137,9 +132,7 @@ final class CompactRecordMap {
     }
   }
 
-  /**
-   * Removes one record, cycling through the slots.
-   */
+  /** Removes one record, cycling through the slots. */
   void removeAny() {
     for (int tried = 0; tried < tables.length; tried++) {
       cursor = (cursor + 1) % tables.length;
@@ -152,9 +145,7 @@ final class CompactRecordMap {
     }
   }
 
-  /**
-   * Visits all records of a slot. The map must not change during the visit.
-   */
+  /** Visits all records of a slot. The map must not change during the visit. */
   void forEach(int slot, Consumer<byte[]> visitor) {
     for (byte[] entry : tables[slot]) {
       if (entry != null) {

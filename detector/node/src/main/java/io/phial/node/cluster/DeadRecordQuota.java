@@ -4,7 +4,8 @@ import io.micrometer.core.instrument.Counter;
 import java.time.Duration;
 
 /**
- * Limits how many DEAD and LEFT records one node stores per retention period. At most twice that number exist at any time. Records over the quota are counted. Thread-safe.
+ * Limits how many DEAD and LEFT records one node stores per retention period. At most twice that
+ * number exist at any time. Records over the quota are counted. Thread-safe.
  */
 final class DeadRecordQuota {
   private final int max;
@@ -19,9 +20,7 @@ final class DeadRecordQuota {
     this.leftOut = meters.recordsLeftOut;
   }
 
-  /**
-   * Reserves quota for one record and returns whether it succeeded.
-   */
+  /** Reserves quota for one record and returns whether it succeeded. */
   synchronized boolean take(long nowNanos) {
     if (taken == 0 || nowNanos - sinceNanos >= retentionNanos) {
       sinceNanos = nowNanos;

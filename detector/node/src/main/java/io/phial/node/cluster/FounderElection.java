@@ -14,17 +14,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which member founds the cluster when several start together. Otherwise each would found its own, and Hazelcast takes many seconds to merge them. <p>A member joins as soon as a peer listens. Failing that, the first configured member founds the cluster immediately, and each later one waits one {@link #TURN} longer. Addresses of one DNS name rank in ascending order. A name that resolves to no other member is retried for one turn, since DNS may lag. A listener that gossip does not know is awaited but not joined: it may be misconfigured, or be this node. <p>Blocking, single-use and not thread-safe.
+ * Decides which member founds the cluster when several start together. Otherwise each would found
+ * its own, and Hazelcast takes many seconds to merge them.
+ *
+ * <p>A member joins as soon as a peer listens. Failing that, the first configured member founds the
+ * cluster immediately, and each later one waits one {@link #TURN} longer. Addresses of one DNS name
+ * rank in ascending order. A name that resolves to no other member is retried for one turn, since
+ * DNS may lag. A listener that gossip does not know is awaited but not joined: it may be
+ * misconfigured, or be this node.
+ *
+ * <p>Blocking, single-use and not thread-safe.
  */
 final class FounderElection {
-  /**
-   * Must exceed the spread of simultaneous starts. A shorter turn starts a lone member sooner.
-   */
+  /** Must exceed the spread of simultaneous starts. A shorter turn starts a lone member sooner. */
   static final Duration TURN = Duration.ofSeconds(4);
 
-  /**
-   * How long to wait for gossip to discover a listening member.
-   */
+  /** How long to wait for gossip to discover a listening member. */
   static final Duration UNKNOWN_MAX = Duration.ofSeconds(10);
 
   private static final int TURNS_MAX = 3;
@@ -70,9 +75,7 @@ final class FounderElection {
     }
   }
 
-  /**
-   * Returns how many turns this member waits; 0 to found the cluster immediately.
-   */
+  /** Returns how many turns this member waits; 0 to found the cluster immediately. */
   private int turn(List<InetSocketAddress> members) {
     int before = 0;
     for (InetSocketAddress member : members) {

@@ -13,15 +13,11 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/**
- * Adapts Hazelcast's stages to futures that time out and complete on the caller's context.
- */
+/** Adapts Hazelcast's stages to futures that time out and complete on the caller's context. */
 final class FutureAdapters {
   private FutureAdapters() {}
 
-  /**
-   * Returns a future that completes with the stage or times out. The stage is not modified.
-   */
+  /** Returns a future that completes with the stage or times out. The stage is not modified. */
   static <T> CompletableFuture<T> within(
       String what, Duration timeout, CompletionStage<T> stage, Executor executor) {
     CompletableFuture<T> own = new CompletableFuture<>();
@@ -42,9 +38,7 @@ final class FutureAdapters {
         .exceptionallyCompose(e -> CompletableFuture.failedFuture(explain(what, timeout, e)));
   }
 
-  /**
-   * Returns a future that completes on the caller's context. Call on the caller's thread.
-   */
+  /** Returns a future that completes on the caller's context. Call on the caller's thread. */
   static <T> Future<T> toCaller(CompletableFuture<T> source) {
     Context caller = Vertx.currentContext();
     Promise<T> promise = Promise.promise();
@@ -64,9 +58,7 @@ final class FutureAdapters {
     return promise.future();
   }
 
-  /**
-   * Converts a failure to a {@link ClusterException}.
-   */
+  /** Converts a failure to a {@link ClusterException}. */
   static ClusterException explain(String what, Duration timeout, Throwable failure) {
     Throwable cause = unwrap(failure);
     if (cause instanceof ClusterException known) {

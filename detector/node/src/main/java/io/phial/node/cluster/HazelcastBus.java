@@ -18,16 +18,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clustered event bus of one session. Each node registers only two addresses: its own and one for all topics. When a member is lost, every survivor has to scan all registrations.
+ * The clustered event bus of one session. Each node registers only two addresses: its own and one
+ * for all topics. When a member is lost, every survivor has to scan all registrations.
  */
 final class HazelcastBus {
   private static final String TOPICS = "phial.topics";
   private static final String NODE = "phial.node.";
   private static final String FROM = "from";
 
-  /**
-   * First byte of a successful reply. A rejection starts with its reason code instead.
-   */
+  /** First byte of a successful reply. A rejection starts with its reason code instead. */
   private static final byte ANSWERED = 0;
 
   private final String selfId;
@@ -57,7 +56,8 @@ final class HazelcastBus {
   }
 
   /**
-   * Returns the address of a node's session. With one address per node, stale registrations of earlier sessions would get a share of the requests.
+   * Returns the address of a node's session. With one address per node, stale registrations of
+   * earlier sessions would get a share of the requests.
    */
   private static String address(String nodeId, String life) {
     return NODE + nodeId + "." + life;
@@ -75,9 +75,7 @@ final class HazelcastBus {
     return Future.all(own.completion(), common.completion()).mapEmpty();
   }
 
-  /**
-   * Sends a request to another node. The result completes on any thread.
-   */
+  /** Sends a request to another node. The result completes on any thread. */
   CompletableFuture<Buffer> request(String nodeId, String life, Buffer frame, Duration timeout) {
     CompletableFuture<Buffer> answer = new CompletableFuture<>();
     DeliveryOptions delivery = new DeliveryOptions().setSendTimeout(timeout.toMillis());
@@ -95,9 +93,7 @@ final class HazelcastBus {
     return answer;
   }
 
-  /**
-   * Completes a request with its reply, which is null if decryption failed.
-   */
+  /** Completes a request with its reply, which is null if decryption failed. */
   private static void take(@Nullable Buffer reply, CompletableFuture<Buffer> answer) {
     if (reply == null || reply.length() == 0) {
       answer.completeExceptionally(
@@ -123,9 +119,7 @@ final class HazelcastBus {
         : ClusterException.failed("request to " + nodeId, failure);
   }
 
-  /**
-   * Publishes a frame to the other nodes. Drops and counts it if too many are in flight.
-   */
+  /** Publishes a frame to the other nodes. Drops and counts it if too many are in flight. */
   void publish(Buffer frame) {
     MessageProducer<Buffer> producer = topics;
     if (producer == null || publishing.get() >= BusHandlers.REQUESTS_MAX) {
@@ -151,9 +145,7 @@ final class HazelcastBus {
         written);
   }
 
-  /**
-   * Replies only to authentic requests, so that outsiders cannot detect this node.
-   */
+  /** Replies only to authentic requests, so that outsiders cannot detect this node. */
   private void onRequest(Message<Object> message) {
     BusFrame frame = open(ownAddress, message);
     if (frame != null && message.body() instanceof Buffer question) {
@@ -175,9 +167,7 @@ final class HazelcastBus {
     }
   }
 
-  /**
-   * Encrypts and sends a reply or a rejection.
-   */
+  /** Encrypts and sends a reply or a rejection. */
   private void reply(Message<Object> message, String place, Buffer answer) {
     onLoop(() -> message.reply(seal.seal(place, answer)), new CompletableFuture<>());
   }

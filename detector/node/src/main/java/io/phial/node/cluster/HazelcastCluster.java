@@ -32,7 +32,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shared store and the bus, on Hazelcast. Runs a separate clustered Vert.x, so that it can leave and rejoin without affecting the node's sockets. <p>Gossip decides membership: {@link #memberDead} evicts a member. A node that was declared dead must {@link #rejoin}, or its Hazelcast member would evict healthy peers after a pause. If Hazelcast shuts down unexpectedly, this class rejoins automatically. <p>Queued record changes, batches (one in flight), scans (two running, 16 queued), bus requests and body sizes are bounded, and every operation has a timeout. Excess work fails immediately with {@link Reason#REFUSED}, or is dropped and counted if it has no future.
+ * The shared store and the bus, on Hazelcast. Runs a separate clustered Vert.x, so that it can
+ * leave and rejoin without affecting the node's sockets.
+ *
+ * <p>Gossip decides membership: {@link #memberDead} evicts a member. A node that was declared dead
+ * must {@link #rejoin}, or its Hazelcast member would evict healthy peers after a pause. If
+ * Hazelcast shuts down unexpectedly, this class rejoins automatically.
+ *
+ * <p>Queued record changes, batches (one in flight), scans (two running, 16 queued), bus requests
+ * and body sizes are bounded, and every operation has a timeout. Excess work fails immediately with
+ * {@link Reason#REFUSED}, or is dropped and counted if it has no future.
  */
 public final class HazelcastCluster implements ClusterStore, NodeBus {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastCluster.class);
@@ -48,9 +57,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     NEW,
     STARTING,
     JOINED,
-    /**
-     * Between two sessions. All operations fail fast.
-     */
+    /** Between two sessions. All operations fail fast. */
     AWAY,
     STOPPED
   }
@@ -80,9 +87,11 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
 
   /**
    * Creates the store. Call {@link #start} to join.
+   *
    * @param options checked settings
    * @param incarnation this node's gossip incarnation, read at each join on any thread
-   * @param isPeer tests on any thread whether gossip knows the node at a Hazelcast address; other addresses are never joined
+   * @param isPeer tests on any thread whether gossip knows the node at a Hazelcast address; other
+   *     addresses are never joined
    * @param vertx the node's own Vert.x; handlers, listeners and hints run on a context of it
    * @param keys the encryption keys and the cluster id; null for plain text
    * @param registry where the {@code phial_cluster_} meters go
@@ -130,9 +139,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     return FutureAdapters.toCaller(inLife("start", options.startTimeout(), this::open));
   }
 
-  /**
-   * Queues a step on the lifecycle thread. The future completes with it or times out.
-   */
+  /** Queues a step on the lifecycle thread. The future completes with it or times out. */
   private CompletableFuture<Void> inLife(String what, Duration timeout, Runnable step) {
     try {
       return FutureAdapters.within(
@@ -142,9 +149,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     }
   }
 
-  /**
-   * Runs on the lifecycle thread.
-   */
+  /** Runs on the lifecycle thread. */
   private void open() {
     long begun = System.nanoTime();
     new FounderElection(options, isPeer, () -> state == State.STOPPED).await();
@@ -346,9 +351,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     return rejoining;
   }
 
-  /**
-   * Runs on the lifecycle thread. Schedules a retry on failure.
-   */
+  /** Runs on the lifecycle thread. Schedules a retry on failure. */
   private void reopen(@Nullable HazelcastSession old) {
     if (old != null) {
       old.abandon();
@@ -408,9 +411,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     return FutureAdapters.toCaller(stopped.whenComplete((none, failure) -> threads.shutdown()));
   }
 
-  /**
-   * Runs on the lifecycle thread.
-   */
+  /** Runs on the lifecycle thread. */
   private void close() {
     HazelcastSession last = link;
     if (last == null) {
@@ -422,17 +423,13 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     LOG.info("cluster left node={} unwritten={}", options.nodeId(), queue.size());
   }
 
-  /**
-   * True if joined, not merging, and an operation succeeded within the last 3 s.
-   */
+  /** True if joined, not merging, and an operation succeeded within the last 3 s. */
   @Override
   public boolean isUsable() {
     return joined() != null && operations.silenceNanos() < USABLE_SILENCE_NANOS;
   }
 
-  /**
-   * Returns the running session, or null.
-   */
+  /** Returns the running session, or null. */
   private @Nullable HazelcastSession joined() {
     HazelcastSession joined = link;
     return state == State.JOINED && joined != null && joined.isRunning() ? joined : null;
@@ -453,17 +450,13 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     return requests.request(nodeId, operation, body, timeout);
   }
 
-  /**
-   * Delivers locally, and to other nodes while joined. Drops oversized bodies.
-   */
+  /** Delivers locally, and to other nodes while joined. Drops oversized bodies. */
   @Override
   public void publish(String topic, Buffer body) {
     requests.publish(topic, body);
   }
 
-  /**
-   * Returns the current session's instance, for tests.
-   */
+  /** Returns the current session's instance, for tests. */
   @Nullable HazelcastInstance hazelcast() {
     HazelcastSession joined = link;
     return joined == null ? null : joined.hazelcast();

@@ -11,7 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs Hazelcast operations off the caller's thread, with a timeout and metrics. Results arrive on the caller's context. Operations fail immediately without a session. Thread-safe.
+ * Runs Hazelcast operations off the caller's thread, with a timeout and metrics. Results arrive on
+ * the caller's context. Operations fail immediately without a session. Thread-safe.
  */
 final class HazelcastInvoker {
   private final ClusterOptions options;
@@ -31,16 +32,12 @@ final class HazelcastInvoker {
     this.joined = joined;
   }
 
-  /**
-   * Time since the last reply or the start of the session.
-   */
+  /** Time since the last reply or the start of the session. */
   long silenceNanos() {
     return System.nanoTime() - answeredNanos;
   }
 
-  /**
-   * Records a reply or the start of a session.
-   */
+  /** Records a reply or the start of a session. */
   void answered() {
     answeredNanos = System.nanoTime();
   }

@@ -14,7 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The event log and its marks for one Hazelcast session. The log is a ring buffer with two backups that overwrites its oldest entries.
+ * The event log and its marks for one Hazelcast session. The log is a ring buffer with two backups
+ * that overwrites its oldest entries.
  */
 final class HazelcastLog {
   private final Ringbuffer<byte[]> ring;
@@ -37,9 +38,7 @@ final class HazelcastLog {
     return marks;
   }
 
-  /**
-   * Whether this member holds the log's primary copy. Never blocks.
-   */
+  /** Whether this member holds the log's primary copy. Never blocks. */
   boolean isKeptHere() {
     Member owner = partitions.getPartition(ring.getName()).getOwner();
     return owner != null && owner.localMember();
@@ -56,7 +55,8 @@ final class HazelcastLog {
   }
 
   /**
-   * Reads the available entries. Blocks on Hazelcast, so it runs on a dedicated thread. A read with a minimum count of 0 would be simpler, but misses a single last entry.
+   * Reads the available entries. Blocks on Hazelcast, so it runs on a dedicated thread. A read with
+   * a minimum count of 0 would be simpler, but misses a single last entry.
    */
   CompletionStage<LogPage> read(long from, int max) {
     long head = ring.headSequence();

@@ -17,7 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resolves the configured names to all their addresses whenever Hazelcast joins or looks for a cluster to merge with. Hazelcast's own member list uses one address per name, which may be this node's. Thread-safe; blocks on DNS.
+ * Resolves the configured names to all their addresses whenever Hazelcast joins or looks for a
+ * cluster to merge with. Hazelcast's own member list uses one address per name, which may be this
+ * node's. Thread-safe; blocks on DNS.
  */
 final class HazelcastSeedResolver implements DiscoveryService {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastSeedResolver.class);
@@ -27,6 +29,7 @@ final class HazelcastSeedResolver implements DiscoveryService {
 
   /**
    * Creates the resolver.
+   *
    * @param members {@code host:port} each
    * @param isPeer selects the addresses that Hazelcast may use
    */
@@ -35,9 +38,7 @@ final class HazelcastSeedResolver implements DiscoveryService {
     this.isPeer = isPeer;
   }
 
-  /**
-   * Returns the distinct addresses in configuration order, sorted within each name.
-   */
+  /** Returns the distinct addresses in configuration order, sorted within each name. */
   List<InetSocketAddress> addresses() {
     List<InetSocketAddress> found = new ArrayList<>();
     for (String member : members) {
@@ -55,9 +56,7 @@ final class HazelcastSeedResolver implements DiscoveryService {
     return found;
   }
 
-  /**
-   * Whether any member is a DNS name, whose addresses may change.
-   */
+  /** Whether any member is a DNS name, whose addresses may change. */
   boolean holdsNames() {
     return members.stream().map(HazelcastSeedResolver::host).anyMatch(host -> !isLiteral(host));
   }

@@ -25,7 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A Hazelcast instance and its clustered Vert.x, from join to leave. A node that rejoins gets a new session. Opening and closing block and run on the lifecycle thread.
+ * A Hazelcast instance and its clustered Vert.x, from join to leave. A node that rejoins gets a new
+ * session. Opening and closing block and run on the lifecycle thread.
  */
 final class HazelcastSession {
 
@@ -58,6 +59,7 @@ final class HazelcastSession {
 
   /**
    * Joins the cluster, or founds it if no member responds. Cleans up on failure.
+   *
    * @param onLost called on any thread if Hazelcast shuts down unexpectedly
    */
   static HazelcastSession open(
@@ -90,6 +92,7 @@ final class HazelcastSession {
 
   /**
    * Starts the event bus.
+   *
    * @throws ClusterException on failure or timeout; the session is then closed
    */
   void openBus(ClusterOptions options, BusSeal seal, BusHandlers handlers, ClusterMeters meters) {
@@ -169,16 +172,12 @@ final class HazelcastSession {
     return bus;
   }
 
-  /**
-   * True unless Hazelcast is shutting down or merging. Never blocks.
-   */
+  /** True unless Hazelcast is shutting down or merging. Never blocks. */
   boolean isRunning() {
     return !closing && !merging && hazelcast.getLifecycleService().isRunning();
   }
 
-  /**
-   * Returns the id of a node's newest session, or null if it is not a member. Never blocks.
-   */
+  /** Returns the id of a node's newest session, or null if it is not a member. Never blocks. */
   @Nullable String lifeOf(String nodeId) {
     String life = null;
     for (Member member : hazelcast.getCluster().getMembers()) {
@@ -190,7 +189,8 @@ final class HazelcastSession {
   }
 
   /**
-   * Whether the cluster knows this node's consumer. Blocks. Uses a count, because Hazelcast's existence check searches every partition.
+   * Whether the cluster knows this node's consumer. Blocks. Uses a count, because Hazelcast's
+   * existence check searches every partition.
    */
   boolean isRegistered() {
     HazelcastBus open = bus;
@@ -198,9 +198,7 @@ final class HazelcastSession {
         || hazelcast.getMultiMap(HazelcastSettings.SUBSCRIPTIONS).valueCount(open.ownAddress()) > 0;
   }
 
-  /**
-   * Returns the members' node ids. Never blocks.
-   */
+  /** Returns the members' node ids. Never blocks. */
   Set<String> memberIds() {
     Set<String> ids = new HashSet<>();
     for (Member member : hazelcast.getCluster().getMembers()) {
@@ -213,9 +211,7 @@ final class HazelcastSession {
     return hazelcast.getCluster().getMembers().size();
   }
 
-  /**
-   * Leaves gracefully: closes consumers, then migrates partitions. Terminates on timeout.
-   */
+  /** Leaves gracefully: closes consumers, then migrates partitions. Terminates on timeout. */
   void leave() {
     closing = true;
     closeVertx();
@@ -228,7 +224,8 @@ final class HazelcastSession {
   }
 
   /**
-   * Terminates without notifying other members. Hazelcast stops first so that pending calls in the cluster manager fail; otherwise closing it can hang forever.
+   * Terminates without notifying other members. Hazelcast stops first so that pending calls in the
+   * cluster manager fail; otherwise closing it can hang forever.
    */
   void abandon() {
     closing = true;
@@ -246,9 +243,7 @@ final class HazelcastSession {
     }
   }
 
-  /**
-   * Runs a step on its own thread and abandons the thread on timeout.
-   */
+  /** Runs a step on its own thread and abandons the thread on timeout. */
   private static boolean bounded(String step, Runnable task) {
     FutureTask<Void> done = new FutureTask<>(task, null);
     Thread thread = new Thread(done, "phial-cluster-" + step);

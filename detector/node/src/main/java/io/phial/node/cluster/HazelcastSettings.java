@@ -16,7 +16,12 @@ import com.hazelcast.map.listener.MapListener;
 import java.util.UUID;
 
 /**
- * Builds a new Hazelcast configuration for each start. <p>Exposure is minimal: one address, one port and only the member protocol (no Hazelcast clients, REST or memcache). Multicast and phone-home are off, and Java deserialisation is limited to Hazelcast's error replies. Gossip detects failures; Hazelcast's own detector is a slow fallback. Threads are few and the event queue is bounded.
+ * Builds a new Hazelcast configuration for each start.
+ *
+ * <p>Exposure is minimal: one address, one port and only the member protocol (no Hazelcast clients,
+ * REST or memcache). Multicast and phone-home are off, and Java deserialisation is limited to
+ * Hazelcast's error replies. Gossip detects failures; Hazelcast's own detector is a slow fallback.
+ * Threads are few and the event queue is bounded.
  */
 final class HazelcastSettings {
   static final String VIEW_MAP = "phial.view";
@@ -26,24 +31,16 @@ final class HazelcastSettings {
   static final String MARKS_MAP = "phial.marks";
   static final String NODE_ATTRIBUTE = "phial.node";
 
-  /**
-   * The node's gossip incarnation when it joined. Distinguishes its restarts.
-   */
+  /** The node's gossip incarnation when it joined. Distinguishes its restarts. */
   static final String INCARNATION_ATTRIBUTE = "phial.incarnation";
 
-  /**
-   * The node id used by vertx-hazelcast; unique per session.
-   */
+  /** The node id used by vertx-hazelcast; unique per session. */
   static final String LIFE_ATTRIBUTE = "__vertx.nodeId";
 
-  /**
-   * The map in which vertx-hazelcast stores subscriptions.
-   */
+  /** The map in which vertx-hazelcast stores subscriptions. */
   static final String SUBSCRIPTIONS = "__vertx.subs";
 
-  /**
-   * With two backups, two nodes can die together without data loss.
-   */
+  /** With two backups, two nodes can die together without data loss. */
   private static final int BACKUPS = 2;
 
   private static final int REPLICATION_MILLIS = 3_600_000;
@@ -131,7 +128,8 @@ final class HazelcastSettings {
   }
 
   /**
-   * After a partition, the larger side's ring survives. Nodes on the other side append their events again.
+   * After a partition, the larger side's ring survives. Nodes on the other side append their events
+   * again.
    */
   private static void events(Config config, ClusterOptions options) {
     config.addRingBufferConfig(

@@ -6,13 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * The in-memory event log and marks of a single node. Guarded by its owner's lock.
- */
+/** The in-memory event log and marks of a single node. Guarded by its owner's lock. */
 final class InMemoryLog {
-  /**
-   * The node uses few marks, so exceeding this limit indicates a bug.
-   */
+  /** The node uses few marks, so exceeding this limit indicates a bug. */
   private static final int MARKS_MAX = 1_024;
 
   private final byte[][] ring;

@@ -10,7 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Re-encrypts the event log after a key change. Entries cannot be replaced, so the whole log is appended again in order until the old entries are overwritten. Readers detect duplicates by their origin. There is one instance per session and key ring, active on the member that owns the log. Blocking and not thread-safe.
+ * Re-encrypts the event log after a key change. Entries cannot be replaced, so the whole log is
+ * appended again in order until the old entries are overwritten. Readers detect duplicates by their
+ * origin. There is one instance per session and key ring, active on the member that owns the log.
+ * Blocking and not thread-safe.
  */
 /*
  * Re-encryption starts once no node has used another key for a few seconds; otherwise it would have
@@ -23,9 +26,7 @@ final class LogResealer {
   private static final int QUIET_PASSES = 5;
   private static final int PAUSE_MILLIS = 100;
 
-  /**
-   * Nodes read 300 ms after a new event. At most a fifth of the log is overwritten by then.
-   */
+  /** Nodes read 300 ms after a new event. At most a fifth of the log is overwritten by then. */
   private static final int STEPS_MIN = 16;
 
   private final HazelcastLog log;
@@ -43,9 +44,7 @@ final class LogResealer {
     this.step = (int) Math.max(1, Math.min(SharedLog.PAGE_MAX, log.ring().capacity() / STEPS_MIN));
   }
 
-  /**
-   * Checks new entries and re-encrypts the log when due. Returns true if no work remains.
-   */
+  /** Checks new entries and re-encrypts the log when due. Returns true if no work remains. */
   boolean pass() {
     if (!log.isKeptHere()) {
       return true;

@@ -10,12 +10,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evicts a dead member from Hazelcast even if its connections are still open. <p>No public API does this, so the class calls the internal {@code suspectMember}. The master then removes the member immediately, and the others mark it as suspect. If the master itself hangs, the oldest member that suspects all older ones takes over. Every survivor must therefore make the call. If the internals change, one warning is logged and Hazelcast's own heartbeat detects the failure up to 30 s later.
+ * Evicts a dead member from Hazelcast even if its connections are still open.
+ *
+ * <p>No public API does this, so the class calls the internal {@code suspectMember}. The master
+ * then removes the member immediately, and the others mark it as suspect. If the master itself
+ * hangs, the oldest member that suspects all older ones takes over. Every survivor must therefore
+ * make the call. If the internals change, one warning is logged and Hazelcast's own heartbeat
+ * detects the failure up to 30 s later.
  */
 final class MemberEviction {
-  /**
-   * The internal call. Injectable so that tests can simulate its absence.
-   */
+  /** The internal call. Injectable so that tests can simulate its absence. */
   @FunctionalInterface
   interface Suspicion {
     void suspect(HazelcastInstance hazelcast, Member member, String reason);
@@ -23,9 +27,7 @@ final class MemberEviction {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberEviction.class);
 
-  /**
-   * Delays after an eviction. A migration to the lost member takes some time to fail.
-   */
+  /** Delays after an eviction. A migration to the lost member takes some time to fail. */
   private static final long[] PAUSE_ENDS_MILLIS = {100, 300, 600, 1_000, 2_000};
 
   private final Suspicion suspicion;
@@ -40,7 +42,9 @@ final class MemberEviction {
   }
 
   /**
-   * Evicts the remote members with this node id that joined with an incarnation up to {@code last}. May block on Hazelcast's cluster lock.
+   * Evicts the remote members with this node id that joined with an incarnation up to {@code last}.
+   * May block on Hazelcast's cluster lock.
+   *
    * @param last the last incarnation of the dead node
    * @return how many were suspected
    */
@@ -56,9 +60,7 @@ final class MemberEviction {
     return suspected;
   }
 
-  /**
-   * Returns a member's incarnation at its join; 0 for older versions, which do not report it.
-   */
+  /** Returns a member's incarnation at its join; 0 for older versions, which do not report it. */
   private static long incarnationOf(Member member) {
     String told = member.getAttribute(HazelcastSettings.INCARNATION_ATTRIBUTE);
     return told == null ? 0 : Long.parseLong(told);
@@ -79,7 +81,9 @@ final class MemberEviction {
   }
 
   /**
-   * Ends the three-second pauses that Hazelcast takes after a failed migration, such as one to a dead member. During a pause, that member's data is unreadable.
+   * Ends the three-second pauses that Hazelcast takes after a failed migration, such as one to a
+   * dead member. During a pause, that member's data is unreadable.
+   *
    * @param later schedules a blocking task with a delay in milliseconds
    */
   void endPauses(HazelcastInstance hazelcast, ObjLongConsumer<Runnable> later) {

@@ -5,6 +5,7 @@ import java.util.Optional;
 
 /**
  * A pending change to a client's stored record.
+ *
  * @param record the new record; empty when it is to be removed
  * @param isRetired whether the record expires after the retention period
  */

@@ -13,7 +13,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Filters records by slot or home on the member that stores them, so that only matches cross the network. Unreadable records match, so that the requester can check and count them.
+ * Filters records by slot or home on the member that stores them, so that only matches cross the
+ * network. Unreadable records match, so that the requester can check and count them.
  */
 final class RecordFilter implements Predicate<String, byte[]>, SerializableFactory.Identified {
   private final transient ClusterSeal seal;

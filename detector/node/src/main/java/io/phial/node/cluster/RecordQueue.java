@@ -6,7 +6,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues the latest unwritten change per client id. Above {@code capacity} ids, the oldest change is dropped. Thread-safe; each call holds a lock briefly. <p>The batch in flight stays pending until {@link #done} or {@link #giveBack}, so this node reads its own writes.
+ * Queues the latest unwritten change per client id. Above {@code capacity} ids, the oldest change
+ * is dropped. Thread-safe; each call holds a lock briefly.
+ *
+ * <p>The batch in flight stays pending until {@link #done} or {@link #giveBack}, so this node reads
+ * its own writes.
  */
 final class RecordQueue {
   private final int capacity;
@@ -28,9 +32,7 @@ final class RecordQueue {
     return dropped;
   }
 
-  /**
-   * Takes the oldest changes. Returns none while another batch is in flight.
-   */
+  /** Takes the oldest changes. Returns none while another batch is in flight. */
   synchronized Map<String, RecordChange> take(int max) {
     if (!underWay.isEmpty() || waiting.isEmpty()) {
       return Map.of();
@@ -46,15 +48,14 @@ final class RecordQueue {
     return batch;
   }
 
-  /**
-   * Marks the batch in flight as written.
-   */
+  /** Marks the batch in flight as written. */
   synchronized void done() {
     underWay = Map.of();
   }
 
   /**
    * Requeues the failed batch, except for ids that have a newer change.
+   *
    * @return the number of changes dropped because the queue was full
    */
   synchronized int giveBack() {
@@ -73,9 +74,7 @@ final class RecordQueue {
     return dropped;
   }
 
-  /**
-   * Cancels an id's queued change. A change in flight will not be retried.
-   */
+  /** Cancels an id's queued change. A change in flight will not be retried. */
   synchronized void forget(String id) {
     waiting.remove(id);
     if (underWay.containsKey(id)) {
@@ -85,9 +84,7 @@ final class RecordQueue {
     }
   }
 
-  /**
-   * Discards all changes and returns their number.
-   */
+  /** Discards all changes and returns their number. */
   synchronized int clear() {
     int size = size();
     waiting.clear();
@@ -101,18 +98,14 @@ final class RecordQueue {
     return change != null ? change : underWay.get(id);
   }
 
-  /**
-   * Returns a copy of all pending changes.
-   */
+  /** Returns a copy of all pending changes. */
   synchronized Map<String, RecordChange> pending() {
     Map<String, RecordChange> all = new HashMap<>(underWay);
     all.putAll(waiting);
     return all;
   }
 
-  /**
-   * Number of changes queued or in flight.
-   */
+  /** Number of changes queued or in flight. */
   synchronized int size() {
     return waiting.size() + underWay.size();
   }

@@ -13,7 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Runs scans off the event loops and applies this node's unwritten changes to the result. Two scans can run and 16 can wait; more are rejected.
+ * Runs scans off the event loops and applies this node's unwritten changes to the result. Two scans
+ * can run and 16 can wait; more are rejected.
  */
 final class RecordReader {
   private final RecordQueue queue;
@@ -29,9 +30,7 @@ final class RecordReader {
     this.executor = threads.scan();
   }
 
-  /**
-   * Starts a scan. Completes on a scan thread or times out.
-   */
+  /** Starts a scan. Completes on a scan thread or times out. */
   CompletionStage<List<ClientRecord>> read(RecordScan scan, RecordFilter filter) {
     CompletableFuture<List<ClientRecord>> result =
         new CompletableFuture<List<ClientRecord>>()
@@ -47,7 +46,8 @@ final class RecordReader {
   }
 
   /**
-   * Applies the changes pending both before and after the scan, because the scan may miss a change written in between.
+   * Applies the changes pending both before and after the scan, because the scan may miss a change
+   * written in between.
    */
   private List<ClientRecord> pass(
       RecordScan scan, RecordFilter filter, CompletableFuture<?> result) {

@@ -16,12 +16,13 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 
 /**
- * Scans the client records in parallel parts, filtering on the members that store them. After a member is lost, each part waits a few hundred milliseconds for new partition owners; a sequential scan took seconds. Blocks, so it runs only on the scan threads. Holds the matching records and their bytes in memory.
+ * Scans the client records in parallel parts, filtering on the members that store them. After a
+ * member is lost, each part waits a few hundred milliseconds for new partition owners; a sequential
+ * scan took seconds. Blocks, so it runs only on the scan threads. Holds the matching records and
+ * their bytes in memory.
  */
 final class RecordScan {
-  /**
-   * Queries per scan. Each covers an equal share of the partitions (usually 271).
-   */
+  /** Queries per scan. Each covers an equal share of the partitions (usually 271). */
   static final int PARTS = 9;
 
   private final IMap<String, byte[]> clients;
@@ -43,6 +44,7 @@ final class RecordScan {
 
   /**
    * The matching records by id.
+   *
    * @param abandoned checked before each part; true if the result is no longer needed
    */
   Map<String, ClientRecord> run(RecordFilter filter, BooleanSupplier abandoned) {
@@ -74,9 +76,7 @@ final class RecordScan {
     return found;
   }
 
-  /**
-   * Finds one key per partition by trial. A cluster's partitions never change.
-   */
+  /** Finds one key per partition by trial. A cluster's partitions never change. */
   private synchronized List<String> partitionKeys() {
     if (partitionKeys.isEmpty()) {
       int count = partitions.getPartitions().size();

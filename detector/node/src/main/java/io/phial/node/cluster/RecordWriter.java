@@ -18,7 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes queued record changes one batch at a time. Load therefore makes batches larger rather than more frequent, and changes to one id stay in order. A failed batch is retried with exponential backoff.
+ * Writes queued record changes one batch at a time. Load therefore makes batches larger rather than
+ * more frequent, and changes to one id stay in order. A failed batch is retried with exponential
+ * backoff.
  */
 final class RecordWriter {
   private static final Logger LOG = LoggerFactory.getLogger(RecordWriter.class);
@@ -26,9 +28,7 @@ final class RecordWriter {
   private static final long PAUSE_MILLIS_MAX = 4_000;
   private static final int BATCH_MAX = 512;
 
-  /**
-   * An unanswered batch fails after this many operation timeouts.
-   */
+  /** An unanswered batch fails after this many operation timeouts. */
   private static final int HUNG_TIMEOUTS = 4;
 
   private final RecordQueue queue;
@@ -57,9 +57,7 @@ final class RecordWriter {
     this.timer = threads.timer();
   }
 
-  /**
-   * Starts a batch unless one is in flight, the queue is empty or the store is unavailable.
-   */
+  /** Starts a batch unless one is in flight, the queue is empty or the store is unavailable. */
   void kick() {
     if (clients.get() != null && queue.size() > 0 && busy.compareAndSet(false, true)) {
       worker.execute(this::write);

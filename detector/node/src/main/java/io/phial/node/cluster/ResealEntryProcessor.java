@@ -9,7 +9,8 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * Replaces a value and its backups with a re-encrypted copy, unless the value changed since it was read. Preserves the expiry time.
+ * Replaces a value and its backups with a re-encrypted copy, unless the value changed since it was
+ * read. Preserves the expiry time.
  */
 final class ResealEntryProcessor
     implements EntryProcessor<String, byte[], Boolean>, SerializableFactory.Identified {

@@ -4,7 +4,8 @@ import com.hazelcast.nio.serialization.DataSerializableFactory;
 import com.hazelcast.nio.serialization.IdentifiedDataSerializable;
 
 /**
- * Creates the Phial objects that Hazelcast members exchange. Type ids avoid class names and Java serialisation. Never change an id, and send a new one only once all members know it.
+ * Creates the Phial objects that Hazelcast members exchange. Type ids avoid class names and Java
+ * serialisation. Never change an id, and send a new one only once all members know it.
  */
 final class SerializableFactory implements DataSerializableFactory {
   static final int FACTORY = 0x50484941;

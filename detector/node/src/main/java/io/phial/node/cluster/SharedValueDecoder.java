@@ -7,9 +7,7 @@ import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.registry.MalformedRecordException;
 import io.phial.core.wire.MalformedFrameException;
 
-/**
- * Decodes values from other nodes. Malformed input throws {@link IllegalArgumentException}.
- */
+/** Decodes values from other nodes. Malformed input throws {@link IllegalArgumentException}. */
 public final class SharedValueDecoder {
   private SharedValueDecoder() {}
 

@@ -22,7 +22,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The in-memory store and bus of a single node. Uses no Hazelcast, threads or ports. <p>Above {@code recordsMax} records, an arbitrary one is dropped and counted. Scans hold the lock and run on the caller's thread; 100,000 records take about 10 ms.
+ * The in-memory store and bus of a single node. Uses no Hazelcast, threads or ports.
+ *
+ * <p>Above {@code recordsMax} records, an arbitrary one is dropped and counted. Scans hold the lock
+ * and run on the caller's thread; 100,000 records take about 10 ms.
  */
 public final class SingleNodeCluster implements ClusterStore, NodeBus {
   private final String nodeId;
@@ -37,6 +40,7 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
 
   /**
    * Creates the store.
+   *
    * @param nodeId this node's id
    * @param vertx the node's Vert.x; handlers, listeners and hints run on a context of it
    * @param recordsMax records kept
@@ -135,9 +139,7 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
     meters.recordsWritten.increment(ids.size());
   }
 
-  /**
-   * Does nothing, because writes are never queued.
-   */
+  /** Does nothing, because writes are never queued. */
   @Override
   public void withdrawRecord(String id) {}
 
@@ -234,9 +236,7 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
   @Override
   public void memberDead(String deadId, long incarnation) {}
 
-  /**
-   * Keeps all state, because there is no cluster to rejoin.
-   */
+  /** Keeps all state, because there is no cluster to rejoin. */
   @Override
   public Future<Void> rejoin() {
     return running ? done(null) : Future.failedFuture(ClusterException.away("rejoin"));

@@ -8,7 +8,11 @@ import io.vertx.spi.cluster.hazelcast.HazelcastClusterManager;
 import java.util.concurrent.Executor;
 
 /**
- * The vertx-hazelcast cluster manager, with event handling moved off Hazelcast's threads. <p>The original scans and rewrites shared maps inside Hazelcast's membership and merge callbacks. A migrating partition cannot respond there, so a merge hangs forever (vertx-hazelcast issue 215). This class handles the events in order on a dedicated thread.
+ * The vertx-hazelcast cluster manager, with event handling moved off Hazelcast's threads.
+ *
+ * <p>The original scans and rewrites shared maps inside Hazelcast's membership and merge callbacks.
+ * A migrating partition cannot respond there, so a merge hangs forever (vertx-hazelcast issue 215).
+ * This class handles the events in order on a dedicated thread.
  */
 final class SingleThreadClusterManager extends HazelcastClusterManager {
   private final Executor serial;
@@ -19,9 +23,7 @@ final class SingleThreadClusterManager extends HazelcastClusterManager {
     this.serial = serial;
   }
 
-  /**
-   * Turns leaving into a no-op, because Hazelcast has stopped and every call would fail.
-   */
+  /** Turns leaving into a no-op, because Hazelcast has stopped and every call would fail. */
   void abandon() {
     abandoned = true;
   }

@@ -10,7 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the view's epoch, a cheap way to learn whether the store responds and the view changed. It also periodically checks this node's bus registration, which vertx-hazelcast can lose and never restores (its issue 196). One probe runs at a time. Call from one thread.
+ * Polls the view's epoch, a cheap way to learn whether the store responds and the view changed. It
+ * also periodically checks this node's bus registration, which vertx-hazelcast can lose and never
+ * restores (its issue 196). One probe runs at a time. Call from one thread.
  */
 final class StoreProbe {
   private static final Logger LOG = LoggerFactory.getLogger(StoreProbe.class);
@@ -28,6 +30,7 @@ final class StoreProbe {
 
   /**
    * Creates the probe.
+   *
    * @param scan executor for blocking checks
    * @param lost called when the registration is permanently lost
    */

@@ -15,21 +15,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Re-encrypts this member's values with the first key during a rotation, so that the other keys can be removed safely. Runs one batched pass per second, and slows down after several clean passes. A gauge shows the remaining values.
+ * Re-encrypts this member's values with the first key during a rotation, so that the other keys can
+ * be removed safely. Runs one batched pass per second, and slows down after several clean passes. A
+ * gauge shows the remaining values.
  */
 final class ValueResealer {
   private static final Logger LOG = LoggerFactory.getLogger(ValueResealer.class);
   private static final int PASS_MILLIS = 1_000;
   private static final int BATCH_MAX = 512;
 
-  /**
-   * Values encrypted before the key change may still be in flight.
-   */
+  /** Values encrypted before the key change may still be in flight. */
   private static final int CLEAN_PASSES = 5;
 
-  /**
-   * A second key may stay indefinitely. Once all is clean, check only every this many turns.
-   */
+  /** A second key may stay indefinitely. Once all is clean, check only every this many turns. */
   private static final int TURNS_PER_PASS_MAX = 10;
 
   private final ClusterSeal seal;
@@ -67,9 +65,7 @@ final class ValueResealer {
             .scheduleWithFixedDelay(this::turn, PASS_MILLIS, PASS_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /**
-   * Returns the number of values left. Reports 0 only after enough clean passes.
-   */
+  /** Returns the number of values left. Reports 0 only after enough clean passes. */
   private int left() {
     KeyRing now = seal.changing();
     return now == null || isClean(now) ? 0 : Math.max(1, found);
@@ -117,9 +113,7 @@ final class ValueResealer {
     }
   }
 
-  /**
-   * Re-encrypts a map's local values that use another key, and returns their number.
-   */
+  /** Re-encrypts a map's local values that use another key, and returns their number. */
   private int renew(IMap<String, byte[]> map) {
     List<String> keys = List.copyOf(map.localKeySet(entry -> !seal.isCurrent(entry.getValue())));
     int renewed = 0;

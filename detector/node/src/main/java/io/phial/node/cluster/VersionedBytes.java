@@ -4,7 +4,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The format of values in the shared maps: an 8-byte big-endian version, then the value. Swaps and merges compare only the version. It is the epoch for a view, and the last-seen time for a client record.
+ * The format of values in the shared maps: an 8-byte big-endian version, then the value. Swaps and
+ * merges compare only the version. It is the epoch for a view, and the last-seen time for a client
+ * record.
  */
 final class VersionedBytes {
   private VersionedBytes() {}
@@ -13,9 +15,7 @@ final class VersionedBytes {
     return ByteBuffer.allocate(Long.BYTES + value.length).putLong(version).put(value).array();
   }
 
-  /**
-   * Returns the version, or {@link Long#MIN_VALUE} if the input is too short.
-   */
+  /** Returns the version, or {@link Long#MIN_VALUE} if the input is too short. */
   static long version(byte[] packed) {
     return packed.length < Long.BYTES ? Long.MIN_VALUE : ByteBuffer.wrap(packed).getLong();
   }

@@ -9,7 +9,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Notifies listeners that the view may have changed, coalescing bursts. It is registered in Hazelcast's configuration, because a listener added after the start can miss events. Does no work on Hazelcast's threads.
+ * Notifies listeners that the view may have changed, coalescing bursts. It is registered in
+ * Hazelcast's configuration, because a listener added after the start can miss events. Does no work
+ * on Hazelcast's threads.
  */
 final class ViewChangeNotifier
     implements EntryAddedListener<String, byte[]>,
@@ -27,9 +29,7 @@ final class ViewChangeNotifier
     hints.add(hint);
   }
 
-  /**
-   * Schedules all listeners on the node's context. Thread-safe.
-   */
+  /** Schedules all listeners on the node's context. Thread-safe. */
   void hint() {
     if (underWay.compareAndSet(false, true)) {
       handlers.run(

@@ -8,7 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the epoch and sets the view on the member that stores it. Backups accept any higher epoch, so a lagging backup catches up.
+ * Compares the epoch and sets the view on the member that stores it. Backups accept any higher
+ * epoch, so a lagging backup catches up.
  */
 final class ViewCompareAndSet
     implements EntryProcessor<String, byte[], Boolean>, SerializableFactory.Identified {

@@ -7,9 +7,7 @@ import com.hazelcast.nio.ObjectDataOutput;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the view's epoch (0 if none) on the member that stores it, transferring only 8 bytes.
- */
+/** Reads the view's epoch (0 if none) on the member that stores it, transferring only 8 bytes. */
 final class ViewEpochReader
     implements EntryProcessor<String, byte[], Long>, ReadOnly, SerializableFactory.Identified {
   @Override

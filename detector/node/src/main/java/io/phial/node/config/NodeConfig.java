@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of one node, all within their bounds. Immutable. {@code docs/reference/settings.md} gives
- * both directions of each trade-off. A fixed or derived limit is a method, unless it depends on
- * another group or tests vary it.
+ * The settings of one node, all within their bounds. Immutable. {@code docs/reference/settings.md}
+ * gives both directions of each trade-off. A fixed or derived limit is a method, unless it depends
+ * on another group or tests vary it.
  */
 public record NodeConfig(
     Node node,

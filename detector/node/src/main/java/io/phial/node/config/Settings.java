@@ -9,7 +9,8 @@ import java.util.function.Function;
 
 /**
  * Declares every setting of a node, once. Its flag, environment name, validation, help and row in
- * {@code docs/reference/settings.md} all come from here. Profile fields are in {@link ProfileSettings}.
+ * {@code docs/reference/settings.md} all come from here. Profile fields are in {@link
+ * ProfileSettings}.
  */
 public final class Settings {
   /** What the environment names of all options begin with. */

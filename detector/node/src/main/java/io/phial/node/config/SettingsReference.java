@@ -3,7 +3,9 @@ package io.phial.node.config;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Generates the tables of {@code docs/reference/settings.md} from the declarations of the settings. */
+/**
+ * Generates the tables of {@code docs/reference/settings.md} from the declarations of the settings.
+ */
 public final class SettingsReference {
   private SettingsReference() {}
 

@@ -7,22 +7,19 @@ import java.nio.ByteOrder;
 import java.util.Collection;
 
 /**
- * Counts datagrams that the kernel silently dropped because a socket's buffer was full. Linux 4.12 and later exposes the count through {@code SO_MEMINFO}.
+ * Counts datagrams that the kernel silently dropped because a socket's buffer was full. Linux 4.12
+ * and later exposes the count through {@code SO_MEMINFO}.
  */
 public final class KernelDrops {
   private static final int SOL_SOCKET = 1;
   private static final int SO_MEMINFO = 55;
 
-  /**
-   * The offset of {@code SK_MEMINFO_DROPS}, the last of nine 32-bit values.
-   */
+  /** The offset of {@code SK_MEMINFO_DROPS}, the last of nine 32-bit values. */
   private static final int DROPS_AT = 8 * Integer.BYTES;
 
   private KernelDrops() {}
 
-  /**
-   * Returns the total drops since the sockets were opened. Thread-safe.
-   */
+  /** Returns the total drops since the sockets were opened. Thread-safe. */
   public static long of(Collection<? extends DatagramPort> sockets) {
     return sockets.stream().mapToLong(socket -> of(socket.descriptor())).sum();
   }

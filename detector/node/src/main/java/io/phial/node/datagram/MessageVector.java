@@ -9,7 +9,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * A preallocated array of {@code struct mmsghdr} that holds datagrams and their addresses in the 64-bit Linux layout ({@code recvmmsg(2)}, {@code recvmsg(2)}, {@code ip(7)}, {@code ipv6(7)}). Not thread-safe.
+ * A preallocated array of {@code struct mmsghdr} that holds datagrams and their addresses in the
+ * 64-bit Linux layout ({@code recvmmsg(2)}, {@code recvmsg(2)}, {@code ip(7)}, {@code ipv6(7)}).
+ * Not thread-safe.
  */
 final class MessageVector {
   private static final int NO_SOCKET = -1;
@@ -23,9 +25,7 @@ final class MessageVector {
   private static final int PART = 16;
   private static final int PART_BYTES_AT = 8;
 
-  /**
-   * The size of {@code sockaddr_in6}, the larger address type.
-   */
+  /** The size of {@code sockaddr_in6}, the larger address type. */
   private static final int NAME_BYTES = 28;
 
   private static final int NAME = 32;
@@ -40,9 +40,7 @@ final class MessageVector {
   private final int data;
   private int count;
 
-  /**
-   * Allocates space for {@code capacity} datagrams of up to {@code dataBytes} each.
-   */
+  /** Allocates space for {@code capacity} datagrams of up to {@code dataBytes} each. */
   MessageVector(int capacity, int dataBytes) {
     this.capacity = capacity;
     this.dataBytes = dataBytes;
@@ -63,7 +61,8 @@ final class MessageVector {
   }
 
   /**
-   * Returns true if both system calls are allowed, in which case they fail with EBADF for an invalid socket. A sandbox may block them, and the port would then receive nothing.
+   * Returns true if both system calls are allowed, in which case they fail with EBADF for an
+   * invalid socket. A sandbox may block them, and the port would then receive nothing.
    */
   boolean isAllowed() {
     return receive(NO_SOCKET) < 0
@@ -86,6 +85,7 @@ final class MessageVector {
 
   /**
    * Reads a batch from a socket.
+   *
    * @return the number of datagrams, or -1 on error; see {@link SocketCalls#lastError}
    */
   int receive(int socket) {
@@ -128,9 +128,7 @@ final class MessageVector {
     return count == capacity;
   }
 
-  /**
-   * Adds a reply to a datagram in another vector. This vector must not be full.
-   */
+  /** Adds a reply to a datagram in another vector. This vector must not be full. */
   void addAnswer(MessageVector received, int message, byte[] answer) {
     int nameBytes = received.memory.getInt(message * HEADER + NAME_BYTES_AT);
     memory.put(nameOf(count), received.memory, received.nameOf(message), nameBytes);
@@ -140,9 +138,7 @@ final class MessageVector {
     count++;
   }
 
-  /**
-   * Sends all datagrams and clears the vector.
-   */
+  /** Sends all datagrams and clears the vector. */
   void send(int socket, DatagramPort.Receiver told) {
     int done = 0;
     while (done < count) {

@@ -19,34 +19,30 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A socket that uses batch system calls and allocates no objects per datagram. <p>Under load, it turns off readiness notifications and polls once per millisecond, as network drivers do. Waking a thread costs about as much as handling ten datagrams.
+ * A socket that uses batch system calls and allocates no objects per datagram.
+ *
+ * <p>Under load, it turns off readiness notifications and polls once per millisecond, as network
+ * drivers do. Waking a thread costs about as much as handling ten datagrams.
  */
 final class NativeDatagramPort implements DatagramPort {
   private static final int BATCH = 64;
 
-  /**
-   * The polling interval for a busy socket.
-   */
+  /** The polling interval for a busy socket. */
   private static final long REST_NANOS = 1_000_000L;
 
-  /**
-   * Polling starts when this many datagrams arrive within one polling interval.
-   */
+  /** Polling starts when this many datagrams arrive within one polling interval. */
   private static final int BUSY = 32;
 
-  /**
-   * Polling stops when a poll finds fewer datagrams than this.
-   */
+  /** Polling stops when a poll finds fewer datagrams than this. */
   private static final int CALM = 8;
 
   /**
-   * A poll that finishes this late indicates a busy event loop. Such a loop never sleeps, so polling saves nothing and would queue the next read behind all other work.
+   * A poll that finishes this late indicates a busy event loop. Such a loop never sleeps, so
+   * polling saves nothing and would queue the next read behind all other work.
    */
   private static final long LATE_NANOS = 2_000_000L;
 
-  /**
-   * How long polling stays off after a late poll.
-   */
+  /** How long polling stays off after a late poll. */
   private static final long AWAKE_NANOS = 100_000_000L;
 
   private final IoEventLoop loop;
@@ -132,9 +128,7 @@ final class NativeDatagramPort implements DatagramPort {
     }
   }
 
-  /**
-   * Connects this socket to the event loop.
-   */
+  /** Connects this socket to the event loop. */
   private final class Handle implements EpollIoHandle {
     @Override
     public FileDescriptor fd() {

@@ -19,9 +19,7 @@ import io.vertx.core.Promise;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
-/**
- * A socket based on Netty channels, for machines without {@link SocketCalls}.
- */
+/** A socket based on Netty channels, for machines without {@link SocketCalls}. */
 final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements DatagramPort {
   private static final int BATCH = 64;
   private static final InetSocketAddress NOBODY = new InetSocketAddress(0);
@@ -40,6 +38,7 @@ final class NettyDatagramPort extends ChannelInboundHandlerAdapter implements Da
 
   /**
    * Opens a socket.
+   *
    * @param epoll true if the event loop uses Linux epoll
    */
   static Future<DatagramPort> open(

@@ -8,7 +8,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * A classic BPF program that selects which of a port's sockets receives a datagram ({@code SO_ATTACH_REUSEPORT_CBPF} in {@code socket(7)}; McCanne and Jacobson 1993). Without it, the kernel selects by sender address.
+ * A classic BPF program that selects which of a port's sockets receives a datagram ({@code
+ * SO_ATTACH_REUSEPORT_CBPF} in {@code socket(7)}; McCanne and Jacobson 1993). Without it, the
+ * kernel selects by sender address.
  */
 final class ReusePortSteering {
   private static final int SOL_SOCKET = 1;
@@ -21,9 +23,7 @@ final class ReusePortSteering {
   private static final int RETURN_IT = 0x16;
   private static final int RETURN = 0x06;
 
-  /**
-   * An invalid socket index, which leaves the choice to the kernel.
-   */
+  /** An invalid socket index, which leaves the choice to the kernel. */
   private static final int NONE = -1;
 
   private static final int INSTRUCTIONS = 6;
@@ -55,9 +55,7 @@ final class ReusePortSteering {
     return ByteBuffer.allocateDirect(bytes).order(ByteOrder.nativeOrder());
   }
 
-  /**
-   * Appends an instruction. A true comparison jumps over {@code skipped} instructions.
-   */
+  /** Appends an instruction. A true comparison jumps over {@code skipped} instructions. */
   private static void instruction(ByteBuffer program, int code, int skipped, int operand) {
     program.putShort((short) code).put((byte) skipped).put((byte) 0).putInt(operand);
   }

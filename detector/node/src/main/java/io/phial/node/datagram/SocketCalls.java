@@ -6,15 +6,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Direct bindings for the two Linux system calls that transfer batches of datagrams using preallocated memory. Netty's {@code recvmmsg} calls back into Java about ten times per datagram, which costs more than the datagram itself.
+ * Direct bindings for the two Linux system calls that transfer batches of datagrams using
+ * preallocated memory. Netty's {@code recvmmsg} calls back into Java about ten times per datagram,
+ * which costs more than the datagram itself.
  */
 final class SocketCalls {
   /** {@code MSG_DONTWAIT}. */
   static final int DONT_WAIT = 0x40;
 
-  /**
-   * {@code EAGAIN}: there is nothing to read, or the send buffer is full.
-   */
+  /** {@code EAGAIN}: there is nothing to read, or the send buffer is full. */
   static final int AGAIN = 11;
 
   /** {@code EBADF}: there is no such socket. */
@@ -22,9 +22,7 @@ final class SocketCalls {
 
   private static final Logger LOG = LoggerFactory.getLogger(SocketCalls.class);
 
-  /**
-   * False on unsupported systems and when JNA fails to load.
-   */
+  /** False on unsupported systems and when JNA fails to load. */
   static final boolean AVAILABLE = load();
 
   private SocketCalls() {}
@@ -55,7 +53,8 @@ final class SocketCalls {
   }
 
   /**
-   * See {@code recvmmsg(2)}. Pointers are passed as longs. Returns -1 on error; see {@link #lastError}.
+   * See {@code recvmmsg(2)}. Pointers are passed as longs. Returns -1 on error; see {@link
+   * #lastError}.
    */
   static native int recvmmsg(int socket, long messages, int count, int flags, long timeout);
 

@@ -11,16 +11,16 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.function.BiConsumer;
 
 /**
- * Broadcasts this node's verdicts in batches and receives those of other nodes. If the bus falls behind, the newest events are dropped and counted, and other nodes read them from the log. Thread-safe.
+ * Broadcasts this node's verdicts in batches and receives those of other nodes. If the bus falls
+ * behind, the newest events are dropped and counted, and other nodes read them from the log.
+ * Thread-safe.
  */
 final class EventBroadcast {
   private static final String TOPIC = "verdicts";
   private static final int WAITING_MAX = 16_384;
   private static final int BATCH_MAX = 256;
 
-  /**
-   * Limits each turn, because the event loop is shared.
-   */
+  /** Limits each turn, because the event loop is shared. */
   private static final int BATCHES_PER_TURN = 8;
 
   private final String selfId;
@@ -36,25 +36,19 @@ final class EventBroadcast {
     this.malformed = Counter.builder("phial.events.malformed").register(meters);
   }
 
-  /**
-   * Queues an event for the next batch.
-   */
+  /** Queues an event for the next batch. */
   void offer(VerdictEvent event) {
     if (!waiting.offer(event)) {
       dropped.increment();
     }
   }
 
-  /**
-   * Discards queued events that this node is no longer responsible for.
-   */
+  /** Discards queued events that this node is no longer responsible for. */
   void clear() {
     waiting.clear();
   }
 
-  /**
-   * Sends queued events and returns whether any remain.
-   */
+  /** Sends queued events and returns whether any remain. */
   boolean flush() {
     for (int i = 0; i < BATCHES_PER_TURN && !waiting.isEmpty(); i++) {
       StringBuilder batch = new StringBuilder(selfId);
@@ -72,6 +66,7 @@ final class EventBroadcast {
 
   /**
    * Starts listening. Call before the store starts.
+   *
    * @param listener receives another node's id and its events
    */
   void listen(BiConsumer<String, List<VerdictEvent>> listener) {

@@ -17,7 +17,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's deduplicated copy of the newest part of the event log. Events logged before the node started come first, in log order. Later events follow in arrival order, usually before they reach the log. Any number of readers can read at their own pace. <p>A reader that falls behind by more than the capacity learns how many events it missed. Events that the log lost appear as gaps. The journal is empty until the log has been read once. Thread-safe; no call blocks for longer than it takes to copy a page.
+ * This node's deduplicated copy of the newest part of the event log. Events logged before the node
+ * started come first, in log order. Later events follow in arrival order, usually before they reach
+ * the log. Any number of readers can read at their own pace.
+ *
+ * <p>A reader that falls behind by more than the capacity learns how many events it missed. Events
+ * that the log lost appear as gaps. The journal is empty until the log has been read once.
+ * Thread-safe; no call blocks for longer than it takes to copy a page.
  */
 /*
  * The id 17-5d0c81f2-3k9x2a7b-1z141z9 holds a log place (from 1), the checksum of that entry's key,
@@ -28,9 +34,7 @@ import org.jspecify.annotations.Nullable;
  * all nodes have reached by now.
  */
 public final class EventJournal {
-  /**
-   * The position of the first event after the initial read of the log.
-   */
+  /** The position of the first event after the initial read of the log. */
   public static final long FIRST = 1L << 32;
 
   private static final Pattern ID =
@@ -41,26 +45,20 @@ public final class EventJournal {
   /** The place of an event that the log does not have yet. */
   private static final long AWAITED = Long.MAX_VALUE;
 
-  /**
-   * An event that has not reached the log after this long is considered lost.
-   */
+  /** An event that has not reached the log after this long is considered lost. */
   private static final long AWAITED_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
   private final @Nullable Kept[] ring;
   private final String life = Long.toString(ThreadLocalRandom.current().nextLong() >>> 16, RADIX);
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-  /**
-   * Events received before the initial read of the log. They follow its entries.
-   */
+  /** Events received before the initial read of the log. They follow its entries. */
   private final ArrayDeque<VerdictEvent> early = new ArrayDeque<>();
 
   /** Events that the log does not have yet, the oldest first. */
   private final Map<EventOrigin, Kept> awaited = new LinkedHashMap<>();
 
-  /**
-   * The latest verdict about each node.
-   */
+  /** The latest verdict about each node. */
   private final Map<String, String> nodes =
       new LinkedHashMap<>(16, 0.75f, true) {
         @Override
@@ -72,14 +70,10 @@ public final class EventJournal {
   /** When the newest event in the ring was decided, for each client. */
   private final Map<String, Long> newestEpochMillis = new HashMap<>();
 
-  /**
-   * Total items added. The newest has this index minus 1.
-   */
+  /** Total items added. The newest has this index minus 1. */
   private long count;
 
-  /**
-   * Total events added, including those in gaps.
-   */
+  /** Total events added, including those in gaps. */
   private long position;
 
   private volatile boolean loaded;
@@ -90,9 +84,7 @@ public final class EventJournal {
   private long awaitedSinceNanos;
   private long awaitedBelow;
 
-  /**
-   * A log entry's place, from 1, and the checksum of its key.
-   */
+  /** A log entry's place, from 1, and the checksum of its key. */
   private record Mark(long place, int check) {
     static final Mark NONE = new Mark(0, 0);
 
@@ -103,9 +95,7 @@ public final class EventJournal {
   }
 
   private static final class Kept {
-    /**
-     * A reader of this item has seen the log up to this entry.
-     */
+    /** A reader of this item has seen the log up to this entry. */
     final Mark seen;
 
     final long missed;
@@ -123,9 +113,7 @@ public final class EventJournal {
     }
   }
 
-  /**
-   * A handle that removes its listener when closed.
-   */
+  /** A handle that removes its listener when closed. */
   @FunctionalInterface
   public interface Subscription extends AutoCloseable {
     @Override
@@ -134,18 +122,18 @@ public final class EventJournal {
 
   /**
    * Where a reader resumes.
+   *
    * @param position the first position to read
    * @param missed events lost before that position, or {@link #UNKNOWN}
    */
   public record Start(long position, long missed) {
-    /**
-     * The id has expired or belongs to another log.
-     */
+    /** The id has expired or belongs to another log. */
     public static final long UNKNOWN = -1;
   }
 
   /**
    * An event or a gap.
+   *
    * @param id the reader may resume after it; empty for a gap
    * @param event null for a gap
    * @param missed events lost in a gap; 0 for an event
@@ -155,6 +143,7 @@ public final class EventJournal {
 
   /**
    * The result of a read.
+   *
    * @param missed events overwritten before they were read
    * @param items empty when there is nothing new
    * @param next the position of the next read
@@ -173,9 +162,7 @@ public final class EventJournal {
     this.ring = new Kept[capacity];
   }
 
-  /**
-   * Adds a new event that has not reached the log yet.
-   */
+  /** Adds a new event that has not reached the log yet. */
   public void tell(VerdictEvent event) {
     synchronized (this) {
       if (loaded) {
@@ -205,9 +192,7 @@ public final class EventJournal {
     }
   }
 
-  /**
-   * Detects duplicate node verdicts: every node observes a change, and one also logs it.
-   */
+  /** Detects duplicate node verdicts: every node observes a change, and one also logs it. */
   private boolean repeats(VerdictEvent event) {
     return event.kind() == VerdictEvent.Kind.NODE
         && event.to().equals(nodes.put(event.id(), event.to()));
@@ -219,6 +204,7 @@ public final class EventJournal {
 
   /**
    * Adds a log entry that the journal does not have yet.
+   *
    * @param logPosition its position in the log, from 0
    * @param late true if newer events from the same node came first
    * @return false for a node verdict that is a duplicate or may be stale
@@ -235,9 +221,7 @@ public final class EventJournal {
     return true;
   }
 
-  /**
-   * Whether the journal has a change of the same node that the log does not have yet.
-   */
+  /** Whether the journal has a change of the same node that the log does not have yet. */
   private boolean isBehindSight(VerdictEvent event) {
     return event.kind() == VerdictEvent.Kind.NODE
         && awaited.values().stream()
@@ -246,9 +230,7 @@ public final class EventJournal {
                 told -> told != null && originOf(told).isSight() && told.id().equals(event.id()));
   }
 
-  /**
-   * Compares times, because the client may have moved to a node with other sequence numbers.
-   */
+  /** Compares times, because the client may have moved to a node with other sequence numbers. */
   private boolean isOvertaken(VerdictEvent event) {
     return event.kind() == VerdictEvent.Kind.CLIENT
         && event.atEpochMillis() < newestEpochMillis.getOrDefault(event.id(), Long.MIN_VALUE);
@@ -256,6 +238,7 @@ public final class EventJournal {
 
   /**
    * Records the log position of an event that is already in the journal.
+   *
    * @return false if the event is not here or already has a position
    */
   public synchronized boolean place(long logPosition, VerdictEvent event) {
@@ -272,9 +255,7 @@ public final class EventJournal {
     return true;
   }
 
-  /**
-   * Finds this node's own observation of the same change, which then adopts the log's key.
-   */
+  /** Finds this node's own observation of the same change, which then adopts the log's key. */
   private @Nullable Kept sightOf(VerdictEvent event) {
     for (Map.Entry<EventOrigin, Kept> entry : awaited.entrySet()) {
       VerdictEvent told = entry.getValue().event;
@@ -301,16 +282,12 @@ public final class EventJournal {
     listeners.forEach(Runnable::run);
   }
 
-  /**
-   * Returns the number of journal events not yet found in the log.
-   */
+  /** Returns the number of journal events not yet found in the log. */
   public synchronized int awaited() {
     return awaited.size();
   }
 
-  /**
-   * Records that the log was read to its end. The first call makes the journal readable.
-   */
+  /** Records that the log was read to its end. The first call makes the journal readable. */
   public void caughtUp(long nowNanos) {
     boolean begins = !loaded;
     synchronized (this) {
@@ -357,9 +334,7 @@ public final class EventJournal {
     awaitedBelow = position;
   }
 
-  /**
-   * Handles a reset of the log, which invalidates all log positions.
-   */
+  /** Handles a reset of the log, which invalidates all log positions. */
   public synchronized void logBeganAnew() {
     awaited.clear();
     for (long at = oldest(); at < count; at++) {
@@ -375,7 +350,8 @@ public final class EventJournal {
   }
 
   /**
-   * Whether the initial read of the log has finished. Until then, ids cannot be resolved and new events cannot be told from old ones. Subscribers are notified when it finishes.
+   * Whether the initial read of the log has finished. Until then, ids cannot be resolved and new
+   * events cannot be told from old ones. Subscribers are notified when it finishes.
    */
   public boolean isLoaded() {
     return loaded;
@@ -395,22 +371,19 @@ public final class EventJournal {
     position += weight;
   }
 
-  /**
-   * Returns the start position for a reader that wants only new events.
-   */
+  /** Returns the start position for a reader that wants only new events. */
   public synchronized long end() {
     return loaded ? position : FIRST;
   }
 
-  /**
-   * Whether the text is a well-formed id, or "0" for all retained events.
-   */
+  /** Whether the text is a well-formed id, or "0" for all retained events. */
   public boolean isId(String text) {
     return text.equals("0") || ID.matcher(text).matches();
   }
 
   /**
    * Returns where a reader resumes after this id.
+   *
    * @param lastId what the reader saw last, here or at another node
    */
   public Start after(String lastId) {
@@ -428,9 +401,7 @@ public final class EventJournal {
     return beyond(new Mark(Long.parseLong(id.group(1)), HexFormat.fromHexDigits(id.group(2))));
   }
 
-  /**
-   * Finds the first item that may be new to a reader that has seen the log up to this entry.
-   */
+  /** Finds the first item that may be new to a reader that has seen the log up to this entry. */
   private synchronized Start beyond(Mark seen) {
     long start = position;
     long lowest = AWAITED;
@@ -456,6 +427,7 @@ public final class EventJournal {
 
   /**
    * Reads items in order.
+   *
    * @param from a position
    * @param max the maximum number of items
    */

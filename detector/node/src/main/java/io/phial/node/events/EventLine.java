@@ -7,16 +7,16 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.util.Locale;
 
 /**
- * The JSON line format of {@code --print-events} and the event stream. The keys are, in order: at, kind, id, from, to, reason, phi (three decimals), incarnation, judge, life, number, epoch and partial.
+ * The JSON line format of {@code --print-events} and the event stream. The keys are, in order: at,
+ * kind, id, from, to, reason, phi (three decimals), incarnation, judge, life, number, epoch and
+ * partial.
  */
 public final class EventLine {
   private static final JsonMapper MAPPER = new JsonMapper();
 
   private EventLine() {}
 
-  /**
-   * Encodes an event as one line without a terminator. Line breaks are escaped.
-   */
+  /** Encodes an event as one line without a terminator. Line breaks are escaped. */
   public static String encode(VerdictEvent event) {
     StringBuilder line = new StringBuilder(160 + event.reason().length());
     line.append("{\"at\":").append(event.atEpochMillis());
@@ -40,6 +40,7 @@ public final class EventLine {
 
   /**
    * Decodes a line. A missing incarnation defaults to 0.
+   *
    * @throws IllegalArgumentException if the line is malformed
    */
   public static VerdictEvent decode(String line) {

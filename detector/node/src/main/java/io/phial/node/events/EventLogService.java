@@ -26,7 +26,13 @@ import java.util.random.RandomGenerator;
 import java.util.zip.CRC32;
 
 /**
- * Runs the event log on this node. Local verdicts go to the journal, the other nodes and the shared log. Remote verdicts go to the journal. The coordinator also delivers webhooks. All of this runs on a dedicated event loop, so a slow log or receiver delays nothing else. <p>The first event after a quiet period is sent immediately, and those within the next {@value #GATHER_MILLIS} ms are batched. The log is read shortly after new events, and periodically in case a message was lost.
+ * Runs the event log on this node. Local verdicts go to the journal, the other nodes and the shared
+ * log. Remote verdicts go to the journal. The coordinator also delivers webhooks. All of this runs
+ * on a dedicated event loop, so a slow log or receiver delays nothing else.
+ *
+ * <p>The first event after a quiet period is sent immediately, and those within the next {@value
+ * #GATHER_MILLIS} ms are batched. The log is read shortly after new events, and periodically in
+ * case a message was lost.
  */
 public final class EventLogService {
   private static final long GATHER_MILLIS = 20;
@@ -53,9 +59,7 @@ public final class EventLogService {
   private boolean isReadDue;
   private int storeMembers;
 
-  /**
-   * Creates the service without starting it.
-   */
+  /** Creates the service without starting it. */
   public EventLogService(
       Vertx vertx,
       NodeConfig config,
@@ -86,6 +90,7 @@ public final class EventLogService {
 
   /**
    * Starts to read and write the log and to call webhooks.
+   *
    * @param status used to check verdicts that may be stale after a partition
    */
   public void start(StatusFeed status) {
@@ -104,6 +109,7 @@ public final class EventLogService {
 
   /**
    * Listens to the verdicts of other nodes. Call it before the store starts.
+   *
    * @param listener receives the deciding node's id and its verdict about a client
    */
   public void listen(BiConsumer<String, VerdictEvent> listener) {
@@ -147,6 +153,7 @@ public final class EventLogService {
 
   /**
    * Publishes a local verdict. Thread-safe.
+   *
    * @param partial whether other nodes may know better, regardless of which are reachable
    */
   public void offer(VerdictEvent event, boolean partial) {
@@ -176,9 +183,7 @@ public final class EventLogService {
     }
   }
 
-  /**
-   * Handles a locally observed change of a node's verdict. Thread-safe.
-   */
+  /** Handles a locally observed change of a node's verdict. Thread-safe. */
   public void onNodeVerdict(VerdictEvent event) {
     if (nodes.isMine(event.id(), gossip.sharing().members())) {
       offer(event, false);
@@ -195,17 +200,13 @@ public final class EventLogService {
             new EventOrigin(slotOwners.selfId(), outbox.life(), number, epoch, isPartial(false))));
   }
 
-  /**
-   * Discards pending events, because this node was declared dead.
-   */
+  /** Discards pending events, because this node was declared dead. */
   public void onOwnDeath() {
     outbox.fence();
     broadcast.clear();
   }
 
-  /**
-   * Schedules a read, because the log may have new entries.
-   */
+  /** Schedules a read, because the log may have new entries. */
   private void readSoon() {
     if (!isReadDue) {
       isReadDue = true;
@@ -245,7 +246,9 @@ public final class EventLogService {
   }
 
   /**
-   * Whether this node delivers webhooks. That is the live node with the lowest id in the majority. A minority that runs on its own also has one, because the other side may be dead. Its events are partial.
+   * Whether this node delivers webhooks. That is the live node with the lowest id in the majority.
+   * A minority that runs on its own also has one, because the other side may be dead. Its events
+   * are partial.
    */
   static boolean speaks(SlotOwners slotOwners, GossipLoop.Snapshot now) {
     return (now.majority() || slotOwners.isOwnSide())
@@ -285,9 +288,7 @@ public final class EventLogService {
     }
   }
 
-  /**
-   * Keeps a webhook's delivery position in the shared store.
-   */
+  /** Keeps a webhook's delivery position in the shared store. */
   private record StoreMarks(ClusterStore store, String url) implements Webhook.Marks {
     private String name() {
       CRC32 check = new CRC32();

@@ -1,10 +1,14 @@
 package io.phial.node.events;
 
 /**
- * The origin of an event. Together, {@code judge}, {@code life} and {@code number} form a unique key that identifies duplicates. Numbers are consecutive, so a gap means that events were dropped.
+ * The origin of an event. Together, {@code judge}, {@code life} and {@code number} form a unique
+ * key that identifies duplicates. Numbers are consecutive, so a gap means that events were dropped.
+ *
  * @param judge the node that decided the event
- * @param life identifies that node's run; changes when it starts or returns after being declared dead
- * @param number sequence number within the run, from 1; negative for events sent only to local readers
+ * @param life identifies that node's run; changes when it starts or returns after being declared
+ *     dead
+ * @param number sequence number within the run, from 1; negative for events sent only to local
+ *     readers
  * @param epoch the epoch of that node's view
  * @param partial true if that node could not reach all nodes of its view, so others may know better
  */

@@ -15,7 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Numbers this node's events, passes them to local readers and other nodes, and appends them to the shared log in order. Retries for as long as the store is unavailable. Thread-safe; one loop must call {@link #flush} at least once a second. <p>One batch is in flight at a time, and failed events are resent first with the same numbers, so readers can detect duplicates. A full queue drops and counts its oldest event. Readers that also missed the broadcast see a gap.
+ * Numbers this node's events, passes them to local readers and other nodes, and appends them to the
+ * shared log in order. Retries for as long as the store is unavailable. Thread-safe; one loop must
+ * call {@link #flush} at least once a second.
+ *
+ * <p>One batch is in flight at a time, and failed events are resent first with the same numbers, so
+ * readers can detect duplicates. A full queue drops and counts its oldest event. Readers that also
+ * missed the broadcast see a gap.
  */
 /*
  * Fencing: a node that was paused may hold stale events. After a late flush, nothing is sent for
@@ -54,23 +60,15 @@ final class EventOutbox {
   private boolean stalled;
   private @Nullable Set<Long> held;
 
-  /**
-   * Callbacks to the node. No method may block.
-   */
+  /** Callbacks to the node. No method may block. */
   interface Host {
-    /**
-     * Receives each event as it is decided, in order.
-     */
+    /** Receives each event as it is decided, in order. */
     void onDecided(VerdictEvent event);
 
-    /**
-     * Called when events have reached the log.
-     */
+    /** Called when events have reached the log. */
     void onAppended();
 
-    /**
-     * Whether the log is ready for appends.
-     */
+    /** Whether the log is ready for appends. */
     boolean isLogUsable();
 
     /** Whether this node may judge others now. */
@@ -91,16 +89,12 @@ final class EventOutbox {
     Gauge.builder("phial.events.waiting", this, EventOutbox::size).register(meters);
   }
 
-  /**
-   * Number of events queued or in flight.
-   */
+  /** Number of events queued or in flight. */
   synchronized int size() {
     return waiting.size() + underWay.size();
   }
 
-  /**
-   * Identifies this node's run. Changes at a start and after the node was declared dead.
-   */
+  /** Identifies this node's run. Changes at a start and after the node was declared dead. */
   synchronized long life() {
     return life;
   }
@@ -110,9 +104,7 @@ final class EventOutbox {
     return origin.judge().equals(selfId) && origin.life() >= firstLife;
   }
 
-  /**
-   * Numbers and queues an event decided under this epoch.
-   */
+  /** Numbers and queues an event decided under this epoch. */
   synchronized void offer(VerdictEvent event, long epoch, boolean partial) {
     number++;
     VerdictEvent numbered = event.withOrigin(new EventOrigin(selfId, life, number, epoch, partial));
@@ -124,9 +116,7 @@ final class EventOutbox {
     host.onDecided(numbered);
   }
 
-  /**
-   * Discards pending events. This node was declared dead, and others now report on its clients.
-   */
+  /** Discards pending events. This node was declared dead, and others now report on its clients. */
   synchronized void fence() {
     fenced.increment(waiting.size());
     waiting.clear();
@@ -138,7 +128,9 @@ final class EventOutbox {
   }
 
   /**
-   * Resends events after a log reset (all copies were lost, or a partition healed). The log holds only the given numbers, so the other retained events are appended again. Readers skip duplicates. Only client events are resent, because past node verdicts are of no use.
+   * Resends events after a log reset (all copies were lost, or a partition healed). The log holds
+   * only the given numbers, so the other retained events are appended again. Readers skip
+   * duplicates. Only client events are resent, because past node verdicts are of no use.
    */
   synchronized void resend(Set<Long> numbers) {
     held = numbers;
@@ -167,6 +159,7 @@ final class EventOutbox {
 
   /**
    * Appends the next batch if it is due.
+   *
    * @return false for a while after this node stalled; its events must not be broadcast either
    */
   boolean flush(long nowNanos) {
@@ -245,9 +238,7 @@ final class EventOutbox {
     requeueLost();
   }
 
-  /**
-   * Retains sent events in case the log is reset.
-   */
+  /** Retains sent events in case the log is reset. */
   private void keep(List<VerdictEvent> batch) {
     if (log.isLasting()) {
       return;

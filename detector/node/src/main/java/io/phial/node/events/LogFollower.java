@@ -18,21 +18,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds each cluster event to this node's journal once. Events come from broadcasts or, failing that, from the log. Events missing from both become a gap. Runs on one event loop. <p>Each read starts at the last entry read. If that entry changed, the log was reset (all copies were lost, or a partition healed). The follower then reads from the oldest entry, skips duplicates by key and has this node's lost events appended again.
+ * Adds each cluster event to this node's journal once. Events come from broadcasts or, failing
+ * that, from the log. Events missing from both become a gap. Runs on one event loop.
+ *
+ * <p>Each read starts at the last entry read. If that entry changed, the log was reset (all copies
+ * were lost, or a partition healed). The follower then reads from the oldest entry, skips
+ * duplicates by key and has this node's lost events appended again.
  */
 final class LogFollower {
   private static final Logger LOG = LoggerFactory.getLogger(LogFollower.class);
   private static final int LIVES_MAX = 4_096;
   private static final int GAPS_MAX = 1_024;
 
-  /**
-   * Time for a node to notice that the log lost some of its events, and to resend them.
-   */
+  /** Time for a node to notice that the log lost some of its events, and to resend them. */
   static final int GAP_PATIENCE_TICKS = 15;
 
-  /**
-   * A node's sequence numbers missing from the log. {@code size} shrinks as they arrive.
-   */
+  /** A node's sequence numbers missing from the log. {@code size} shrinks as they arrive. */
   private record Gap(long dueTick, long position, LongSupplier size) {}
 
   private final SharedLog log;
@@ -60,14 +61,10 @@ final class LogFollower {
   private boolean restarted;
   private final Set<Long> ownHeld = new HashSet<>();
 
-  /**
-   * Entries overwritten unread and not yet matched to a gap in a node's sequence numbers.
-   */
+  /** Entries overwritten unread and not yet matched to a gap in a node's sequence numbers. */
   private long overrun;
 
-  /**
-   * Node runs with no log entry since the last overrun.
-   */
+  /** Node runs with no log entry since the last overrun. */
   private final Set<String> behind = new HashSet<>();
 
   LogFollower(
@@ -85,15 +82,14 @@ final class LogFollower {
     this.restarts = Counter.builder("phial.events.log.restarts").register(meters);
   }
 
-  /**
-   * Returns the log's latest verdict about a node, or null.
-   */
+  /** Returns the log's latest verdict about a node, or null. */
   @Nullable VerdictEvent nodeVerdict(String id) {
     return nodes.get(id);
   }
 
   /**
-   * Handles a broadcast event. Ignores node verdicts, which this node observes itself. Also ignores events before the initial read, because the log will supply them.
+   * Handles a broadcast event. Ignores node verdicts, which this node observes itself. Also ignores
+   * events before the initial read, because the log will supply them.
    */
   void hear(VerdictEvent event) {
     EventOrigin origin = event.origin();
@@ -113,9 +109,7 @@ final class LogFollower {
     return origin.judge() + "/" + origin.life();
   }
 
-  /**
-   * Reads new entries. Call only on the follower's event loop.
-   */
+  /** Reads new entries. Call only on the follower's event loop. */
   void poll() {
     if (!usable.getAsBoolean()) {
       return;
@@ -140,9 +134,7 @@ final class LogFollower {
             });
   }
 
-  /**
-   * Processes a page and returns whether more entries are available.
-   */
+  /** Processes a page and returns whether more entries are available. */
   private boolean take(LogPage page) {
     int begin = 0;
     if (last != null) {
@@ -184,9 +176,7 @@ final class LogFollower {
     }
   }
 
-  /**
-   * Returns a node's missing events, minus those already reported as an overrun.
-   */
+  /** Returns a node's missing events, minus those already reported as an overrun. */
   private long gap(String life, long missed) {
     long gap = missed;
     if (behind.remove(life) && gap > 0) {

@@ -12,7 +12,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ensures that each gossip verdict about a node is logged once. All nodes see the verdict, and the ALIVE or SUSPECT node with the lowest id logs it. The subject is excluded, because it knows least about its own verdict. Runs on one event loop. <p>Verdicts can be lost when that role moves. If the log disagrees with gossip for {@value #PATIENCE_NANOS} ns, this class appends a correction.
+ * Ensures that each gossip verdict about a node is logged once. All nodes see the verdict, and the
+ * ALIVE or SUSPECT node with the lowest id logs it. The subject is excluded, because it knows least
+ * about its own verdict. Runs on one event loop.
+ *
+ * <p>Verdicts can be lost when that role moves. If the log disagrees with gossip for {@value
+ * #PATIENCE_NANOS} ns, this class appends a correction.
  */
 final class NodeVerdictReconciler {
   private static final long PATIENCE_NANOS = 3_000_000_000L;
@@ -26,6 +31,7 @@ final class NodeVerdictReconciler {
 
   /**
    * Creates the reconciler.
+   *
    * @param logged returns the log's latest verdict about a node
    * @param append queues an event for the log
    */
@@ -38,9 +44,7 @@ final class NodeVerdictReconciler {
     this.append = append;
   }
 
-  /**
-   * Whether this node is responsible for logging verdicts about the subject.
-   */
+  /** Whether this node is responsible for logging verdicts about the subject. */
   boolean isMine(String subject, List<Member> members) {
     for (Member member : members) {
       boolean up = member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT;
@@ -51,9 +55,7 @@ final class NodeVerdictReconciler {
     return true;
   }
 
-  /**
-   * Compares the log with gossip. Call about once a second, when the outbox is empty.
-   */
+  /** Compares the log with gossip. Call about once a second, when the outbox is empty. */
   void reconcile(List<Member> members, long nowNanos, long nowEpochMillis) {
     Set<String> present = new HashSet<>();
     for (Member member : members) {

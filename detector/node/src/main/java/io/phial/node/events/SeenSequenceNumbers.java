@@ -4,7 +4,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Tracks the sequence numbers seen from one run of a node, to detect duplicates and losses. Only the newest gaps are kept; numbers in older gaps count as seen.
+ * Tracks the sequence numbers seen from one run of a node, to detect duplicates and losses. Only
+ * the newest gaps are kept; numbers in older gaps count as seen.
  */
 final class SeenSequenceNumbers {
   private static final int GAPS_MAX = 4_096;
@@ -17,9 +18,7 @@ final class SeenSequenceNumbers {
   /** The highest number found in the log. */
   private long logged;
 
-  /**
-   * How a number relates to those seen before.
-   */
+  /** How a number relates to those seen before. */
   enum Sight {
     NEW,
     /** New, but higher ones came before. */
@@ -27,9 +26,7 @@ final class SeenSequenceNumbers {
     AGAIN
   }
 
-  /**
-   * Records and classifies a number.
-   */
+  /** Records and classifies a number. */
   Sight see(long number) {
     if (number <= highest) {
       return fill(number);
@@ -64,7 +61,8 @@ final class SeenSequenceNumbers {
   }
 
   /**
-   * Records that the log reached an already seen number. Returns how many numbers since the previous logged one were never seen. Numbers before the first logged one do not count as lost.
+   * Records that the log reached an already seen number. Returns how many numbers since the
+   * previous logged one were never seen. Numbers before the first logged one do not count as lost.
    */
   long missedBefore(long number) {
     if (number <= logged) {
@@ -80,9 +78,7 @@ final class SeenSequenceNumbers {
     return logged;
   }
 
-  /**
-   * Counts the unseen numbers between two seen ones.
-   */
+  /** Counts the unseen numbers between two seen ones. */
   long unseenBetween(long low, long high) {
     long unseen = 0;
     for (Map.Entry<Long, Long> gap : gaps.subMap(low, high).entrySet()) {

@@ -43,6 +43,7 @@ final class StaleVerdictRepair {
 
   /**
    * Creates the repair task.
+   *
    * @param clientsMax how many clients may wait to be looked up
    * @param lookup the present verdict of a client; completes on this class's event loop
    * @param readers receives the corrections

@@ -3,12 +3,11 @@ package io.phial.node.events;
 import io.vertx.core.Future;
 import java.util.List;
 
-/**
- * Cluster-wide client status for protocols that republish it. Thread-safe and non-blocking.
- */
+/** Cluster-wide client status for protocols that republish it. Thread-safe and non-blocking. */
 public interface StatusFeed {
   /**
    * A client's status.
+   *
    * @param id the client
    * @param verdict UNKNOWN, ALIVE, SUSPECT, DEAD or LEFT
    * @param atEpochMillis time of the verdict; 0 if unknown
@@ -17,7 +16,8 @@ public interface StatusFeed {
    */
   record Status(String id, String verdict, long atEpochMillis, double phi, String reason) {
     /**
-     * Maps UNKNOWN to ALIVE for subscribers that will only see changes. A client is UNKNOWN after a takeover, and its next beat produces no event.
+     * Maps UNKNOWN to ALIVE for subscribers that will only see changes. A client is UNKNOWN after a
+     * takeover, and its next beat produces no event.
      */
     public Status lasting() {
       return verdict.equals("UNKNOWN") ? new Status(id, "ALIVE", atEpochMillis, phi, reason) : this;
@@ -26,6 +26,7 @@ public interface StatusFeed {
 
   /**
    * Changes in order.
+   *
    * @param missed changes overwritten before they were read
    * @param changes what was read; may be empty though there is more to read
    * @param next the position of the next read; unchanged if there is nothing new
@@ -34,53 +35,42 @@ public interface StatusFeed {
 
   /**
    * Current statuses from the nodes that responded.
+   *
    * @param statuses in the order of their ids
-   * @param isWhole false if a node that may know more did not respond, or this node has just started; the caller should retry
+   * @param isWhole false if a node that may know more did not respond, or this node has just
+   *     started; the caller should retry
    */
   record Present(List<Status> statuses, boolean isWhole) {}
 
-  /**
-   * A handle that removes its listener when closed.
-   */
+  /** A handle that removes its listener when closed. */
   @FunctionalInterface
   interface Subscription extends AutoCloseable {
     @Override
     void close();
   }
 
-  /**
-   * Returns the position of the next change.
-   */
+  /** Returns the position of the next change. */
   long position();
 
-  /**
-   * Reads up to {@code max} changes from a position.
-   */
+  /** Reads up to {@code max} changes from a position. */
   Changes read(long from, int max);
 
-  /**
-   * Adds a callback for every change. It runs on any thread and must not block.
-   */
+  /** Adds a callback for every change. It runs on any thread and must not block. */
   Subscription subscribe(Runnable wake);
 
   /**
    * Lists the cluster's clients with ids after the given one. A short page marks the end.
+   *
    * @param limit page size; 0 cheaply checks whether the answer would be complete
    */
   Future<Present> page(String after, int limit);
 
-  /**
-   * Finds the first ALIVE client with this id prefix, or else the first UNKNOWN one, if any.
-   */
+  /** Finds the first ALIVE client with this id prefix, or else the first UNKNOWN one, if any. */
   Future<Present> alive(String prefix);
 
-  /**
-   * Looks up one client. The result is empty if no responding node knows it.
-   */
+  /** Looks up one client. The result is empty if no responding node knows it. */
   Future<Present> one(String id);
 
-  /**
-   * Whether this node is ready for clients.
-   */
+  /** Whether this node is ready for clients. */
   Future<Boolean> ready();
 }

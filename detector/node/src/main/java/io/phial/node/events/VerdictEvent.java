@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A verdict change for a node or a client. Immutable.
+ *
  * @param atEpochMillis wall clock
  * @param kind what the subject is
  * @param id the subject
@@ -27,38 +28,26 @@ public record VerdictEvent(
     double phi,
     long incarnation,
     @Nullable EventOrigin origin) {
-  /**
-   * The previous verdict of a new subject.
-   */
+  /** The previous verdict of a new subject. */
   public static final String UNKNOWN = "UNKNOWN";
 
-  /**
-   * Upper limit of phi: above any threshold, yet exact to three decimals.
-   */
+  /** Upper limit of phi: above any threshold, yet exact to three decimals. */
   public static final double PHI_MAX = 1e9;
 
-  /**
-   * The kind of subject.
-   */
+  /** The kind of subject. */
   public enum Kind {
     /** A member of the cluster. */
     NODE,
-    /**
-     * A monitored client.
-     */
+    /** A monitored client. */
     CLIENT;
 
-    /**
-     * Returns the name used in event lines.
-     */
+    /** Returns the name used in event lines. */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /**
-   * Clamps phi to a finite number for JSON.
-   */
+  /** Clamps phi to a finite number for JSON. */
   public VerdictEvent {
     phi = phi >= 0 ? Math.min(phi, PHI_MAX) : 0;
   }
@@ -81,16 +70,12 @@ public record VerdictEvent(
     return Math.rint(phi * 1000) / 1000;
   }
 
-  /**
-   * Returns a copy with the given origin.
-   */
+  /** Returns a copy with the given origin. */
   public VerdictEvent withOrigin(EventOrigin decided) {
     return new VerdictEvent(atEpochMillis, kind, id, from, to, reason, phi, incarnation, decided);
   }
 
-  /**
-   * Creates the event for a client's verdict change.
-   */
+  /** Creates the event for a client's verdict change. */
   public static VerdictEvent of(VerdictChange change, long atEpochMillis, long incarnation) {
     return new VerdictEvent(
         atEpochMillis,
@@ -103,9 +88,7 @@ public record VerdictEvent(
         incarnation);
   }
 
-  /**
-   * Creates the event for a node's verdict change.
-   */
+  /** Creates the event for a node's verdict change. */
   public static VerdictEvent of(MemberEvent event, long atEpochMillis) {
     return new VerdictEvent(
         atEpochMillis,

@@ -19,7 +19,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers every journal event to one receiver, in order and at least once, while this node is the sender. The position is saved in the shared store after each delivery. The next sender resumes there and may repeat the latest events. <p>A request without a timely 2xx response is retried with exponential backoff and full jitter. Events wait in the journal. Those that it overwrites are counted and reported to the receiver as {@code missed}. All methods run on one context.
+ * Delivers every journal event to one receiver, in order and at least once, while this node is the
+ * sender. The position is saved in the shared store after each delivery. The next sender resumes
+ * there and may repeat the latest events.
+ *
+ * <p>A request without a timely 2xx response is retried with exponential backoff and full jitter.
+ * Events wait in the journal. Those that it overwrites are counted and reported to the receiver as
+ * {@code missed}. All methods run on one context.
  */
 public final class Webhook {
   private static final Logger LOG = LoggerFactory.getLogger(Webhook.class);
@@ -39,27 +45,19 @@ public final class Webhook {
   private final Counter missed;
 
   private enum Stage {
-    /**
-     * Another node is the sender.
-     */
+    /** Another node is the sender. */
     RESTING,
-    /**
-     * Reading the saved position.
-     */
+    /** Reading the saved position. */
     LOOKING,
     /** Ready for the next request. */
     READY,
-    /**
-     * A request is in flight.
-     */
+    /** A request is in flight. */
     SENDING
   }
 
   private Stage stage = Stage.RESTING;
 
-  /**
-   * Increases whenever the sender role changes, so that stale responses are ignored.
-   */
+  /** Increases whenever the sender role changes, so that stale responses are ignored. */
   private int turn;
 
   private long position;
@@ -67,9 +65,7 @@ public final class Webhook {
   private int failures;
   private long notBeforeNanos;
 
-  /**
-   * Stores the position of the last delivery.
-   */
+  /** Stores the position of the last delivery. */
   public interface Marks {
     /** The mark; empty when there is none. */
     Future<Optional<byte[]>> read();
@@ -80,6 +76,7 @@ public final class Webhook {
 
   /**
    * Creates the webhook for one receiver. It is idle until this node becomes the sender.
+   *
    * @param url where to send
    * @param client shared by all receivers; must not follow redirects
    */
@@ -105,6 +102,7 @@ public final class Webhook {
 
   /**
    * Advances delivery. Call a few times a second.
+   *
    * @param mine whether this node is the sender
    */
   public void step(boolean mine, long nowNanos) {
@@ -253,7 +251,10 @@ public final class Webhook {
   private void mark(String id) {
     marks
         .write(id.getBytes(StandardCharsets.US_ASCII))
-        .onFailure(cause -> LOG.debug("cannot save the webhook position; retrying after the next delivery", cause));
+        .onFailure(
+            cause ->
+                LOG.debug(
+                    "cannot save the webhook position; retrying after the next delivery", cause));
   }
 
   private void onFailure(@Nullable Throwable cause) {

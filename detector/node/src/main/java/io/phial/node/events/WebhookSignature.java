@@ -8,12 +8,12 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Signs webhook requests so that receivers can verify their origin and age. The signature is {@code v1=} plus the hexadecimal HMAC-SHA256 (RFC 2104) of the timestamp header, a full stop and the raw body, keyed with the shared secret. Stateless and thread-safe.
+ * Signs webhook requests so that receivers can verify their origin and age. The signature is {@code
+ * v1=} plus the hexadecimal HMAC-SHA256 (RFC 2104) of the timestamp header, a full stop and the raw
+ * body, keyed with the shared secret. Stateless and thread-safe.
  */
 public final class WebhookSignature {
-  /**
-   * Header with the send time in Unix seconds.
-   */
+  /** Header with the send time in Unix seconds. */
   public static final String TIMESTAMP_HEADER = "phial-timestamp";
 
   /** Header of the signature. */

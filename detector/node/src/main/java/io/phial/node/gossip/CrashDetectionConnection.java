@@ -10,7 +10,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A persistent connection to an observed node, used to notice immediately when its process exits. Sends an identifying frame on connect and periodically afterwards, so that the peer keeps it open. Runs on the gossip event loop.
+ * A persistent connection to an observed node, used to notice immediately when its process exits.
+ * Sends an identifying frame on connect and periodically afterwards, so that the peer keeps it
+ * open. Runs on the gossip event loop.
  */
 final class CrashDetectionConnection {
   private static final long RETRY_MILLIS = 500;
@@ -27,6 +29,7 @@ final class CrashDetectionConnection {
 
   /**
    * Creates the connection without opening it.
+   *
    * @param keepAlive builds a new identifying frame on each call
    * @param onLost called when an open connection ends, with true if the peer closed it cleanly
    */

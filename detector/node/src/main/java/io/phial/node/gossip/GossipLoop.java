@@ -33,7 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs this node's {@link Membership} on a dedicated event loop, so that client traffic cannot make the node look dead. Publishes its state as immutable snapshots.
+ * Runs this node's {@link Membership} on a dedicated event loop, so that client traffic cannot make
+ * the node look dead. Publishes its state as immutable snapshots.
  */
 public final class GossipLoop extends VerticleBase {
   private static final Logger LOG = LoggerFactory.getLogger(GossipLoop.class);
@@ -43,6 +44,7 @@ public final class GossipLoop extends VerticleBase {
 
   /**
    * The current membership state.
+   *
    * @param members all known nodes, this one included, sorted by id
    * @param impaired this node must not judge anyone now
    * @param majority a majority of the roster is reachable
@@ -184,8 +186,10 @@ public final class GossipLoop extends VerticleBase {
 
   /**
    * Looks for other nodes. Thread-safe.
+   *
    * @param more others are expected although their addresses are not known yet
-   * @return a future that completes when a node answers or none is found, and fails if another live node has this id
+   * @return a future that completes when a node answers or none is found, and fails if another live
+   *     node has this id
    */
   Future<Void> discover(Collection<Endpoint> seeds, boolean more) {
     Promise<Void> found = Promise.promise();

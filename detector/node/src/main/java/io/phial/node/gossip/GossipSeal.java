@@ -25,7 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sets up frame encryption and reloads {@code gossip.keys-file} every few seconds for all users of the keys. An unusable file is logged once and counted, and the keys stay unchanged. Runs on the gossip event loop. <p>Datagrams and streams use separate salts, because a stream frame can arrive long after newer datagrams. They share one replay guard.
+ * Sets up frame encryption and reloads {@code gossip.keys-file} every few seconds for all users of
+ * the keys. An unusable file is logged once and counted, and the keys stay unchanged. Runs on the
+ * gossip event loop.
+ *
+ * <p>Datagrams and streams use separate salts, because a stream frame can arrive long after newer
+ * datagrams. They share one replay guard.
  */
 public final class GossipSeal {
   private static final Logger LOG = LoggerFactory.getLogger(GossipSeal.class);
@@ -97,7 +102,9 @@ public final class GossipSeal {
   }
 
   /**
-   * Generates a salt for one seal. Nonces must not repeat for a key, even across restarts. The salt hashes the node id, the time and 128 random bits, so neither a clock rollback nor weak randomness alone causes a repeat. Thread-safe.
+   * Generates a salt for one seal. Nonces must not repeat for a key, even across restarts. The salt
+   * hashes the node id, the time and 128 random bits, so neither a clock rollback nor weak
+   * randomness alone causes a repeat. Thread-safe.
    */
   public static long salt(String nodeId) {
     byte[] random = new byte[16];
@@ -153,7 +160,8 @@ public final class GossipSeal {
     if (!next.equals(before)) {
       if (!before.clusterId().isEmpty() && !next.clusterId().equals(before.clusterId())) {
         LOG.warn(
-            "the cluster id in {} changed: nodes started from now on will form a separate" + " Hazelcast cluster",
+            "the cluster id in {} changed: nodes started from now on will form a separate"
+                + " Hazelcast cluster",
             config.keysFile());
       }
       seals.forEach(seal -> seal.ring(next));
@@ -168,7 +176,10 @@ public final class GossipSeal {
     String now = String.valueOf(cause.getMessage());
     if (!now.equals(trouble)) {
       trouble = now;
-      LOG.warn("gossip keys file={} cannot be used; keeping the current keys: {}", config.keysFile(), now);
+      LOG.warn(
+          "gossip keys file={} cannot be used; keeping the current keys: {}",
+          config.keysFile(),
+          now);
     }
   }
 }

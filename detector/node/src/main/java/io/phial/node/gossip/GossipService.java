@@ -21,7 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the gossip lifecycle, from seed discovery to the goodbye. Call {@link #open}, {@link #discover}, {@link #confirmId} and {@link #join} in that order. Thread-safe.
+ * Manages the gossip lifecycle, from seed discovery to the goodbye. Call {@link #open}, {@link
+ * #discover}, {@link #confirmId} and {@link #join} in that order. Thread-safe.
  */
 public final class GossipService implements MembershipSource {
   private static final long JOIN_CHECK_MILLIS = 5_000;
@@ -80,6 +81,7 @@ public final class GossipService implements MembershipSource {
 
   /**
    * Joins the cluster.
+   *
    * @param storeSize how many nodes share the store, this one included
    * @param hazelcastMembers their ids; empty without Hazelcast
    * @param hearsClients checks whether any client was heard within the given nanoseconds

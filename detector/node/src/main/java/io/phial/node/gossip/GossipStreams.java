@@ -25,7 +25,13 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages TCP connections between nodes, for large frames, probes and crash detection. Each frame has a 4-byte length prefix. Runs on the gossip event loop. <p>An inbound connection is closed if it sends no authentic frame within {@value #STRANGER_MILLIS} ms, sends an invalid frame or idles too long. Unauthenticated connections share a buffer limit of {@value #STRANGERS_BYTES_MAX} bytes. At that limit or the connection limit, the oldest of them is closed, since real nodes authenticate within milliseconds.
+ * Manages TCP connections between nodes, for large frames, probes and crash detection. Each frame
+ * has a 4-byte length prefix. Runs on the gossip event loop.
+ *
+ * <p>An inbound connection is closed if it sends no authentic frame within {@value
+ * #STRANGER_MILLIS} ms, sends an invalid frame or idles too long. Unauthenticated connections share
+ * a buffer limit of {@value #STRANGERS_BYTES_MAX} bytes. At that limit or the connection limit, the
+ * oldest of them is closed, since real nodes authenticate within milliseconds.
  */
 final class GossipStreams {
   static final long STRANGER_MILLIS = 10_000;
@@ -54,7 +60,9 @@ final class GossipStreams {
 
   /**
    * Creates the streams without opening the port.
-   * @param onLost receives the id of an observed node whose connection ended, and whether it closed cleanly
+   *
+   * @param onLost receives the id of an observed node whose connection ended, and whether it closed
+   *     cleanly
    */
   GossipStreams(
       Vertx vertx,

@@ -29,13 +29,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends and receives sealed frames within the bandwidth budget, over UDP and TCP ({@link GossipStreams}) on the same port number. Confined to one context, except for {@link #forward}.
+ * Sends and receives sealed frames within the bandwidth budget, over UDP and TCP ({@link
+ * GossipStreams}) on the same port number. Confined to one context, except for {@link #forward}.
  */
 final class GossipTransport {
   private static final Logger LOG = LoggerFactory.getLogger(GossipTransport.class);
 
   /**
-   * Maximum frames from other components queued for the gossip event loop. Excess frames are dropped.
+   * Maximum frames from other components queued for the gossip event loop. Excess frames are
+   * dropped.
    */
   private static final int FORWARDS_MAX = 1024;
 

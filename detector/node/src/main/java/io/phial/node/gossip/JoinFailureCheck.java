@@ -14,7 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Detects a lasting failure to join the other nodes, which no single event reveals. Confined to one event loop.
+ * Detects a lasting failure to join the other nodes, which no single event reveals. Confined to one
+ * event loop.
  */
 final class JoinFailureCheck {
   private static final long ALONE_NANOS = TimeUnit.SECONDS.toNanos(15);
@@ -32,8 +33,10 @@ final class JoinFailureCheck {
 
   /**
    * Creates the check.
+   *
    * @param seeds the seeds, excluding this node
-   * @param storeMembers ids of the nodes that share the store; empty if it is unavailable or embedded
+   * @param storeMembers ids of the nodes that share the store; empty if it is unavailable or
+   *     embedded
    */
   JoinFailureCheck(
       String selfId,

@@ -13,7 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects configuration problems between this node and others. Each names the other address and the setting to check. A problem is logged once and listed while it persists. Thread-safe. <p>Beyond {@value #PROBLEMS_MAX} problems, the least recently seen is evicted.
+ * Collects configuration problems between this node and others. Each names the other address and
+ * the setting to check. A problem is logged once and listed while it persists. Thread-safe.
+ *
+ * <p>Beyond {@value #PROBLEMS_MAX} problems, the least recently seen is evicted.
  */
 final class MisconfigurationReport {
   /** The cause of a problem, used as a metric label. */
@@ -66,14 +69,17 @@ final class MisconfigurationReport {
 
   /**
    * Reports that this node or a peer rejected the other's gossip.
-   * @param reason why the frames were rejected; ignored unless it indicates a configuration mismatch
+   *
+   * @param reason why the frames were rejected; ignored unless it indicates a configuration
+   *     mismatch
    */
   void onGossipRefused(Endpoint other, Kind reason, long nowNanos) {
     switch (reason) {
       case WRONG_KEY ->
           report(
               Cause.KEYS,
-              other + " has different gossip keys: compare gossip.keys (or gossip.keys-file) on both",
+              other
+                  + " has different gossip keys: compare gossip.keys (or gossip.keys-file) on both",
               nowNanos);
       case FOREIGN ->
           report(

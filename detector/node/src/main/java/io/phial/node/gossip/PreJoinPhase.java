@@ -14,7 +14,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The startup phase before joining. Discovers peers, checks that this node's id is free and detects rejection by the seeds. Runs on the gossip event loop; {@link #found} and {@link #seeds()} are thread-safe.
+ * The startup phase before joining. Discovers peers, checks that this node's id is free and detects
+ * rejection by the seeds. Runs on the gossip event loop; {@link #found} and {@link #seeds()} are
+ * thread-safe.
  */
 final class PreJoinPhase {
   /** If no peer answers within this time, this node assumes it is the first. */
@@ -113,7 +115,9 @@ final class PreJoinPhase {
 
   /**
    * Handles gossip rejected because of a configuration mismatch.
-   * @param byOther true if the other node reported it. Such reports can be forged, so only those from seeds count
+   *
+   * @param byOther true if the other node reported it. Such reports can be forged, so only those
+   *     from seeds count
    */
   void onRefused(Endpoint other, Kind reason, boolean byOther, long nowNanos) {
     if (byOther && !seeds.contains(other)) {
@@ -127,7 +131,8 @@ final class PreJoinPhase {
   }
 
   /**
-   * True while the seeds reject this node and it has found no other peer. Never true for the first node, because the later arrival is assumed to be the misconfigured one.
+   * True while the seeds reject this node and it has found no other peer. Never true for the first
+   * node, because the later arrival is assumed to be the misconfigured one.
    */
   boolean isShutOut(boolean alone, long nowNanos) {
     boolean now = alone && !accepted && refused && nowNanos - refusedNanos < REFUSED_NANOS;

@@ -9,7 +9,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Combines the configured seeds, whose names are resolved periodically, with the peers known at the last shutdown. Addresses rarely change, so those are worth trying.
+ * Combines the configured seeds, whose names are resolved periodically, with the peers known at the
+ * last shutdown. Addresses rarely change, so those are worth trying.
  */
 final class SeedAddresses {
   private static final long LOOKUP_MILLIS = 2_000;

@@ -11,7 +11,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves each configured seed to all of its addresses. Names need repeated lookups, because the pods behind them change. Thread-safe; {@link #resolve} blocks.
+ * Resolves each configured seed to all of its addresses. Names need repeated lookups, because the
+ * pods behind them change. Thread-safe; {@link #resolve} blocks.
  */
 final class SeedResolver {
   /** Maximum number of addresses across all names. */
@@ -56,6 +57,7 @@ final class SeedResolver {
 
   /**
    * Resolves all names, skipping unknown ones.
+   *
    * @return all seeds, or null if they are unchanged since the last call
    */
   synchronized @Nullable List<Endpoint> resolve() {

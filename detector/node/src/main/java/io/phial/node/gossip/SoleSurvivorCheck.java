@@ -10,7 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Distinguishes the last surviving node from a node whose own network has failed. Neither hears any peer, but only the survivor may judge clients. <p>A node is the survivor if it still hears clients after several seconds and the shared store, which has separate connections, has also lost all other members. It then acts as the minority side of a partition: it judges clients and marks its verdicts partial. It still accuses no node.
+ * Distinguishes the last surviving node from a node whose own network has failed. Neither hears any
+ * peer, but only the survivor may judge clients.
+ *
+ * <p>A node is the survivor if it still hears clients after several seconds and the shared store,
+ * which has separate connections, has also lost all other members. It then acts as the minority
+ * side of a partition: it judges clients and marks its verdicts partial. It still accuses no node.
  */
 final class SoleSurvivorCheck {
   private static final Logger LOG = LoggerFactory.getLogger(SoleSurvivorCheck.class);
@@ -41,6 +46,7 @@ final class SoleSurvivorCheck {
 
   /**
    * Creates the check.
+   *
    * @param members how many nodes share the store, this one included
    * @param gossip supplies the unadjusted membership snapshot
    */
@@ -70,6 +76,7 @@ final class SoleSurvivorCheck {
 
   /**
    * Updates the state from the latest observation.
+   *
    * @param isDeaf no other node is heard
    * @param hears some client was heard since the last step
    */
@@ -88,7 +95,10 @@ final class SoleSurvivorCheck {
     boolean hearsClients = heard && nowNanos - heardNanos < HEARD_NANOS;
     boolean now = deaf && deafNanos >= SETTLED_NANOS && hearsClients && members.getAsInt() == 1;
     if (now != alone) {
-      LOG.warn(now ? "no other node is left, but this node still hears clients" : "this node is no longer the sole survivor");
+      LOG.warn(
+          now
+              ? "no other node is left, but this node still hears clients"
+              : "this node is no longer the sole survivor");
     }
     alone = now;
   }

@@ -10,7 +10,8 @@ import java.io.UncheckedIOException;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * Formats each event as one line of JSON. The fields are at, level, logger, thread, message, the event's own keys, and stack if there is a stack trace.
+ * Formats each event as one line of JSON. The fields are at, level, logger, thread, message, the
+ * event's own keys, and stack if there is a stack trace.
  */
 final class JsonLine implements LineFormat {
   private final JsonFactory factory = new JsonFactory();

@@ -5,13 +5,9 @@ import java.util.List;
 import java.util.Objects;
 import org.slf4j.event.KeyValuePair;
 
-/**
- * Formats log events.
- */
+/** Formats log events. */
 interface LineFormat {
-  /**
-   * Returns the formatted event, including the trailing newline.
-   */
+  /** Returns the formatted event, including the trailing newline. */
   String of(ILoggingEvent event);
 
   /** The part of a logger's name after its last dot. */

@@ -10,9 +10,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import org.slf4j.LoggerFactory;
 
-/**
- * Configures logging for the process. Logs go to stderr, because stdout is reserved for data.
- */
+/** Configures logging for the process. Logs go to stderr, because stdout is reserved for data. */
 public final class Logging implements AutoCloseable {
   private static final String OWN = "io.phial";
   private static final String HAZELCAST = "com.hazelcast";
@@ -29,6 +27,7 @@ public final class Logging implements AutoCloseable {
 
   /**
    * Replaces the current logging configuration.
+   *
    * @param settings format and levels
    * @param out the destination, which this class never closes
    */
@@ -61,23 +60,17 @@ public final class Logging implements AutoCloseable {
     return new Logging(appender);
   }
 
-  /**
-   * Waits up to one second for queued lines to be written.
-   */
+  /** Waits up to one second for queued lines to be written. */
   public void flush() {
     appender.flush(FLUSH_MAX);
   }
 
-  /**
-   * Returns the number of lines dropped because the queue was full.
-   */
+  /** Returns the number of lines dropped because the queue was full. */
   public long droppedLines() {
     return appender.dropped();
   }
 
-  /**
-   * Flushes for up to one second, then stops logging.
-   */
+  /** Flushes for up to one second, then stops logging. */
   @Override
   public void close() {
     flush();

@@ -15,7 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Writes log lines on a background thread, so that a full stderr pipe cannot block an event loop. The queue holds {@value #LINES_MAX} lines. Further lines are dropped, and their count is logged once the queue has drained.
+ * Writes log lines on a background thread, so that a full stderr pipe cannot block an event loop.
+ * The queue holds {@value #LINES_MAX} lines. Further lines are dropped, and their count is logged
+ * once the queue has drained.
  */
 final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   static final int LINES_MAX = 8192;
@@ -62,9 +64,7 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     return dropped.get();
   }
 
-  /**
-   * Waits until all previously queued lines are written or the timeout expires.
-   */
+  /** Waits until all previously queued lines are written or the timeout expires. */
   void flush(Duration max) {
     long end = System.nanoTime() + max.toNanos();
     long target = accepted.get();
@@ -108,9 +108,7 @@ final class QueueAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     }
   }
 
-  /**
-   * Formats an event. A formatting error must not kill the writer thread.
-   */
+  /** Formats an event. A formatting error must not kill the writer thread. */
   private String text(ILoggingEvent event) {
     try {
       return line.of(event);

@@ -7,7 +7,9 @@ import java.time.format.DateTimeFormatter;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * The human-readable format: {@code time LEVEL logger message key=value…}. A stack trace follows on separate lines. Control characters are escaped, so that a client cannot forge log lines through its name.
+ * The human-readable format: {@code time LEVEL logger message key=value…}. A stack trace follows on
+ * separate lines. Control characters are escaped, so that a client cannot forge log lines through
+ * its name.
  */
 final class TextLine implements LineFormat {
   static final DateTimeFormatter TIME =
@@ -31,9 +33,7 @@ final class TextLine implements LineFormat {
     return line.toString();
   }
 
-  /**
-   * Appends a value, quoting it unless it is a single word.
-   */
+  /** Appends a value, quoting it unless it is a single word. */
   private static void value(String text, StringBuilder line) {
     boolean isWord = !text.isEmpty() && text.chars().allMatch(c -> c > ' ' && c != '"' && c != '=');
     if (isWord) {

@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Limits the connections of one HTTP port by closing the one that has been idle longest. Idle connections therefore never lock out a health probe. Connections with a long-running call are held, which exempts them from eviction, but they cannot use the whole limit. Confined to the port's event loop.
+ * Limits the connections of one HTTP port by closing the one that has been idle longest. Idle
+ * connections therefore never lock out a health probe. Connections with a long-running call are
+ * held, which exempts them from eviction, but they cannot use the whole limit. Confined to the
+ * port's event loop.
  */
 public final class ConnectionLimit {
   private final int connectionsMax;
@@ -17,6 +20,7 @@ public final class ConnectionLimit {
 
   /**
    * Creates a limit with no connections.
+   *
    * @param connectionsMax 1 or more; three quarters of them can be held
    */
   public ConnectionLimit(int connectionsMax) {
@@ -26,6 +30,7 @@ public final class ConnectionLimit {
 
   /**
    * Adds a connection.
+   *
    * @return true if another connection was evicted
    */
   public boolean opened(HttpConnection connection) {
@@ -40,9 +45,7 @@ public final class ConnectionLimit {
     return true;
   }
 
-  /**
-   * Marks a connection as recently used.
-   */
+  /** Marks a connection as recently used. */
   public void asked(HttpConnection connection) {
     if (idle.remove(connection)) {
       idle.add(connection);
@@ -51,6 +54,7 @@ public final class ConnectionLimit {
 
   /**
    * Protects a connection from eviction during a long-running call.
+   *
    * @return false if too many connections are already held
    */
   public boolean hold(HttpConnection connection) {
@@ -62,9 +66,7 @@ public final class ConnectionLimit {
     return true;
   }
 
-  /**
-   * Releases the hold of one call.
-   */
+  /** Releases the hold of one call. */
   public void release(HttpConnection connection) {
     Integer calls = held.get(connection);
     if (calls != null && calls > 1) {
@@ -75,17 +77,13 @@ public final class ConnectionLimit {
     }
   }
 
-  /**
-   * Removes a closed connection.
-   */
+  /** Removes a closed connection. */
   public void closed(HttpConnection connection) {
     idle.remove(connection);
     held.remove(connection);
   }
 
-  /**
-   * Returns the connections with a long-running call.
-   */
+  /** Returns the connections with a long-running call. */
   public Set<HttpConnection> held() {
     return Set.copyOf(held.keySet());
   }

@@ -5,20 +5,22 @@ import io.vertx.core.internal.ContextInternal;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets an event loop poll its sockets between the steps of a long job. Between polls, the loop runs queued and newly added tasks for up to one second, and at least 64 of them. A job that continues with {@link Context#runOnContext} therefore delays all beats. Timers, which this class uses, wait for the next poll.
+ * Lets an event loop poll its sockets between the steps of a long job. Between polls, the loop runs
+ * queued and newly added tasks for up to one second, and at least 64 of them. A job that continues
+ * with {@link Context#runOnContext} therefore delays all beats. Timers, which this class uses, wait
+ * for the next poll.
  */
 public final class EventLoopYield {
   private EventLoopYield() {}
 
-  /**
-   * Runs a task on a context's event loop after its next socket poll. Thread-safe.
-   */
+  /** Runs a task on a context's event loop after its next socket poll. Thread-safe. */
   public static void run(Context context, Runnable task) {
     run(context, 1, task);
   }
 
   /**
    * Runs a task after a delay and a socket poll.
+   *
    * @param nanos at least 1
    */
   public static void run(Context context, long nanos, Runnable task) {

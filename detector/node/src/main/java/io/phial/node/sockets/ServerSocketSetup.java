@@ -13,7 +13,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Socket options shared by all ports that accept client connections. Thread-safe. <p>TCP keep-alive and user timeout (RFC 5482; Linux {@code tcp(7)}) only clean up connections to dead peers. Keep-alive replies are not beats, because the kernel replies even if the program hangs.
+ * Socket options shared by all ports that accept client connections. Thread-safe.
+ *
+ * <p>TCP keep-alive and user timeout (RFC 5482; Linux {@code tcp(7)}) only clean up connections to
+ * dead peers. Keep-alive replies are not beats, because the kernel replies even if the program
+ * hangs.
  */
 public final class ServerSocketSetup {
   private static final long HANDSHAKE_MILLIS = 10_000;
@@ -25,31 +29,26 @@ public final class ServerSocketSetup {
     this.tls = tls;
   }
 
-  /**
-   * Creates a setup from the settings.
-   */
+  /** Creates a setup from the settings. */
   public static ServerSocketSetup of(
       Vertx vertx, ClientProtocolSettings.Sockets config, MeterRegistry meters) {
     boolean encrypted = !config.tlsCert().isEmpty() && !config.tlsKey().isEmpty();
     return new ServerSocketSetup(encrypted ? new TlsFiles(vertx, config, meters) : null);
   }
 
-  /**
-   * Creates a setup without TLS.
-   */
+  /** Creates a setup without TLS. */
   public static ServerSocketSetup plain() {
     return new ServerSocketSetup(null);
   }
 
-  /**
-   * Returns how long a new connection has to identify its client, in nanoseconds.
-   */
+  /** Returns how long a new connection has to identify its client, in nanoseconds. */
   public long handshakeNanosMax() {
     return HANDSHAKE_MILLIS * 1_000_000;
   }
 
   /**
    * Sets a port's socket options. The kernel timeouts need transport support (Linux epoll).
+   *
    * @return the options given
    */
   public <T extends NetServerOptions> T plain(T options) {
@@ -62,7 +61,9 @@ public final class ServerSocketSetup {
   }
 
   /**
-   * Adjusts the TCP timeouts to the client's profile once the client has identified itself. Has no effect without the native transport. Call on the connection's event loop.
+   * Adjusts the TCP timeouts to the client's profile once the client has identified itself. Has no
+   * effect without the native transport. Call on the connection's event loop.
+   *
    * @param longestNanos the profile's longest interval, or 0 without a profile
    */
   public void suit(Channel connection, long longestNanos) {
@@ -77,6 +78,7 @@ public final class ServerSocketSetup {
 
   /**
    * Like {@link #plain(NetServerOptions)}, but with TLS.
+   *
    * @throws IllegalStateException when no certificate is configured
    */
   public <T extends NetServerOptions> T secure(T options) {
@@ -88,6 +90,7 @@ public final class ServerSocketSetup {
 
   /**
    * Subscribes a listening server to certificate renewals.
+   *
    * @param server receives each new certificate
    */
   public void follow(Function<ServerSSLOptions, Future<Boolean>> server) {

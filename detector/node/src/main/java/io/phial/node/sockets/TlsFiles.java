@@ -15,7 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate and key for this node's TLS ports. The files are reloaded periodically, and a renewed certificate applies to new connections only. Invalid files are ignored, logged once and counted. Thread-safe.
+ * The certificate and key for this node's TLS ports. The files are reloaded periodically, and a
+ * renewed certificate applies to new connections only. Invalid files are ignored, logged once and
+ * counted. Thread-safe.
  */
 final class TlsFiles {
   private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
@@ -32,9 +34,7 @@ final class TlsFiles {
   private Pair used = new Pair(Buffer.buffer(), Buffer.buffer());
   private String trouble = "";
 
-  /**
-   * The contents of both files.
-   */
+  /** The contents of both files. */
   private record Pair(Buffer cert, Buffer key) {}
 
   TlsFiles(Vertx vertx, ClientProtocolSettings.Sockets config, MeterRegistry meters) {
@@ -51,16 +51,12 @@ final class TlsFiles {
         .register(meters);
   }
 
-  /**
-   * Returns the certificate and key paths for a new server.
-   */
+  /** Returns the certificate and key paths for a new server. */
   PemKeyCertOptions paths() {
     return new PemKeyCertOptions().setCertPath(config.tlsCert()).setKeyPath(config.tlsKey());
   }
 
-  /**
-   * Subscribes a server to renewals. The first subscription starts the reload timer.
-   */
+  /** Subscribes a server to renewals. The first subscription starts the reload timer. */
   void follow(Function<ServerSSLOptions, Future<Boolean>> server) {
     boolean first = servers.isEmpty();
     servers.add(server);

@@ -1,5 +1,3 @@
-/**
- * Socket options, TLS, limits and closing for client connections.
- */
+/** Socket options, TLS, limits and closing for client connections. */
 @org.jspecify.annotations.NullMarked
 package io.phial.node.sockets;

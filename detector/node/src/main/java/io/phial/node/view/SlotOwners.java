@@ -9,7 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds this node's current view, which maps slots to owners. The view coordinator writes it and any thread may read it. A lookup costs one volatile read.
+ * Holds this node's current view, which maps slots to owners. The view coordinator writes it and
+ * any thread may read it. A lookup costs one volatile read.
  */
 public final class SlotOwners {
   /** The origin of the current view. */
@@ -17,7 +18,8 @@ public final class SlotOwners {
     /** Read from the shared store, so no other node judges the clients in this node's slots. */
     STORE,
     /**
-     * Computed during a partition from the last stored view, with the same epoch and only the reachable nodes.
+     * Computed during a partition from the last stored view, with the same epoch and only the
+     * reachable nodes.
      */
     OWN_SIDE,
     /** This node was declared dead and has missed newer views. */

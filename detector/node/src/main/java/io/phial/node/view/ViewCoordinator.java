@@ -25,7 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this node's view up to date, and writes the next view when this node is the coordinator. <p>The coordinator is the ALIVE node with the lowest id. If it does not act, the next node steps in. Gossip decides membership; the shared store only decides which write came first. Hints trigger an immediate read. In case one is lost, the view is also read whenever the store's epoch differs from the local one.
+ * Keeps this node's view up to date, and writes the next view when this node is the coordinator.
+ *
+ * <p>The coordinator is the ALIVE node with the lowest id. If it does not act, the next node steps
+ * in. Gossip decides membership; the shared store only decides which write came first. Hints
+ * trigger an immediate read. In case one is lost, the view is also read whenever the store's epoch
+ * differs from the local one.
  */
 public final class ViewCoordinator extends VerticleBase {
   private static final Logger LOG = LoggerFactory.getLogger(ViewCoordinator.class);
@@ -187,7 +192,9 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   /**
-   * Hands over this node's slots in batches, so that the new owners load the clients gradually while this node still forwards their beats. Thread-safe.
+   * Hands over this node's slots in batches, so that the new owners load the clients gradually
+   * while this node still forwards their beats. Thread-safe.
+   *
    * @return a future that completes when no slots remain, no node can take them, or 5 s have passed
    */
   Future<Void> drain() {
@@ -348,7 +355,8 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   /**
-   * True if other nodes share the store but gossip reaches none of them. This node must not overwrite their view.
+   * True if other nodes share the store but gossip reaches none of them. This node must not
+   * overwrite their view.
    */
   private boolean isStranger(List<Member> members) {
     Set<String> others = new HashSet<>(store.memberIds());

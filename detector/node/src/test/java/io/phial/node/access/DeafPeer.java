@@ -4,22 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 
-/**
- * A peer that keeps sending requests and never reads, until its connection is closed.
- */
+/** A peer that keeps sending requests and never reads, until its connection is closed. */
 public final class DeafPeer {
   private static final long JOIN_MILLIS = 20_000;
 
   private final Thread writer;
 
-  /**
-   * Writes requests to the connection.
-   */
+  /** Writes requests to the connection. */
   @FunctionalInterface
   public interface Questions {
-    /**
-     * Writes some requests. Fails once the connection is closed.
-     */
+    /** Writes some requests. Fails once the connection is closed. */
     void send() throws IOException;
   }
 
@@ -29,9 +23,7 @@ public final class DeafPeer {
     writer.start();
   }
 
-  /**
-   * Starts sending on a new thread.
-   */
+  /** Starts sending on a new thread. */
   public static DeafPeer asking(Questions questions) {
     return new DeafPeer(questions);
   }
@@ -46,9 +38,7 @@ public final class DeafPeer {
     }
   }
 
-  /**
-   * Waits for the connection to close. Fails after 20 s.
-   */
+  /** Waits for the connection to close. Fails after 20 s. */
   public void awaitEnd() throws InterruptedException {
     writer.join(JOIN_MILLIS);
     assertThat(writer.isAlive()).as("the connection stands").isFalse();

@@ -8,9 +8,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/**
- * A status feed backed by a map. Every update is a verdict change.
- */
+/** A status feed backed by a map. Every update is a verdict change. */
 public final class FakeFeed implements StatusFeed {
   private final TreeMap<String, Status> present = new TreeMap<>();
   private final List<Status> changes = new ArrayList<>();
@@ -19,14 +17,10 @@ public final class FakeFeed implements StatusFeed {
   private boolean isPartial;
   private int asked;
 
-  /**
-   * Whether the node reports that it is ready.
-   */
+  /** Whether the node reports that it is ready. */
   public volatile boolean isReady = true;
 
-  /**
-   * Sets a client's verdict.
-   */
+  /** Sets a client's verdict. */
   public void set(String id, String verdict) {
     synchronized (this) {
       Status status = new Status(id, verdict, 1, 0, "set");
@@ -36,23 +30,17 @@ public final class FakeFeed implements StatusFeed {
     listeners.forEach(Runnable::run);
   }
 
-  /**
-   * Discards all changes, so that lagging readers miss them.
-   */
+  /** Discards all changes, so that lagging readers miss them. */
   public synchronized void forget() {
     forgotten = changes.size();
   }
 
-  /**
-   * Simulates unresponsive nodes. Clients then appear only in changes, not in queries.
-   */
+  /** Simulates unresponsive nodes. Clients then appear only in changes, not in queries. */
   public synchronized void partial(boolean value) {
     isPartial = value;
   }
 
-  /**
-   * Returns the number of queries so far.
-   */
+  /** Returns the number of queries so far. */
   public synchronized int asked() {
     return asked;
   }

@@ -17,9 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Runs the Python client from docs/reference/protocol.md unmodified.
- */
+/** Runs the Python client from docs/reference/protocol.md unmodified. */
 @Timeout(60)
 class PythonClientTest {
   @TempDir Path directory;

@@ -11,9 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * A sink that records all calls and produces no verdicts.
- */
+/** A sink that records all calls and produces no verdicts. */
 public final class RecordingSink implements BeatSink {
   public final List<String> calls = new CopyOnWriteArrayList<>();
   public final List<ClientSpec> specs = new CopyOnWriteArrayList<>();
@@ -33,14 +31,10 @@ public final class RecordingSink implements BeatSink {
 
   private final AtomicInteger sessions = new AtomicInteger();
 
-  /**
-   * The interval to assign to clients that accept one, or 0.
-   */
+  /** The interval to assign to clients that accept one, or 0. */
   public volatile long chosenNanos;
 
-  /**
-   * The delay before each client's first beat, or -1 for a full interval.
-   */
+  /** The delay before each client's first beat, or -1 for a full interval. */
   public volatile int phaseMillis = -1;
 
   @Override

@@ -17,9 +17,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/**
- * Checks that untrusted text is either parsed or rejected as documented.
- */
+/** Checks that untrusted text is either parsed or rejected as documented. */
 class TextDecodersPropertyTest {
   private static final Set<String> KEYS =
       Set.of("id", "interval", "incarnation", "count", "profile", "mode", "nat");

@@ -14,9 +14,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Runs the API on a free loopback port.
- */
+/** Runs the API on a free loopback port. */
 public final class ApiFixture implements AutoCloseable {
   static final NodeConfig.Http SETTINGS =
       new NodeConfig.Http(
@@ -44,9 +42,7 @@ public final class ApiFixture implements AutoCloseable {
     this(settings, true);
   }
 
-  /**
-   * If {@code isLoaded} is false, the test decides when the log finishes loading.
-   */
+  /** If {@code isLoaded} is false, the test decides when the log finishes loading. */
   ApiFixture(NodeConfig.Http settings, boolean isLoaded) {
     if (isLoaded) {
       journal.caughtUp(0);

@@ -16,9 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/**
- * Fake query results with two nodes and any number of clients, built from core records.
- */
+/** Fake query results with two nodes and any number of clients, built from core records. */
 final class FakeQueries implements NodeQueries {
   final TreeMap<String, ClientRow> clients = new TreeMap<>();
   final List<ClientsQuery> asked = new ArrayList<>();

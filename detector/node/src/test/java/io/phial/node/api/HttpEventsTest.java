@@ -105,9 +105,7 @@ class HttpEventsTest {
     }
   }
 
-  /**
-   * A browser never retries a rejected request.
-   */
+  /** A browser never retries a rejected request. */
   @Test
   void shouldHoldStreamsOpenUntilTheLogIsRead() throws Exception {
     try (ApiFixture starting = new ApiFixture(ApiFixture.SETTINGS, false)) {

@@ -9,9 +9,7 @@ import java.util.Set;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/**
- * Checks that API paths and queries are either parsed or rejected with a reason.
- */
+/** Checks that API paths and queries are either parsed or rejected with a reason. */
 class RequestUriParserFuzzTest {
   private static final Set<String> KNOWN = Set.of("limit", "after", "local");
 

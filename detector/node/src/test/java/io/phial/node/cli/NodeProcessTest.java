@@ -18,9 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests streams, signals and exit codes with the command in a separate process.
- */
+/** Tests streams, signals and exit codes with the command in a separate process. */
 @Timeout(120)
 class NodeProcessTest {
   @TempDir Path folder;
@@ -63,7 +61,8 @@ class NodeProcessTest {
   }
 
   /**
-   * Skips the test if the signal is ignored, as under nohup or in a background shell job. Child processes inherit ignored signals, and Java does not handle them.
+   * Skips the test if the signal is ignored, as under nohup or in a background shell job. Child
+   * processes inherit ignored signals, and Java does not handle them.
    */
   private static void assumeNotIgnored(int signal) throws IOException {
     Path status = Path.of("/proc/self/status");

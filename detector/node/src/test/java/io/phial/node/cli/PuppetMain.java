@@ -1,14 +1,10 @@
 package io.phial.node.cli;
 
-/**
- * The real main class with a fake node, for tests that need a process and signals.
- */
+/** The real main class with a fake node, for tests that need a process and signals. */
 public final class PuppetMain {
   private PuppetMain() {}
 
-  /**
-   * Runs the command. A node named "stubborn" never finishes stopping.
-   */
+  /** Runs the command. A node named "stubborn" never finishes stopping. */
   public static void main(String[] args) {
     Main.main(
         args,

@@ -9,9 +9,7 @@ import io.phial.node.events.VerdictEvent;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 
-/**
- * A fake node that the test controls.
- */
+/** A fake node that the test controls. */
 final class PuppetNode implements NodeHandle {
   final Promise<Void> started = Promise.promise();
   final Promise<Void> stopped = Promise.promise();
@@ -23,9 +21,7 @@ final class PuppetNode implements NodeHandle {
     events.caughtUp(0);
   }
 
-  /**
-   * Returns a node that starts and stops immediately.
-   */
+  /** Returns a node that starts and stops immediately. */
   static PuppetNode willing() {
     PuppetNode node = new PuppetNode();
     node.started.complete();

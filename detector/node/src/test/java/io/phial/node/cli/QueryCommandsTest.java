@@ -23,9 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests the exact output of the query commands against handwritten responses.
- */
+/** Tests the exact output of the query commands against handwritten responses. */
 @Timeout(60)
 class QueryCommandsTest {
   private static final String NODES =

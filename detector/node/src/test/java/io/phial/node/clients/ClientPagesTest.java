@@ -41,9 +41,7 @@ class ClientPagesTest {
     return new ClientsQuery(null, limit, after, true, "");
   }
 
-  /**
-   * Runs the shards until the page is complete.
-   */
+  /** Runs the shards until the page is complete. */
   private ClientsAnswer answer(Future<ClientsAnswer> page) {
     for (int i = 0; i < 1_000 && !page.isComplete(); i++) {
       parts.pass(Duration.ofMillis(10));

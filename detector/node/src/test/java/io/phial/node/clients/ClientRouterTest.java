@@ -101,7 +101,8 @@ class ClientRouterTest {
   }
 
   /**
-   * Makes the second node reject a client of the first for lack of capacity. Returns the retry delay.
+   * Makes the second node reject a client of the first for lack of capacity. Returns the retry
+   * delay.
    */
   private Duration sendAwayFromSecond(String id) {
     first.publisher.present(Set.of("n1", "n2"));
@@ -205,9 +206,7 @@ class ClientRouterTest {
     assertThat(restarted.datagramBeat(session, 901)).isTrue();
   }
 
-  /**
-   * Beats must never wait for Hazelcast, so any call to it fails this test.
-   */
+  /** Beats must never wait for Hazelcast, so any call to it fails this test. */
   @Test
   void shouldNeverAskTheStoreNorTheBusOnABeatsPath() {
     int session = first.register(udp(mine));

@@ -16,9 +16,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests two nodes when one or both suspect the same client.
- */
+/** Tests two nodes when one or both suspect the same client. */
 class ConnectionOwnershipTest {
   private final RecordingStore store = new RecordingStore();
   private final ShardsFixture first = new ShardsFixture("n1", store);
@@ -145,9 +143,7 @@ class ConnectionOwnershipTest {
     assertThat(first.holds(mine)).isTrue();
   }
 
-  /**
-   * Builds an event as another node would send it.
-   */
+  /** Builds an event as another node would send it. */
   private static VerdictEvent doubt(String id, String to) {
     return new VerdictEvent(1, VerdictEvent.Kind.CLIENT, id, "ALIVE", to, "why", 4, 1);
   }

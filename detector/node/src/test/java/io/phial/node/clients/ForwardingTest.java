@@ -24,9 +24,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests both the sender and the receiver of forwarded beats.
- */
+/** Tests both the sender and the receiver of forwarded beats. */
 class ForwardingTest {
   private static final Endpoint FROM = node("n1").gossip();
 
@@ -239,9 +237,7 @@ class ForwardingTest {
     loaded.clients.all().forEach(shard -> shard.shard().pacing().loadSteps(3));
   }
 
-  /**
-   * Sends beats through the other node until the owner requests a new interval.
-   */
+  /** Sends beats through the other node until the owner requests a new interval. */
   private int beatUntilTold(ShardsFixture loaded, int session) {
     int sequence = 0;
     while (loaded.frames.isEmpty()) {

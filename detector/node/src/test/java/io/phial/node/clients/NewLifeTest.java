@@ -11,9 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests UDP clients that restart.
- */
+/** Tests UDP clients that restart. */
 class NewLifeTest {
   private final ShardsFixture first = new ShardsFixture("n1", new RecordingStore());
   private final String mine = "device";
@@ -42,9 +40,7 @@ class NewLifeTest {
     assertThat(first.verdict(mine)).isEqualTo(Verdict.LEFT);
   }
 
-  /**
-   * The job finishes within seconds, while a duplicate hello is delayed at another node.
-   */
+  /** The job finishes within seconds, while a duplicate hello is delayed at another node. */
   @Test
   void shouldNotReviveWhoLeftForAHelloThatComesLate() {
     int session = first.register(life(mine, 7));
@@ -72,9 +68,7 @@ class NewLifeTest {
     assertThat(first.told(mine)).containsExactly("UNKNOWN ALIVE", "ALIVE LEFT");
   }
 
-  /**
-   * A device without a clock starts from the same number every time.
-   */
+  /** A device without a clock starts from the same number every time. */
   @Test
   void shouldHearWhoLeftAndBeatsAgainWithTheSameIncarnation() {
     int session = first.register(life(mine, 7));

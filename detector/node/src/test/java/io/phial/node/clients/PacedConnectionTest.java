@@ -19,9 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks that an overloaded node changes the interval of its connected clients.
- */
+/** Checks that an overloaded node changes the interval of its connected clients. */
 class PacedConnectionTest {
   private static final long SECOND = 1_000_000_000L;
 

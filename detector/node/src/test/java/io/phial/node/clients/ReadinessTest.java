@@ -11,9 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * A node that is not ready gets no new clients. If no node is ready, no beats arrive.
- */
+/** A node that is not ready gets no new clients. If no node is ready, no beats arrive. */
 class ReadinessTest {
   private final Vertx vertx = Vertx.vertx();
   private final RecordingStore store = new RecordingStore();

@@ -68,9 +68,7 @@ class SessionlessBeatsTest {
     assertThat(beat(beats, slower)).isEqualTo(new Registration.Accepted(0));
   }
 
-  /**
-   * Sends beats at the interval given in each response and returns the last interval.
-   */
+  /** Sends beats at the interval given in each response and returns the last interval. */
   private int follow(ShardsFixture loaded, SessionlessBeats beats, ClientSpec spec, int times) {
     int millis = 0;
     for (int i = 0; i < times; i++) {

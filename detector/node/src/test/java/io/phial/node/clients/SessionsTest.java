@@ -11,9 +11,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the sessions of a client that follows docs/reference/protocol.md.
- */
+/** Tests the sessions of a client that follows docs/reference/protocol.md. */
 class SessionsTest {
   private static final String ID = "device";
 
@@ -30,9 +28,7 @@ class SessionsTest {
     register(0);
   }
 
-  /**
-   * Registers and may lose the reply. The sequence number continues if the session is the same.
-   */
+  /** Registers and may lose the reply. The sequence number continues if the session is the same. */
   private void register(double lossRate) {
     int given = node.register(udp(ID));
     if (random.nextDouble() >= lossRate) {

@@ -37,20 +37,17 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * A node's client handling without threads, sockets or a real clock. The test runs the shards' tasks and advances time.
+ * A node's client handling without threads, sockets or a real clock. The test runs the shards'
+ * tasks and advances time.
  */
 public final class ShardsFixture {
   /** A frame that went out. */
   record Sent(Endpoint to, Frame frame) {}
 
-  /**
-   * A task scheduled by a takeover.
-   */
+  /** A task scheduled by a takeover. */
   record Timer(long millis, Runnable task) {}
 
-  /**
-   * A task scheduled by a shard.
-   */
+  /** A task scheduled by a shard. */
   private record Due(long atNanos, LongConsumer task) {
     boolean isPast(long nowNanos) {
       return nowNanos - atNanos >= 0;
@@ -70,9 +67,7 @@ public final class ShardsFixture {
   final List<VerdictEvent> events = new ArrayList<>();
   final List<String> guessed = new ArrayList<>();
 
-  /**
-   * The events sent to the cluster's log, as text.
-   */
+  /** The events sent to the cluster's log, as text. */
   final List<String> logged = new ArrayList<>();
 
   final List<Sent> frames = new ArrayList<>();
@@ -164,9 +159,7 @@ public final class ShardsFixture {
     }
   }
 
-  /**
-   * Delivers a UDP beat. Returns false if the client should register again.
-   */
+  /** Delivers a UDP beat. Returns false if the client should register again. */
   boolean datagramBeat(int session, int sequence) {
     DatagramDispatcher batches = datagrams();
     boolean known = batches.beat(session, sequence);
@@ -174,24 +167,18 @@ public final class ShardsFixture {
     return known;
   }
 
-  /**
-   * Delivers a UDP beat with a payload.
-   */
+  /** Delivers a UDP beat with a payload. */
   void datagramWord(int session, int sequence, String payload) {
     byte[] bytes = payload.getBytes(java.nio.charset.StandardCharsets.UTF_8);
     datagrams().beat(session, sequence, bytes);
   }
 
-  /**
-   * Delivers a UDP quiet announcement.
-   */
+  /** Delivers a UDP quiet announcement. */
   void datagramSilence(int session, int sequence, int millis) {
     datagrams().silent(session, sequence, millis);
   }
 
-  /**
-   * Delivers a UDP goodbye.
-   */
+  /** Delivers a UDP goodbye. */
   void datagramGoodbye(int session, int sequence) {
     DatagramDispatcher batches = datagrams();
     batches.goodbye(session, sequence);
@@ -203,16 +190,12 @@ public final class ShardsFixture {
         clients, slotOwners, forwarder, reregistrations, clientRouter.taker(), null);
   }
 
-  /**
-   * Creates another router for this node, with the given limit set to one per second.
-   */
+  /** Creates another router for this node, with the given limit set to one per second. */
   ClientRouter narrow(String limit) {
     return routerWith(ConfigOverride.with(config().clients(), limit, 1));
   }
 
-  /**
-   * Creates another router for this node, with the given setting.
-   */
+  /** Creates another router for this node, with the given setting. */
   ClientRouter with(String option, String value) {
     return routerWith(config(Map.of("node.id", "n1", option, value)).clients());
   }
@@ -265,9 +248,7 @@ public final class ShardsFixture {
     return Placement.compute(List.of(nodes).stream().map(ShardsFixture::node).toList(), previous);
   }
 
-  /**
-   * Returns an id that the given node owns in the view. Each number gives a different id.
-   */
+  /** Returns an id that the given node owns in the view. Each number gives a different id. */
   static String idOf(View view, String owner, int number) {
     int found = 0;
     for (int i = 0; ; i++) {
@@ -299,9 +280,7 @@ public final class ShardsFixture {
     return new ClientRecord(named, home, verdict, 1, new byte[0]);
   }
 
-  /**
-   * Applies a view.
-   */
+  /** Applies a view. */
   void adopt(View next) {
     View previous = slotOwners.view();
     slotOwners.adopt(next);
@@ -309,9 +288,7 @@ public final class ShardsFixture {
     turn();
   }
 
-  /**
-   * Runs all queued tasks, including any that they add.
-   */
+  /** Runs all queued tasks, including any that they add. */
   void turn() {
     for (int i = 0; i < 4; i++) {
       for (LongConsumer next = commands.poll(); next != null; next = commands.poll()) {
@@ -321,9 +298,7 @@ public final class ShardsFixture {
     }
   }
 
-  /**
-   * Advances time tick by tick.
-   */
+  /** Advances time tick by tick. */
   void pass(Duration time) {
     long ends = nowNanos + time.toNanos();
     while (nowNanos - ends < 0) {
@@ -336,9 +311,7 @@ public final class ShardsFixture {
     }
   }
 
-  /**
-   * Registers a client that this node owns and returns its session.
-   */
+  /** Registers a client that this node owns and returns its session. */
   int register(ClientSpec spec) {
     Future<Registration> answer = clientRouter.register(spec);
     turn();
@@ -354,9 +327,7 @@ public final class ShardsFixture {
     return shard.verdict(shard.rowOf(client));
   }
 
-  /**
-   * Returns the events published about a client, as text.
-   */
+  /** Returns the events published about a client, as text. */
   List<String> told(String client) {
     return events.stream()
         .filter(event -> event.id().equals(client))

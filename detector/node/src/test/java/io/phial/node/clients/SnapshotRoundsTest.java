@@ -19,9 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests saving and restoring client snapshots.
- */
+/** Tests saving and restoring client snapshots. */
 @Timeout(60)
 class SnapshotRoundsTest {
   private static final int SLICES = 64;
@@ -67,9 +65,7 @@ class SnapshotRoundsTest {
     }
   }
 
-  /**
-   * A round is skipped if it ends while the previous file is still being written.
-   */
+  /** A round is skipped if it ends while the previous file is still being written. */
   private int written() throws Exception {
     until(
         "the snapshot is written",

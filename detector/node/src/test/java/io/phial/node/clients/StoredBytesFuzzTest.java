@@ -27,7 +27,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Checks that data from the store, files and other nodes is either parsed or rejected as documented. A corrupt value must not stop a node.
+ * Checks that data from the store, files and other nodes is either parsed or rejected as
+ * documented. A corrupt value must not stop a node.
  */
 class StoredBytesFuzzTest {
   private static final ClientRecord RECORD =
@@ -114,9 +115,7 @@ class StoredBytesFuzzTest {
         IllegalArgumentException.class);
   }
 
-  /**
-   * Covers batches of length-prefixed values.
-   */
+  /** Covers batches of length-prefixed values. */
   @Property(tries = 10_000)
   void shouldReadRegistrationsOfNodesOrRefuseThem(@ForAll long seed) {
     byte[] record = ClientRecordCodec.encode(RECORD);

@@ -37,9 +37,7 @@ class TakeoverTest {
     parts.timers.clear();
   }
 
-  /**
-   * Runs the most recent timer.
-   */
+  /** Runs the most recent timer. */
   private void fire() {
     parts.timers.removeLast().task().run();
     parts.turn();
@@ -103,9 +101,7 @@ class TakeoverTest {
     assertThat(parts.told(theirs)).containsExactly("ALIVE UNKNOWN", "UNKNOWN ALIVE");
   }
 
-  /**
-   * Events for a mass takeover would push the verdicts out of the log.
-   */
+  /** Events for a mass takeover would push the verdicts out of the log. */
   @Test
   void shouldKeepOutOfTheLogWhoWasWellAndBeatsOn() {
     begin(both);
@@ -127,9 +123,7 @@ class TakeoverTest {
     assertThat(parts.logged).contains(silent + " UNKNOWN SUSPECT", silent + " SUSPECT DEAD");
   }
 
-  /**
-   * The record already exists, and a takeover can move many clients.
-   */
+  /** The record already exists, and a takeover can move many clients. */
   @Test
   void shouldWriteNothingOfADatagramsClientThatItTakesOver() {
     begin(both);
@@ -272,9 +266,7 @@ class TakeoverTest {
     assertThat(store.records.get(mine).home()).isEqualTo("n1");
   }
 
-  /**
-   * Two nodes die together, and the first new view still includes one of them.
-   */
+  /** Two nodes die together, and the first new view still includes one of them. */
   @Test
   void shouldTakeOverTheConnectionsOfADeadNodeWhoseHeirDiedBeforeItClaimedThem() {
     View four = ShardsFixture.view("n1", "n2", "n3", "n4");
@@ -301,9 +293,7 @@ class TakeoverTest {
     assertThat(parts.told(client)).endsWith("UNKNOWN SUSPECT", "SUSPECT DEAD");
   }
 
-  /**
-   * A split store merges a few seconds after gossip recovers.
-   */
+  /** A split store merges a few seconds after gossip recovers. */
   @Test
   void shouldFindWhatTheOtherSideOfASplitWroteOfItsClients() {
     begin(both);

@@ -37,9 +37,7 @@ class VerdictPublisherTest {
     otherSays(true);
   }
 
-  /**
-   * Sets the other node's reply on whether it holds the client's connection.
-   */
+  /** Sets the other node's reply on whether it holds the client's connection. */
   private void otherSays(boolean connected) {
     RecordingBus other = new RecordingBus();
     Buffer answer = Buffer.buffer().appendByte((byte) (connected ? 1 : 0));
@@ -54,9 +52,7 @@ class VerdictPublisherTest {
     return connection;
   }
 
-  /**
-   * Closes the connection of a named client whose record points to the given node.
-   */
+  /** Closes the connection of a named client whose record points to the given node. */
   private void loseConnection(String home) {
     Connected connection = connect(tcp(mine));
     store.records.put(mine, record(tcp(mine), home, Verdict.ALIVE));

@@ -28,9 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * A cluster-wide result is complete only if every node that may have clients responded.
- */
+/** A cluster-wide result is complete only if every node that may have clients responded. */
 class WholeAnswersTest {
   private static final Duration SOON = Duration.ofMillis(20);
 

@@ -19,7 +19,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A cluster member in a separate process. It reads one command per line from stdin and replies with a line that starts with {@code =}. It exits at the end of input.
+ * A cluster member in a separate process. It reads one command per line from stdin and replies with
+ * a line that starts with {@code =}. It exits at the end of input.
  */
 final class ClusterChild {
   private ClusterChild() {}
@@ -74,9 +75,7 @@ final class ClusterChild {
     return "ok " + (System.nanoTime() - begun) / 1_000_000;
   }
 
-  /**
-   * Controls the child process from the test.
-   */
+  /** Controls the child process from the test. */
   static final class Handle implements AutoCloseable {
     private final Process process;
     private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();

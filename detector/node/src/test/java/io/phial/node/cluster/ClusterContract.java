@@ -31,9 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * The contract for every store and bus. All cases share one running instance.
- */
+/** The contract for every store and bus. All cases share one running instance. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 abstract class ClusterContract<C extends ClusterStore & NodeBus> {
@@ -45,14 +43,10 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
   private Vertx vertx;
   private C cluster;
 
-  /**
-   * Returns the capacity of the event log.
-   */
+  /** Returns the capacity of the event log. */
   abstract int eventsMax();
 
-  /**
-   * Creates an unstarted instance with the id {@link #SELF}.
-   */
+  /** Creates an unstarted instance with the id {@link #SELF}. */
   abstract C create(Vertx vertx) throws Exception;
 
   @BeforeAll

@@ -35,9 +35,7 @@ import org.slf4j.LoggerFactory;
 final class ClusterFixture {
   static final int SLOTS = 4096;
 
-  /**
-   * The incarnation of every test node.
-   */
+  /** The incarnation of every test node. */
   static final long INCARNATION = 7;
 
   static final String CLUSTER = "cluster: 00112233445566778899aabbccddeeff\n";
@@ -54,9 +52,7 @@ final class ClusterFixture {
     return new CurrentKeyRing(KeyRing.parse(ring), RANDOM::nextLong);
   }
 
-  /**
-   * Limits Hazelcast to warnings, because it logs every connection and migration.
-   */
+  /** Limits Hazelcast to warnings, because it logs every connection and migration. */
   static void quiet() {
     level("ROOT", Level.INFO);
     level("com.hazelcast", Level.WARN);
@@ -78,9 +74,7 @@ final class ClusterFixture {
     return new View(epoch, List.of(node), new short[SLOTS]);
   }
 
-  /**
-   * Builds a record for a connected client, or for a UDP client if the id starts with "udp".
-   */
+  /** Builds a record for a connected client, or for a UDP client if the id starts with "udp". */
   static ClientRecord record(String id, String home, long lastSeen) {
     Transport transport = id.startsWith("udp") ? Transport.UDP : Transport.TCP;
     ClientSpec spec = new ClientSpec(id, slotOf(id), 1, transport, 1_000_000_000L, false);
@@ -145,9 +139,7 @@ final class ClusterFixture {
     }
   }
 
-  /**
-   * Polls until the condition holds. A failed operation counts as "not yet".
-   */
+  /** Polls until the condition holds. A failed operation counts as "not yet". */
   static long until(String what, int seconds, Callable<Boolean> holds) throws Exception {
     long begun = System.nanoTime();
     Throwable last = null;

@@ -16,9 +16,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.AlphaChars;
 import net.jqwik.api.constraints.StringLength;
 
-/**
- * Tests the encoding of versioned values and bus frames.
- */
+/** Tests the encoding of versioned values and bus frames. */
 final class ClusterValuesTest {
   @Property(tries = 200)
   void shouldReadBackWhatWasPacked(@ForAll long version, @ForAll byte[] value) {

@@ -17,9 +17,7 @@ class CompactRecordMapTest {
 
   private final CompactRecordMap records = new CompactRecordMap(SLOTS);
 
-  /**
-   * Compares one slot's table with a standard map under mixed puts, replacements and removals.
-   */
+  /** Compares one slot's table with a standard map under mixed puts, replacements and removals. */
   @Property(tries = 300)
   void shouldHoldWhatAMapHolds(
       @ForAll @Size(max = 400) List<@IntRange(min = -60, max = 60) Integer> steps) {

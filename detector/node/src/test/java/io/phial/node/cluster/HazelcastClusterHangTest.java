@@ -27,9 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A member in a separate process hangs with its connections open, then resumes.
- */
+/** A member in a separate process hangs with its connections open, then resumes. */
 @Timeout(120)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it has no SIGSTOP")
 final class HazelcastClusterHangTest {
@@ -53,9 +51,7 @@ final class HazelcastClusterHangTest {
     await(vertx.close());
   }
 
-  /**
-   * If the master hangs, the survivors must elect another, which is a different code path.
-   */
+  /** If the master hangs, the survivors must elect another, which is a different code path. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void shouldGoOnWithoutAHungMemberAndTakeItBack(boolean masterHangs) throws Exception {

@@ -38,9 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests key rotation and what a member with the wrong key can see.
- */
+/** Tests key rotation and what a member with the wrong key can see. */
 @Timeout(240)
 final class HazelcastClusterKeysTest {
   private static final String OTHER = "7: AQIDBAUGBwgJCgsMDQ4PEA==\n";
@@ -161,9 +159,7 @@ final class HazelcastClusterKeysTest {
     until("heard", 20, () -> heard.size() == 2);
   }
 
-  /**
-   * The cluster id is part of the Hazelcast cluster name, but of no other name.
-   */
+  /** The cluster id is part of the Hazelcast cluster name, but of no other name. */
   @Test
   void shouldNotMeetAClusterWithAnotherId() throws Exception {
     HazelcastCluster first = start(CLUSTER + KEY);
@@ -243,9 +239,7 @@ final class HazelcastClusterKeysTest {
     assertAllReadable();
   }
 
-  /**
-   * An idle node reads every 10 s and would otherwise report missed events.
-   */
+  /** An idle node reads every 10 s and would otherwise report missed events. */
   @Test
   void shouldNotOverrunAReaderAtTheEndOfTheLogWhenKeysChange() throws Exception {
     HazelcastCluster node = start(CLUSTER + KEY);
@@ -290,9 +284,7 @@ final class HazelcastClusterKeysTest {
     }
   }
 
-  /**
-   * Reads the log like a newly started node, keeping the first occurrence of each event.
-   */
+  /** Reads the log like a newly started node, keeping the first occurrence of each event. */
   private static Set<String> log(HazelcastCluster node) throws Exception {
     Set<String> seen = new LinkedHashSet<>();
     LogPage page = await(node.readEvents(0, SharedLog.PAGE_MAX));

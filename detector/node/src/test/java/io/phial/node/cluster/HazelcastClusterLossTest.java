@@ -18,9 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/**
- * Kills two of four members simultaneously, with two backups configured.
- */
+/** Kills two of four members simultaneously, with two backups configured. */
 @Timeout(180)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it has no SIGKILL")
 final class HazelcastClusterLossTest {

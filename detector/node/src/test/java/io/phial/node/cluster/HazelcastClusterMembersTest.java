@@ -289,9 +289,7 @@ final class HazelcastClusterMembersTest {
     await(late.stop());
   }
 
-  /**
-   * The members evict each other. Hazelcast heals the split after a few seconds.
-   */
+  /** The members evict each other. Hazelcast heals the split after a few seconds. */
   @Test
   @Order(11)
   void shouldKeepTheHigherEpochAndTheLatestEvidenceAfterASplit() throws Exception {

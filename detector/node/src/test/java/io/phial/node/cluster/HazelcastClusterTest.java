@@ -7,9 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 
-/**
- * Runs the contract against one member of a three-member cluster.
- */
+/** Runs the contract against one member of a three-member cluster. */
 final class HazelcastClusterTest extends ClusterContract<HazelcastCluster> {
   private final List<HazelcastCluster> others = new ArrayList<>();
 

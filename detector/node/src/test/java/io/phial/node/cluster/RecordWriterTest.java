@@ -54,9 +54,7 @@ final class RecordWriterTest {
     ClusterFixture.until("writes " + id, 10, () -> written.containsKey(id) && queue.size() == 0);
   }
 
-  /**
-   * A burst of connecting clients can saturate the store workers like this.
-   */
+  /** A burst of connecting clients can saturate the store workers like this. */
   @Test
   void shouldWriteOnThoughTheWorkersHadToRefuse() throws Exception {
     write("a");

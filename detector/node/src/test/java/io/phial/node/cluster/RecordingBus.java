@@ -9,9 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/**
- * A bus that calls other nodes' handlers synchronously. Requests to unlinked nodes fail.
- */
+/** A bus that calls other nodes' handlers synchronously. Requests to unlinked nodes fail. */
 public final class RecordingBus implements NodeBus {
   public final List<String> asked = new ArrayList<>();
   public final List<Buffer> published = new ArrayList<>();
@@ -47,9 +45,7 @@ public final class RecordingBus implements NodeBus {
     listeners.add(listener);
   }
 
-  /**
-   * Delivers a message as if this node or another had published it.
-   */
+  /** Delivers a message as if this node or another had published it. */
   public void hear(Buffer body) {
     listeners.forEach(listener -> listener.accept(body));
   }

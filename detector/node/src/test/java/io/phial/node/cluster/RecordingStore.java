@@ -18,7 +18,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory store that the test controls. Operations complete immediately, wait for {@link #answer}, or fail while the store is away. Results reflect the state at request time, unless {@link #readsLate} is set.
+ * An in-memory store that the test controls. Operations complete immediately, wait for {@link
+ * #answer}, or fail while the store is away. Results reflect the state at request time, unless
+ * {@link #readsLate} is set.
  */
 public final class RecordingStore implements ClusterStore {
   public final Map<String, ClientRecord> records = new TreeMap<>();
@@ -27,9 +29,7 @@ public final class RecordingStore implements ClusterStore {
   public final List<View> written = new ArrayList<>();
   public final List<byte[]> log = new ArrayList<>();
 
-  /**
-   * How many of the oldest log entries have been overwritten.
-   */
+  /** How many of the oldest log entries have been overwritten. */
   public int overwritten;
 
   public final List<List<byte[]>> appends = new ArrayList<>();
@@ -37,42 +37,30 @@ public final class RecordingStore implements ClusterStore {
   public @Nullable View view;
   public boolean away;
 
-  /**
-   * Makes operations fail while the store appears healthy.
-   */
+  /** Makes operations fail while the store appears healthy. */
   public boolean failing;
 
   public boolean holding;
   public boolean lasting;
   public boolean beaten;
 
-  /**
-   * Makes results reflect the state at response time.
-   */
+  /** Makes results reflect the state at response time. */
   public boolean readsLate;
 
   public int viewReads;
 
-  /**
-   * How many nodes share the store.
-   */
+  /** How many nodes share the store. */
   public int members = 1;
 
   public Set<String> memberIds = Set.of();
 
-  /**
-   * The nodes that gossip declared dead, each with its last incarnation.
-   */
+  /** The nodes that gossip declared dead, each with its last incarnation. */
   public final List<String> dead = new ArrayList<>();
 
-  /**
-   * The clients whose queued records were withdrawn.
-   */
+  /** The clients whose queued records were withdrawn. */
   public final List<String> withdrawn = new ArrayList<>();
 
-  /**
-   * The number of unwritten records. Each query decrements it.
-   */
+  /** The number of unwritten records. Each query decrements it. */
   public int waiting;
 
   /** Calls of any kind. */
@@ -81,9 +69,7 @@ public final class RecordingStore implements ClusterStore {
   public Runnable beforeRead = () -> {};
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
 
-  /**
-   * Completes all held operations in order.
-   */
+  /** Completes all held operations in order. */
   public void answer() {
     holding = false;
     for (Runnable next = held.poll(); next != null; next = held.poll()) {

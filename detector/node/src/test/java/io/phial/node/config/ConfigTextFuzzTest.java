@@ -7,9 +7,7 @@ import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/**
- * Checks that any setting value is either parsed or rejected as documented.
- */
+/** Checks that any setting value is either parsed or rejected as documented. */
 class ConfigTextFuzzTest {
   @Property(tries = 10_000)
   void shouldReadTargetsAndDurationsOrRefuseThem(@ForAll long seed) {

@@ -8,9 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Checks that removed settings are rejected by name and that their limits are now derived.
- */
+/** Checks that removed settings are rejected by name and that their limits are now derived. */
 class RemovedSettingsTest {
   @ParameterizedTest
   @CsvSource({

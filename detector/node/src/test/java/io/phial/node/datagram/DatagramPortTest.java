@@ -38,18 +38,14 @@ class DatagramPortTest {
   private static final byte DEFECT = 99;
   private static final byte[] SIX_LOOPBACK = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
 
-  /**
-   * The port implementations.
-   */
+  /** The port implementations. */
   enum Way {
     KERNEL,
     EPOLL,
     NIO
   }
 
-  /**
-   * A received datagram and its sender.
-   */
+  /** A received datagram and its sender. */
   private record Datagram(byte[] data, InetSocketAddress sender, int socket) {}
 
   private static final int DATAGRAM_BYTES_MAX = 256;
@@ -62,9 +58,7 @@ class DatagramPortTest {
   private final List<Vertx> machines = new ArrayList<>();
   private DatagramSocket client;
 
-  /**
-   * Echoes each datagram unless it starts with 0.
-   */
+  /** Echoes each datagram unless it starts with 0. */
   private final class Echo implements DatagramPort.Receiver {
     private final int socket;
 
@@ -225,9 +219,7 @@ class DatagramPortTest {
     assertThat(answer()).containsExactly(1);
   }
 
-  /**
-   * A datagram can come from port 0, where no reply can go. That must not count as a bug.
-   */
+  /** A datagram can come from port 0, where no reply can go. That must not count as a bug. */
   @ParameterizedTest
   @EnumSource
   void shouldCountAsUnsentWhatGoesNowhere(Way way) throws Exception {

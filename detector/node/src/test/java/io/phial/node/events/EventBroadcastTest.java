@@ -36,9 +36,7 @@ class EventBroadcastTest {
         .withOrigin(new EventOrigin("n1", 1, number, 3, false));
   }
 
-  /**
-   * Delivers messages to every node, including the sender, like the real bus.
-   */
+  /** Delivers messages to every node, including the sender, like the real bus. */
   private void deliver() {
     bus.published.forEach(bus::hear);
     bus.published.clear();

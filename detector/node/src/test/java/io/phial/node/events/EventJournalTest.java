@@ -16,9 +16,7 @@ import org.junit.jupiter.api.Test;
 public class EventJournalTest {
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-  /**
-   * Builds a client event whose sequence number is its timestamp plus one.
-   */
+  /** Builds a client event whose sequence number is its timestamp plus one. */
   public static VerdictEvent event(long at) {
     return new VerdictEvent(at, VerdictEvent.Kind.CLIENT, "c", "ALIVE", "DEAD", "because", 1, 0)
         .withOrigin(new EventOrigin("n1", 1, at + 1, 1, false));
@@ -46,9 +44,7 @@ public class EventJournalTest {
     return items.get(items.size() - 1).id();
   }
 
-  /**
-   * Returns the events for a reader that resumes after this id.
-   */
+  /** Returns the events for a reader that resumes after this id. */
   private static List<Long> resumed(EventJournal journal, String id) {
     Start start = journal.after(id);
     assertThat(start.missed()).isZero();
@@ -149,9 +145,7 @@ public class EventJournalTest {
     assertThat(here.awaited()).isEqualTo(2);
   }
 
-  /**
-   * Otherwise a reader that switches nodes would receive all later events again.
-   */
+  /** Otherwise a reader that switches nodes would receive all later events again. */
   @Test
   void shouldGiveUpWhatTheLogNeverGets() {
     EventJournal journal = journal(8);
@@ -167,9 +161,7 @@ public class EventJournalTest {
     assertThat(journal.awaited()).as("the log was away").isEqualTo(1);
   }
 
-  /**
-   * Gossip may deliver DEAD without the earlier SUSPECT that the log's writer saw.
-   */
+  /** Gossip may deliver DEAD without the earlier SUSPECT that the log's writer saw. */
   @Test
   void shouldNotTellAnOlderVerdictOfANodeAfterTheOneItSawItself() {
     EventJournal journal = journal(8);

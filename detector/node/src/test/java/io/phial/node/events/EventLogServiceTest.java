@@ -40,9 +40,7 @@ class EventLogServiceTest {
         .isFalse();
   }
 
-  /**
-   * One of two nodes loses power. Only the survivor can report that its clients are gone.
-   */
+  /** One of two nodes loses power. Only the survivor can report that its clients are gone. */
   @Test
   void shouldTellReceiversFromASideWithoutAMajorityOnceItGoesOnAlone() {
     GossipLoop.Snapshot cut = sees(MemberState.UNREACHABLE, false, false);

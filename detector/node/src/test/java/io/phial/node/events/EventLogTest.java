@@ -13,7 +13,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests two nodes' outboxes and followers against one log that the test controls. The nodes communicate only through the log unless the test connects them.
+ * Tests two nodes' outboxes and followers against one log that the test controls. The nodes
+ * communicate only through the log unless the test connects them.
  */
 class EventLogTest {
   private static final long STEP = TimeUnit.MILLISECONDS.toNanos(20);
@@ -25,9 +26,7 @@ class EventLogTest {
   private boolean fit = true;
   private boolean connected;
 
-  /**
-   * One node's event log components.
-   */
+  /** One node's event log components. */
   private final class Side implements EventOutbox.Host {
     final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     final EventJournal journal = new EventJournal(1_000);
@@ -68,9 +67,7 @@ class EventLogTest {
       return meters.get(meter).counter().count();
     }
 
-    /**
-     * Returns the journal's ids in order, with each gap shown as its size.
-     */
+    /** Returns the journal's ids in order, with each gap shown as its size. */
     List<String> read() {
       follower.poll();
       for (int i = 0; i < LogFollower.GAP_PATIENCE_TICKS; i++) {
@@ -163,9 +160,7 @@ class EventLogTest {
     assertThat(n1.count("phial.events.dropped")).isZero();
   }
 
-  /**
-   * A Hazelcast write can time out and still succeed.
-   */
+  /** A Hazelcast write can time out and still succeed. */
   @Test
   void shouldShowAnEventOnceThatWasAppendedTwice() {
     n1.say("a");
@@ -193,9 +188,7 @@ class EventLogTest {
     assertThat(n1.read()).containsExactly("a", "b");
   }
 
-  /**
-   * If the node that wrote the lost entries has died, no later sequence number reveals the gap.
-   */
+  /** If the node that wrote the lost entries has died, no later sequence number reveals the gap. */
   @Test
   void shouldTellWhatWasOverwrittenBeforeItWasRead() {
     Side reader = new Side("n3", 8);
@@ -294,9 +287,7 @@ class EventLogTest {
     assertThat(n1.outbox.size()).isZero();
   }
 
-  /**
-   * After a merge, a node may append a new event before it notices that older ones are lost.
-   */
+  /** After a merge, a node may append a new event before it notices that older ones are lost. */
   @Test
   void shouldNotReportEventsAsMissedThatTheirJudgeAppendsAgain() {
     n1.say("a");
@@ -338,9 +329,7 @@ class EventLogTest {
     assertThat(n1.count("phial.events.log.restarts")).isGreaterThanOrEqualTo(1);
   }
 
-  /**
-   * This order occurs after a key rotation and in a log that was restarted.
-   */
+  /** This order occurs after a key rotation and in a log that was restarted. */
   @Test
   void shouldReadOlderEventsThatFollowANewerOneInTheLog() {
     n1.say("a");

@@ -31,9 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests webhooks against a loopback HTTP server with scripted responses.
- */
+/** Tests webhooks against a loopback HTTP server with scripted responses. */
 @Timeout(60)
 class WebhookTest {
   private static final String SECRET = "00112233445566778899aabbccddeeff";

@@ -17,9 +17,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class CrashDetectionConnectionTest {
-  /**
-   * An exiting process closes its connections gracefully. A firewall can only reset them.
-   */
+  /** An exiting process closes its connections gracefully. A firewall can only reset them. */
   @Test
   void shouldTellAnOrderlyEndFromAReset() throws Exception {
     Vertx vertx = Vertx.vertx();

@@ -27,9 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Unauthenticated peers must not lock out other nodes.
- */
+/** Unauthenticated peers must not lock out other nodes. */
 @Timeout(60)
 class GossipStreamsTest {
   private static final int CONNECTIONS_MAX = 64;

@@ -102,9 +102,7 @@ class PreJoinPhaseTest {
     assertThat(start.isShutOut(true, now)).isFalse();
   }
 
-  /**
-   * A node that arrives later with the wrong keys must not take a healthy node out of service.
-   */
+  /** A node that arrives later with the wrong keys must not take a healthy node out of service. */
   @Test
   void shouldNotBeShutOutByWhoComesLater() {
     begin(other.gossip());

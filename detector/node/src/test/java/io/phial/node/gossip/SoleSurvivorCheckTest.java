@@ -24,9 +24,7 @@ class SoleSurvivorCheckTest {
     return new Member(ShardsFixture.node(id), 1, MemberState.ALIVE, 0, 0, 0, false, "");
   }
 
-  /**
-   * Advances time without messages from any other node.
-   */
+  /** Advances time without messages from any other node. */
   private void pass(int seconds, boolean hearsClients) {
     for (int i = 0; i < seconds; i++) {
       now += SECOND;

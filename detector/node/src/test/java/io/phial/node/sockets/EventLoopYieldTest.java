@@ -28,9 +28,7 @@ class EventLoopYieldTest {
     Await.completed(vertx.close());
   }
 
-  /**
-   * Runs a long job in steps, until a byte is read or the step limit is reached.
-   */
+  /** Runs a long job in steps, until a byte is read or the step limit is reached. */
   private void work(Context loop) {
     if (heard.get() == 0 && steps.incrementAndGet() < STEPS) {
       long ends = System.nanoTime() + 10_000_000;

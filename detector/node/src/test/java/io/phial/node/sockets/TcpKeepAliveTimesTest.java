@@ -66,9 +66,7 @@ class TcpKeepAliveTimesTest {
     }
   }
 
-  /**
-   * Reads the timeouts back from the kernel.
-   */
+  /** Reads the timeouts back from the kernel. */
   private static TcpKeepAliveTimes times(Channel channel) {
     ChannelConfig config = channel.config();
     return new TcpKeepAliveTimes(

@@ -47,9 +47,7 @@ class ViewCoordinatorTest {
     return new GossipLoop.Snapshot(List.of(members), false, true, 1);
   }
 
-  /**
-   * Runs the step that reads the store, then the next step.
-   */
+  /** Runs the step that reads the store, then the next step. */
   private void pass(ViewCoordinator viewCoordinator) {
     nowNanos += SECOND;
     viewCoordinator.step();
@@ -227,9 +225,7 @@ class ViewCoordinatorTest {
     assertThat(nodes()).containsExactly("n1");
   }
 
-  /**
-   * Otherwise the node would remove the others from the shared view.
-   */
+  /** Otherwise the node would remove the others from the shared view. */
   @Test
   void shouldWriteNothingWhenGossipReachesNoneOfTheStoresOtherMembers() {
     View shared = ShardsFixture.view("n2", "n3");

@@ -33,7 +33,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves verdicts through {@code grpc.health.v1.Health} (Check, Watch and List) over HTTP/2 without TLS. One event loop serves all connections.
+ * Serves verdicts through {@code grpc.health.v1.Health} (Check, Watch and List) over HTTP/2 without
+ * TLS. One event loop serves all connections.
  */
 public final class GrpcHealthServer {
   private static final Set<String> CONTENT_TYPES =
@@ -79,9 +80,11 @@ public final class GrpcHealthServer {
 
   /**
    * Creates the server without opening the port.
+   *
    * @param host address to bind
    * @param port 0 for any free one
-   * @param connectionsMax above this limit, the longest-idle connection is closed; three quarters of the connections may have watches
+   * @param connectionsMax above this limit, the longest-idle connection is closed; three quarters
+   *     of the connections may have watches
    * @param watchesMax limit on open Watch calls; further calls get RESOURCE_EXHAUSTED
    */
   public GrpcHealthServer(
@@ -105,9 +108,7 @@ public final class GrpcHealthServer {
     this.malformed = meters.counter("phial_grpc_malformed");
   }
 
-  /**
-   * Opens the port on a dedicated event loop. Call once.
-   */
+  /** Opens the port on a dedicated event loop. Call once. */
   public Future<Void> start() {
     Context own = DedicatedEventLoop.of(vertx);
     context = own;

@@ -15,7 +15,9 @@ import io.vertx.core.http.RequestOptions;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Checks other programs' health with gRPC over HTTP/2 without TLS. Each check opens a new connection, because a pooled one could point to a dead host long after another host took its address. Thread-safe.
+ * Checks other programs' health with gRPC over HTTP/2 without TLS. Each check opens a new
+ * connection, because a pooled one could point to a dead host long after another host took its
+ * address. Thread-safe.
  */
 public final class HealthClient {
   private static final int ANSWER_BYTES_MAX = 1024;
@@ -24,9 +26,7 @@ public final class HealthClient {
 
   private final HttpClientAgent client;
 
-  /**
-   * Creates a client without connecting.
-   */
+  /** Creates a client without connecting. */
   public HealthClient(Vertx vertx) {
     client =
         vertx.createHttpClient(

@@ -9,15 +9,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Encodes and decodes the {@code grpc.health.v1} protobuf messages and their five-byte gRPC prefix. They are too few and too small to need generated code.
+ * Encodes and decodes the {@code grpc.health.v1} protobuf messages and their five-byte gRPC prefix.
+ * They are too few and too small to need generated code.
  */
 final class HealthMessages {
   /** The path of the service. */
   static final String PATH = "/grpc.health.v1.Health/";
 
-  /**
-   * The size of the message prefix: a compression flag and the length.
-   */
+  /** The size of the message prefix: a compression flag and the length. */
   static final int PREFIX_BYTES = 5;
 
   private HealthMessages() {}
@@ -63,9 +62,7 @@ final class HealthMessages {
     return Buffer.buffer(value.build().toByteString(number).toByteArray());
   }
 
-  /**
-   * Returns the service name in a {@code HealthCheckRequest}, or an empty string.
-   */
+  /** Returns the service name in a {@code HealthCheckRequest}, or an empty string. */
   static String serviceOf(Buffer message) throws InvalidProtocolBufferException {
     List<ByteString> values = firstField(message).getLengthDelimitedList();
     return values.isEmpty() ? "" : values.get(values.size() - 1).toStringUtf8();

@@ -8,22 +8,18 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Maps gRPC service names to statuses. The empty name is this node, {@code client/<id>} is a client, and {@code group/<prefix>} is all clients with that id prefix. A group is SERVING while at least one member is alive. Thread-safe.
+ * Maps gRPC service names to statuses. The empty name is this node, {@code client/<id>} is a
+ * client, and {@code group/<prefix>} is all clients with that id prefix. A group is SERVING while
+ * at least one member is alive. Thread-safe.
  */
 final class HealthService {
-  /**
-   * The service name prefix for clients.
-   */
+  /** The service name prefix for clients. */
   static final String CLIENT = "client/";
 
-  /**
-   * The service name prefix for groups.
-   */
+  /** The service name prefix for groups. */
   static final String GROUP = "group/";
 
-  /**
-   * The maximum number of services in a list.
-   */
+  /** The maximum number of services in a list. */
   static final int LIST_MAX = 1000;
 
   private static final String SILENT = "a node did not respond";
@@ -37,6 +33,7 @@ final class HealthService {
 
   /**
    * The status of a service.
+   *
    * @param isSure false if the status can change without an event, so the caller must poll
    */
   record Answer(ServingStatus serving, boolean isSure) {
@@ -45,9 +42,7 @@ final class HealthService {
     }
   }
 
-  /**
-   * Looks up a service. Fails if the result depends on a node that did not respond.
-   */
+  /** Looks up a service. Fails if the result depends on a node that did not respond. */
   Future<Answer> check(String service) {
     if (service.isEmpty()) {
       // Readiness changes produce no event.
@@ -105,16 +100,15 @@ final class HealthService {
     return prefix.substring(0, last) + (char) (prefix.charAt(last) - 1) + BEYOND_ASCII;
   }
 
-  /**
-   * Returns true if the change can affect the service's status.
-   */
+  /** Returns true if the change can affect the service's status. */
   static boolean concerns(String service, Status change) {
     return (service.startsWith(CLIENT) && change.id().equals(service.substring(CLIENT.length())))
         || (service.startsWith(GROUP) && change.id().startsWith(service.substring(GROUP.length())));
   }
 
   /**
-   * Lists all services except groups. Returns one entry over the limit if there are too many. Fails if a node does not respond.
+   * Lists all services except groups. Returns one entry over the limit if there are too many. Fails
+   * if a node does not respond.
    */
   Future<Map<String, ServingStatus>> list() {
     return check("").compose(self -> feed.page("", LIST_MAX).compose(page -> list(self, page)));

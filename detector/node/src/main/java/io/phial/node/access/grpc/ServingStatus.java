@@ -2,25 +2,15 @@ package io.phial.node.access.grpc;
 
 import io.phial.node.events.StatusFeed.Status;
 
-/**
- * The values of {@code grpc.health.v1.HealthCheckResponse.ServingStatus}.
- */
+/** The values of {@code grpc.health.v1.HealthCheckResponse.ServingStatus}. */
 enum ServingStatus {
-  /**
-   * A node that may know the status is not responding.
-   */
+  /** A node that may know the status is not responding. */
   UNKNOWN(0),
-  /**
-   * The client is ALIVE or SUSPECT.
-   */
+  /** The client is ALIVE or SUSPECT. */
   SERVING(1),
-  /**
-   * The client is DEAD or LEFT.
-   */
+  /** The client is DEAD or LEFT. */
   NOT_SERVING(2),
-  /**
-   * No node knows the service.
-   */
+  /** No node knows the service. */
   SERVICE_UNKNOWN(3);
 
   private final int code;

@@ -10,7 +10,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Watch call. After each relevant change, it queries the current status and sends it if it differs from the last one sent. Only one query runs at a time, so nothing piles up for a slow reader. Confined to the call's event loop. <p>A status that can change without an event is polled. If queries fail, the last status stands for a while.
+ * One Watch call. After each relevant change, it queries the current status and sends it if it
+ * differs from the last one sent. Only one query runs at a time, so nothing piles up for a slow
+ * reader. Confined to the call's event loop.
+ *
+ * <p>A status that can change without an event is polled. If queries fail, the last status stands
+ * for a while.
  */
 final class WatchCall {
   private static final int READ_MAX = 256;
@@ -35,18 +40,12 @@ final class WatchCall {
   private boolean askAgain;
   private boolean isClosed;
 
-  /**
-   * Callbacks to the server.
-   */
+  /** Callbacks to the server. */
   interface Calls {
-    /**
-     * Queues the watch for another query.
-     */
+    /** Queues the watch for another query. */
     void again(WatchCall watch);
 
-    /**
-     * Called when the watch has ended.
-     */
+    /** Called when the watch has ended. */
     void ended(WatchCall watch);
   }
 
@@ -101,9 +100,7 @@ final class WatchCall {
     }
   }
 
-  /**
-   * Queries the current status.
-   */
+  /** Queries the current status. */
   void ask() {
     if (isClosed || response.writeQueueFull()) {
       return;
@@ -144,9 +141,7 @@ final class WatchCall {
     }
   }
 
-  /**
-   * Returns the cost of a query in client lookups. A group query searches all clients.
-   */
+  /** Returns the cost of a query in client lookups. A group query searches all clients. */
   int cost() {
     return service.startsWith(HealthService.GROUP) ? GROUP_COST : 1;
   }
@@ -158,9 +153,7 @@ final class WatchCall {
     }
   }
 
-  /**
-   * Releases the watch after its call has ended.
-   */
+  /** Releases the watch after its call has ended. */
   void close() {
     if (!isClosed) {
       isClosed = true;
@@ -171,9 +164,7 @@ final class WatchCall {
     }
   }
 
-  /**
-   * Ends the call on shutdown, so that the client retries on another node.
-   */
+  /** Ends the call on shutdown, so that the client retries on another node. */
   void end() {
     close();
     response.status(GrpcStatus.UNAVAILABLE).end().otherwiseEmpty();

@@ -16,12 +16,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards a beat to the node that owns the client, without using the store or the bus. Connections, pending requests and time are bounded. Excess requests fail immediately.
+ * Forwards a beat to the node that owns the client, without using the store or the bus.
+ * Connections, pending requests and time are bounded. Excess requests fail immediately.
  */
 final class HttpBeatForwarder {
-  /**
-   * Marks a request that was already forwarded.
-   */
+  /** Marks a request that was already forwarded. */
   static final String HEADER = "x-phial-hop";
 
   private static final int CONNECTIONS_PER_NODE_MAX = 8;
@@ -34,6 +33,7 @@ final class HttpBeatForwarder {
 
   /**
    * The owner's response.
+   *
    * @param status the HTTP status code
    * @param retryAfter the Retry-After header in seconds, or null
    * @param body JSON
@@ -42,6 +42,7 @@ final class HttpBeatForwarder {
 
   /**
    * Creates a forwarder without connecting.
+   *
    * @param waitingMax limit on pending beats; further beats fail immediately
    */
   HttpBeatForwarder(Vertx vertx, int waitingMax) {

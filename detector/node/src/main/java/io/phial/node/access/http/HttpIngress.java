@@ -24,7 +24,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Receives beats as {@code PUT} or {@code POST /v1/clients/{id}/beat} and goodbyes as {@code DELETE}. If another node owns the client's slot, the request is forwarded to that node's API, at most once. Runs on the API's event loop. <p>The body is the payload. An oversized body is rejected without being buffered.
+ * Receives beats as {@code PUT} or {@code POST /v1/clients/{id}/beat} and goodbyes as {@code
+ * DELETE}. If another node owns the client's slot, the request is forwarded to that node's API, at
+ * most once. Runs on the API's event loop.
+ *
+ * <p>The body is the payload. An oversized body is rejected without being buffered.
  */
 public final class HttpIngress {
   private static final String PREFIX = "/v1/clients/";
@@ -34,9 +38,7 @@ public final class HttpIngress {
           Set.of("interval", "incarnation", "profile", "mode", "nat", "quiet", "zone"));
   private static final int RETRY_MILLIS = 1000;
 
-  /**
-   * The timeout for receiving a complete body, in milliseconds.
-   */
+  /** The timeout for receiving a complete body, in milliseconds. */
   static final long BODY_MILLIS_MAX = 10_000;
 
   private final Vertx vertx;
@@ -47,6 +49,7 @@ public final class HttpIngress {
 
   /**
    * Creates the ingress.
+   *
    * @param payloadBytesMax longer bodies are rejected
    * @param forwardsMax limit on pending forwarded beats; further beats are rejected
    */
@@ -63,9 +66,7 @@ public final class HttpIngress {
     this.hop = new HttpBeatForwarder(vertx, forwardsMax);
   }
 
-  /**
-   * Handles the request and returns true if it is a beat or a goodbye.
-   */
+  /** Handles the request and returns true if it is a beat or a goodbye. */
   public boolean take(HttpServerRequest request) {
     String path = request.path();
     if (path == null
@@ -116,9 +117,7 @@ public final class HttpIngress {
         });
   }
 
-  /**
-   * A client that names a profile is expected to follow the interval in each response.
-   */
+  /** A client that names a profile is expected to follow the interval in each response. */
   private ClientSpec profiled(ClientSpec spec, ClientTraits usage) {
     boolean follows = !usage.profile().isEmpty();
     ClientSpec profiled = sink.profiled(spec, usage, follows);

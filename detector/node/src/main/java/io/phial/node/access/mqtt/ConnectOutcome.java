@@ -22,7 +22,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values negotiated by a CONNECT packet. A client without an id is an observer: it may subscribe but is not monitored. It remains an observer if it reconnects with its assigned id, as many libraries do.
+ * The values negotiated by a CONNECT packet. A client without an id is an observer: it may
+ * subscribe but is not monitored. It remains an observer if it reconnects with its assigned id, as
+ * many libraries do.
+ *
  * @param id the client id, or a generated id for an observer
  * @param isObserver true if the client has no id of its own
  * @param terms the parameters of this connection
@@ -40,6 +43,7 @@ record ConnectOutcome(
 
   /**
    * The response to a CONNECT.
+   *
    * @param negotiation null if the client is rejected
    */
   record Outcome(
@@ -47,9 +51,7 @@ record ConnectOutcome(
       MqttProperties properties,
       @Nullable ConnectOutcome negotiation) {}
 
-  /**
-   * Accepts or rejects a CONNECT.
-   */
+  /** Accepts or rejects a CONNECT. */
   static Outcome of(
       MqttConnectMessage connect,
       MqttIngressOptions options,
@@ -147,9 +149,7 @@ record ConnectOutcome(
     return OBSERVER + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
   }
 
-  /**
-   * Only MQTT 5 lets the server override the requested keep-alive.
-   */
+  /** Only MQTT 5 lets the server override the requested keep-alive. */
   private static ClientSpec profiled(
       String id, MqttProperties asked, int keepAliveSeconds, BeatSink sink, boolean v5) {
     ClientSpec spec =
@@ -173,9 +173,7 @@ record ConnectOutcome(
         : whenAbsent;
   }
 
-  /**
-   * Returns the Server Reference property, or no properties if no other node is known.
-   */
+  /** Returns the Server Reference property, or no properties if no other node is known. */
   static MqttProperties reference(@Nullable List<String> others) {
     if (others == null || others.isEmpty()) {
       return MqttProperties.NO_PROPERTIES;
@@ -185,9 +183,7 @@ record ConnectOutcome(
     return properties;
   }
 
-  /**
-   * Returns the CONNACK that rejects a client for lack of capacity.
-   */
+  /** Returns the CONNACK that rejects a client for lack of capacity. */
   static MqttMessage refusal(Refused refused, boolean isV5) {
     return isV5
         ? OutgoingPackets.connAck(
@@ -197,9 +193,7 @@ record ConnectOutcome(
             MqttProperties.NO_PROPERTIES);
   }
 
-  /**
-   * Returns the rejection reason and retry delay, as text and as a user property.
-   */
+  /** Returns the rejection reason and retry delay, as text and as a user property. */
   static MqttProperties retry(Refused refused) {
     MqttProperties properties = new MqttProperties();
     String millis = Integer.toString(refused.retryAfterMillis());
@@ -209,9 +203,7 @@ record ConnectOutcome(
     return properties;
   }
 
-  /**
-   * Returns the client to register with the {@link BeatSink}.
-   */
+  /** Returns the client to register with the {@link BeatSink}. */
   ClientSpec spec() {
     long intervalMillis =
         terms.keepAliveSeconds() == 0

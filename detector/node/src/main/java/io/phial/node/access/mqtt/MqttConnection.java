@@ -27,9 +27,7 @@ import io.phial.node.access.ConnectionTimingWheel;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One MQTT connection. Confined to its event loop.
- */
+/** One MQTT connection. Confined to its event loop. */
 final class MqttConnection extends AnsweringConnection
     implements BeatSink.Listener, ConnectionTimingWheel.Item {
   // How often to check a connection until its CONNECT sets the keep-alive.
@@ -329,9 +327,7 @@ final class MqttConnection extends AnsweringConnection
     return terms != null && terms.isV5();
   }
 
-  /**
-   * Returns true while the client keeps up with reading.
-   */
+  /** Returns true while the client keeps up with reading. */
   boolean hasRoom() {
     return isWritable();
   }
@@ -350,9 +346,7 @@ final class MqttConnection extends AnsweringConnection
     }
   }
 
-  /**
-   * Closes the connection of a misbehaving client.
-   */
+  /** Closes the connection of a misbehaving client. */
   void expel(Disconnect reason) {
     shared.counters().connectionsExpelled.increment();
     if (reason == Disconnect.PROTOCOL_ERROR || reason == Disconnect.TOPIC_NAME_INVALID) {
@@ -449,9 +443,7 @@ final class MqttConnection extends AnsweringConnection
         });
   }
 
-  /**
-   * Redirects the client without a verdict because this node is leaving.
-   */
+  /** Redirects the client without a verdict because this node is leaving. */
   void leave() {
     Connected dropped = client;
     client = null;

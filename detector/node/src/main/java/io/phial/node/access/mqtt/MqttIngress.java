@@ -22,7 +22,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the subset of MQTT 3.1.1 and 5 (OASIS, 2014 and 2019) described in {@code docs/reference/protocol.md}. One event loop serves all connections. This is not a broker: clients send beats and subscribe to verdicts, but cannot message each other. <p>Netty's codec validates each packet and limits its size. This package handles keep-alives and disconnect reasons.
+ * Serves the subset of MQTT 3.1.1 and 5 (OASIS, 2014 and 2019) described in {@code
+ * docs/reference/protocol.md}. One event loop serves all connections. This is not a broker: clients
+ * send beats and subscribe to verdicts, but cannot message each other.
+ *
+ * <p>Netty's codec validates each packet and limits its size. This package handles keep-alives and
+ * disconnect reasons.
  */
 public final class MqttIngress {
   private static final long STOP_MILLIS = 500;
@@ -43,9 +48,7 @@ public final class MqttIngress {
   private @Nullable Context context;
   private final TimerOnDemand turns;
 
-  /**
-   * Creates an ingress without TLS. Does not open the port.
-   */
+  /** Creates an ingress without TLS. Does not open the port. */
   public MqttIngress(
       Vertx vertx,
       MqttIngressOptions options,
@@ -57,6 +60,7 @@ public final class MqttIngress {
 
   /**
    * Creates the ingress without opening its ports.
+   *
    * @param tlsPort the TLS port; 0 for any free port, {@link ClientProtocolSettings#OFF} for none
    */
   public MqttIngress(
@@ -79,9 +83,7 @@ public final class MqttIngress {
     this.shared = new SharedIngressState(vertx, options, sockets, sink, feed, counters, this::ask);
   }
 
-  /**
-   * Opens the ports on a dedicated event loop. Call once.
-   */
+  /** Opens the ports on a dedicated event loop. Call once. */
   public Future<Void> start() {
     Context own = DedicatedEventLoop.of(vertx);
     context = own;
@@ -90,22 +92,19 @@ public final class MqttIngress {
     return started.future();
   }
 
-  /**
-   * Returns the plain port, or 0 if it is not bound.
-   */
+  /** Returns the plain port, or 0 if it is not bound. */
   public int port() {
     return ports.port();
   }
 
-  /**
-   * Returns the TLS port, or 0 if it is not bound.
-   */
+  /** Returns the TLS port, or 0 if it is not bound. */
   public int tlsPort() {
     return ports.tlsPort();
   }
 
   /**
    * Starts redirecting new connections.
+   *
    * @param others the redirect targets
    */
   public void drain(AlternativeEndpoints others) {
@@ -117,6 +116,7 @@ public final class MqttIngress {
 
   /**
    * Redirects all clients and closes the ports. The clients are dropped without a verdict.
+   *
    * @param others the redirect targets
    */
   public Future<Void> stop(AlternativeEndpoints others) {

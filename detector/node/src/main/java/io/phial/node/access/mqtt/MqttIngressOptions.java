@@ -2,6 +2,7 @@ package io.phial.node.access.mqtt;
 
 /**
  * Limits of the MQTT ingress.
+ *
  * @param host address to bind
  * @param port 0 for any free one
  * @param connectionsMax connection limit; further connections are closed immediately
@@ -10,7 +11,8 @@ package io.phial.node.access.mqtt;
  * @param payloadBytesMax payload size limit
  * @param subscriptionsMax limit on filters per connection
  * @param subscribersMax limit on connections with subscriptions
- * @param beatGapNanosMin packets closer together than this are acknowledged but do not count as beats
+ * @param beatGapNanosMin packets closer together than this are acknowledged but do not count as
+ *     beats
  */
 public record MqttIngressOptions(
     String host,

@@ -46,9 +46,7 @@ final class OutgoingPackets {
         new MqttConnAckVariableHeader(code, false, properties));
   }
 
-  /**
-   * Builds a DISCONNECT. The reason string defaults to the name of the reason code.
-   */
+  /** Builds a DISCONNECT. The reason string defaults to the name of the reason code. */
   static MqttMessage disconnect(Disconnect reason, MqttProperties properties) {
     MqttProperties told = new MqttProperties();
     if (properties.getProperty(MqttProperties.REASON_STRING) == null) {
@@ -87,9 +85,7 @@ final class OutgoingPackets {
         : new MqttUnsubAckMessage(header, MqttMessageIdVariableHeader.from(packetId));
   }
 
-  /**
-   * Returns the encoded size of the packet that {@link #publish} builds.
-   */
+  /** Returns the encoded size of the packet that {@link #publish} builds. */
   static int publishBytes(Message message, boolean v5) {
     int packetId = message.qos() == 0 ? 0 : 2;
     int properties = v5 ? 1 : 0;

@@ -17,7 +17,9 @@ import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares one Netty MQTT codec among all connections of a protocol version, which saves 320 bytes per connection. The codec receives only complete packets, so its only state between packets is the version. Confined to the connections' event loop.
+ * Shares one Netty MQTT codec among all connections of a protocol version, which saves 320 bytes
+ * per connection. The codec receives only complete packets, so its only state between packets is
+ * the version. Confined to the connections' event loop.
  */
 final class PacketCodec {
   private static final int CLIENT_ID_CHARACTERS_MAX = 65_535;
@@ -30,6 +32,7 @@ final class PacketCodec {
 
   /**
    * Creates a codec.
+   *
    * @param messageBytesMax packet size limit
    * @param isV5 true for MQTT 5; false for older versions and before CONNECT
    */
@@ -54,6 +57,7 @@ final class PacketCodec {
 
   /**
    * Appends new bytes to a connection's unread bytes.
+   *
    * @param begun a partially received packet, or null
    * @param next the new bytes
    */
@@ -62,7 +66,8 @@ final class PacketCodec {
   }
 
   /**
-   * Returns the unread bytes, or null if there are none. Discards consumed bytes, which would otherwise accumulate while reads keep ending mid-packet.
+   * Returns the unread bytes, or null if there are none. Discards consumed bytes, which would
+   * otherwise accumulate while reads keep ending mid-packet.
    */
   static @Nullable ByteBuf left(ByteBuf bytes) {
     if (bytes.isReadable()) {
@@ -72,9 +77,7 @@ final class PacketCodec {
     return null;
   }
 
-  /**
-   * Returns true if the next packet is a CONNECT, which sets the codec's version.
-   */
+  /** Returns true if the next packet is a CONNECT, which sets the codec's version. */
   static boolean isConnect(ByteBuf bytes) {
     return bytes.isReadable()
         && bytes.getByte(bytes.readerIndex()) >> TYPE_SHIFT == MqttMessageType.CONNECT.value();
@@ -82,7 +85,10 @@ final class PacketCodec {
 
   /**
    * Reads the next packet.
-   * @return the packet, which the caller must release, or null if it is incomplete. A malformed packet has a failed {@link MqttMessage#decoderResult} and makes the rest of the stream unreadable
+   *
+   * @return the packet, which the caller must release, or null if it is incomplete. A malformed
+   *     packet has a failed {@link MqttMessage#decoderResult} and makes the rest of the stream
+   *     unreadable
    */
   @Nullable MqttMessage read(ByteBuf bytes) {
     try {
@@ -93,9 +99,7 @@ final class PacketCodec {
     }
   }
 
-  /**
-   * Returns the next packet's length, or 0 if its header is incomplete (section 2.1.4).
-   */
+  /** Returns the next packet's length, or 0 if its header is incomplete (section 2.1.4). */
   private int packetBytes(ByteBuf bytes) {
     int rest = 0;
     for (int i = 0; i < LENGTH_BYTES_MAX; i++) {
@@ -132,18 +136,14 @@ final class PacketCodec {
     }
   }
 
-  /**
-   * Replaces the shared decoder, which discards all input after a malformed packet.
-   */
+  /** Replaces the shared decoder, which discards all input after a malformed packet. */
   private void renew() {
     EmbeddedChannel before = codec;
     codec = fresh();
     before.finishAndReleaseAll();
   }
 
-  /**
-   * Encodes a packet.
-   */
+  /** Encodes a packet. */
   ByteBuf write(MqttMessage packet) {
     codec.writeOutbound(packet);
     return codec.readOutbound();

@@ -1,7 +1,9 @@
 package io.phial.node.access.mqtt;
 
 /**
- * The negotiated parameters of a connection. Most clients have the same values and share an instance ({@link SharedIngressState#terms}).
+ * The negotiated parameters of a connection. Most clients have the same values and share an
+ * instance ({@link SharedIngressState#terms}).
+ *
  * @param isV5 true for MQTT 5
  * @param keepAliveSeconds the negotiated keep-alive, or 0 for none
  * @param askedSeconds the requested keep-alive, or 0
@@ -15,22 +17,22 @@ record SessionParameters(
   private static final long UNWATCHED_NANOS = 3600 * SECOND;
 
   /**
-   * Returns the longest keep-alive that the client may be using. Some libraries ignore the server's value and use the one they requested. If the client requested none, the server's value applies.
+   * Returns the longest keep-alive that the client may be using. Some libraries ignore the server's
+   * value and use the one they requested. If the client requested none, the server's value applies.
    */
   int patienceSeconds() {
     return keepAliveSeconds == 0 ? 0 : Math.max(keepAliveSeconds, askedSeconds);
   }
 
   /**
-   * Returns the idle timeout: 1.5 times the keep-alive (section 3.1.2.10). Without a keep-alive, returns the delay until the next check.
+   * Returns the idle timeout: 1.5 times the keep-alive (section 3.1.2.10). Without a keep-alive,
+   * returns the delay until the next check.
    */
   long limitNanos() {
     return limitNanos(keepAliveSeconds);
   }
 
-  /**
-   * Returns the idle timeout for {@link #patienceSeconds}.
-   */
+  /** Returns the idle timeout for {@link #patienceSeconds}. */
   long patienceNanos() {
     return limitNanos(patienceSeconds());
   }
@@ -41,6 +43,7 @@ record SessionParameters(
 
   /**
    * Returns true if a ping fits the server's keep-alive and is too early for the requested one.
+   *
    * @param idleNanos the longer of the two sides' idle times before the ping
    */
   boolean isTold(long idleNanos) {

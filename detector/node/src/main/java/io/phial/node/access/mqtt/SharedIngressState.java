@@ -12,13 +12,9 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * State shared by all connections of an ingress. Confined to their event loop.
- */
+/** State shared by all connections of an ingress. Confined to their event loop. */
 final class SharedIngressState {
-  /**
-   * The size of the session parameter cache; a power of two.
-   */
+  /** The size of the session parameter cache; a power of two. */
   private static final int KNOWN_TERMS = 64;
 
   private final Vertx vertx;
@@ -61,9 +57,7 @@ final class SharedIngressState {
     leavingFor = others;
   }
 
-  /**
-   * Returns redirect targets, rotated on each call, or null unless this node is leaving.
-   */
+  /** Returns redirect targets, rotated on each call, or null unless this node is leaving. */
   @Nullable List<String> leavingFor(boolean isSecure) {
     AlternativeEndpoints others = leavingFor;
     return others == null ? null : others.of(isSecure, sentAway++);
@@ -97,9 +91,7 @@ final class SharedIngressState {
     return counters;
   }
 
-  /**
-   * Returns an equal cached instance if there is one, to save memory.
-   */
+  /** Returns an equal cached instance if there is one, to save memory. */
   SessionParameters terms(SessionParameters agreed) {
     int at = agreed.hashCode() & KNOWN_TERMS - 1;
     if (!agreed.equals(known[at])) {
@@ -110,7 +102,9 @@ final class SharedIngressState {
 
   /**
    * Returns the codec for a client.
-   * @param terms null until CONNECT is accepted. A rejection is encoded in the CONNECT's version only if it is written immediately
+   *
+   * @param terms null until CONNECT is accepted. A rejection is encoded in the CONNECT's version
+   *     only if it is written immediately
    */
   PacketCodec codec(@Nullable SessionParameters terms) {
     if (terms == null) {

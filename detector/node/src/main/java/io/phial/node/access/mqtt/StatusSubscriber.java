@@ -15,7 +15,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers statuses to one connection's subscriptions. It reads the shared feed only as fast as the connection drains, so nothing piles up for a slow client. A client that misses changes receives all current statuses again. Confined to the connection's event loop. <p>Current statuses are fetched page by page. A change that arrives during a fetch supersedes that client's row in the page. If a node does not respond, the subscriber gets the partial result first and the full result once all nodes respond.
+ * Delivers statuses to one connection's subscriptions. It reads the shared feed only as fast as the
+ * connection drains, so nothing piles up for a slow client. A client that misses changes receives
+ * all current statuses again. Confined to the connection's event loop.
+ *
+ * <p>Current statuses are fetched page by page. A change that arrives during a fetch supersedes
+ * that client's row in the page. If a node does not respond, the subscriber gets the partial result
+ * first and the full result once all nodes respond.
  */
 final class StatusSubscriber {
   private static final int BATCH = 64;
@@ -42,38 +48,30 @@ final class StatusSubscriber {
 
   /**
    * A topic filter and its options.
+   *
    * @param qos the maximum QoS, 0 or 1
    * @param retainAsPublished true to keep the retain flag of changes
    */
   record Subscription(String filter, int qos, boolean retainAsPublished) {}
 
-  /**
-   * The destination for messages.
-   */
+  /** The destination for messages. */
   interface Sink {
     /**
-     * Returns true if a message can be sent. Otherwise the sink calls {@link StatusSubscriber#pump} once it is ready.
+     * Returns true if a message can be sent. Otherwise the sink calls {@link StatusSubscriber#pump}
+     * once it is ready.
      */
     boolean isReady();
 
-    /**
-     * Sends a message.
-     */
+    /** Sends a message. */
     void send(Message message);
 
-    /**
-     * Runs a task once after a delay.
-     */
+    /** Runs a task once after a delay. */
     void later(long millis, Runnable task);
   }
 
-  /**
-   * Limits the number of concurrent page queries.
-   */
+  /** Limits the number of concurrent page queries. */
   interface Turns {
-    /**
-     * Runs the query as soon as the limit allows.
-     */
+    /** Runs the query as soon as the limit allows. */
     <T> Future<T> ask(java.util.function.Supplier<Future<T>> question);
   }
 
@@ -147,9 +145,7 @@ final class StatusSubscriber {
     }
   }
 
-  /**
-   * Sends pending messages while the connection accepts them.
-   */
+  /** Sends pending messages while the connection accepts them. */
   void pump() {
     while (!isClosed && sink.isReady()) {
       Message next = outbox.poll();

@@ -123,9 +123,7 @@ final class Subscriptions implements StatusSubscriber.Sink {
     }
   }
 
-  /**
-   * Sends pending messages while the connection accepts them.
-   */
+  /** Sends pending messages while the connection accepts them. */
   void pump() {
     if (subscriber != null) {
       subscriber.pump();

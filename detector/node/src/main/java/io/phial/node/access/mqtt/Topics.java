@@ -6,7 +6,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Phial's MQTT topics. {@code phial/clients/{id}/status} is retained and read-only, {@code phial/beats/{id}} accepts payloads, and {@code phial/quiet/{id}} accepts quiet announcements. The characters {@code / + # %} in an id are percent-encoded. Wildcards follow MQTT 5, section 4.7.
+ * Phial's MQTT topics. {@code phial/clients/{id}/status} is retained and read-only, {@code
+ * phial/beats/{id}} accepts payloads, and {@code phial/quiet/{id}} accepts quiet announcements. The
+ * characters {@code / + # %} in an id are percent-encoded. Wildcards follow MQTT 5, section 4.7.
  */
 final class Topics {
   private static final String OWN = "phial/";
@@ -23,9 +25,7 @@ final class Topics {
     return CLIENTS + encoded(id) + STATUS;
   }
 
-  /**
-   * Encodes a status as JSON.
-   */
+  /** Encodes a status as JSON. */
   static byte[] payload(Status status) {
     JsonObject json = new JsonObject().put("id", status.id()).put("verdict", status.verdict());
     if (status.atEpochMillis() > 0) {
@@ -35,9 +35,7 @@ final class Topics {
     return json.toBuffer().getBytes();
   }
 
-  /**
-   * Returns the client id if the filter matches exactly one status topic, or null.
-   */
+  /** Returns the client id if the filter matches exactly one status topic, or null. */
   static @Nullable String statusOnlyOf(String filter) {
     if (!filter.startsWith(CLIENTS)
         || !filter.endsWith(STATUS)
@@ -57,30 +55,22 @@ final class Topics {
     return matches(filter, CLIENTS + (id.equals("+") ? "x" : id) + STATUS);
   }
 
-  /**
-   * Returns the client id of a beat topic, or null for other topics.
-   */
+  /** Returns the client id of a beat topic, or null for other topics. */
   static @Nullable String beatOf(String topic) {
     return topic.startsWith(BEATS) ? decoded(topic.substring(BEATS.length())) : null;
   }
 
-  /**
-   * Returns the client id of a quiet topic, or null for other topics.
-   */
+  /** Returns the client id of a quiet topic, or null for other topics. */
   static @Nullable String silenceOf(String topic) {
     return topic.startsWith(QUIET) ? decoded(topic.substring(QUIET.length())) : null;
   }
 
-  /**
-   * Returns true for topics reserved for Phial.
-   */
+  /** Returns true for topics reserved for Phial. */
   static boolean isOwn(String topic) {
     return topic.startsWith(OWN);
   }
 
-  /**
-   * Returns true for a valid topic name.
-   */
+  /** Returns true for a valid topic name. */
   static boolean isTopic(String topic) {
     return !topic.isEmpty()
         && topic.length() <= FILTER_CHARACTERS_MAX
@@ -89,9 +79,7 @@ final class Topics {
         && topic.indexOf('\0') < 0;
   }
 
-  /**
-   * Returns true for a valid filter (MQTT 5, section 4.7.1).
-   */
+  /** Returns true for a valid filter (MQTT 5, section 4.7.1). */
   static boolean isFilter(String filter) {
     if (filter.isEmpty() || filter.length() > FILTER_CHARACTERS_MAX || filter.indexOf('\0') >= 0) {
       return false;
@@ -106,9 +94,7 @@ final class Topics {
     return true;
   }
 
-  /**
-   * Returns true if a topic matches a filter. Both must be valid. Does not allocate.
-   */
+  /** Returns true if a topic matches a filter. Both must be valid. Does not allocate. */
   static boolean matches(String filter, String topic) {
     if (topic.charAt(0) == '$' && (filter.charAt(0) == '+' || filter.charAt(0) == '#')) {
       return false;

@@ -26,7 +26,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes targets that do not send beats. A success counts as a beat and a failure as silence. Every node has the full list and probes the targets it owns, so a target moves with its slot when a node dies. Runs on one event loop. <p>Probes beyond the concurrency limit are skipped and counted.
+ * Probes targets that do not send beats. A success counts as a beat and a failure as silence. Every
+ * node has the full list and probes the targets it owns, so a target moves with its slot when a
+ * node dies. Runs on one event loop.
+ *
+ * <p>Probes beyond the concurrency limit are skipped and counted.
  */
 public final class Prober {
   private static final long MILLI = 1_000_000L;
@@ -49,9 +53,7 @@ public final class Prober {
   private int underWay;
   private boolean stopped;
 
-  /**
-   * Creates a prober without starting it.
-   */
+  /** Creates a prober without starting it. */
   public Prober(
       Vertx vertx,
       ClientProtocolSettings.Probes config,
@@ -72,9 +74,7 @@ public final class Prober {
     this.leftOut = meters.counter("phial_probes", "outcome", "left_out");
   }
 
-  /**
-   * Starts probing on a dedicated event loop. Call once.
-   */
+  /** Starts probing on a dedicated event loop. Call once. */
   public Future<Void> start() {
     context = DedicatedEventLoop.of(vertx);
     return DedicatedEventLoop.call(context, this::schedule);
@@ -88,9 +88,7 @@ public final class Prober {
     return Future.succeededFuture();
   }
 
-  /**
-   * Stops probing. Running probes finish or time out.
-   */
+  /** Stops probing. Running probes finish or time out. */
   public Future<Void> stop() {
     return DedicatedEventLoop.callIfStarted(context, this::cancel);
   }

@@ -4,9 +4,7 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientTraits;
 
-/**
- * Compares a beat line with the values that the client has already declared.
- */
+/** Compares a beat line with the values that the client has already declared. */
 final class DeclaredParameters {
   private DeclaredParameters() {}
 
@@ -15,9 +13,7 @@ final class DeclaredParameters {
     return line.intervalMillis() * 1_000_000L;
   }
 
-  /**
-   * Returns the declared interval, or 0. It may differ from the effective interval.
-   */
+  /** Returns the declared interval, or 0. It may differ from the effective interval. */
   static long nanos(ClientSpec spec) {
     return spec.terms().chosen()
         ? spec.terms().declaredMillis() * 1_000_000L
@@ -25,7 +21,8 @@ final class DeclaredParameters {
   }
 
   /**
-   * Returns true if the line changes a declared value. Many programs repeat their values on every beat, and each registration puts load on the store.
+   * Returns true if the line changes a declared value. Many programs repeat their values on every
+   * beat, and each registration puts load on the store.
    */
   static boolean differs(BeatLine line, ClientSpec current, ClientTraits known) {
     return (!line.id().isEmpty() && !line.id().equals(current.id()))

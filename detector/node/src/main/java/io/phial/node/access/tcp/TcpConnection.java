@@ -20,7 +20,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection of the TCP text protocol. Confined to its event loop. <p>All beats in one chunk count as one, because they were buffered together. An anonymous client is registered only at the end of a chunk, and only if the chunk declared no id.
+ * One connection of the TCP text protocol. Confined to its event loop.
+ *
+ * <p>All beats in one chunk count as one, because they were buffered together. An anonymous client
+ * is registered only at the end of a chunk, and only if the chunk declared no id.
  */
 final class TcpConnection extends ClientConnection
     implements LineParserListener, ConnectionTimingWheel.Movable {
@@ -195,9 +198,7 @@ final class TcpConnection extends ClientConnection
     }
   }
 
-  /**
-   * Sends the effective interval, unless it is unchanged and the client just declared it.
-   */
+  /** Sends the effective interval, unless it is unchanged and the client just declared it. */
   private void nameInterval(BeatLine line, @Nullable ClientSpec before) {
     if (spec != null && spec.terms().follows() && spec.intervalNanos() > 0) {
       long nanos = spec.intervalNanos();
@@ -252,9 +253,7 @@ final class TcpConnection extends ClientConnection
     say("MOVED " + where + "\n");
   }
 
-  /**
-   * Redirects the client because this node is leaving. The turn selects the target.
-   */
+  /** Redirects the client because this node is leaving. The turn selects the target. */
   void move(AlternativeEndpoints others, int turn) {
     List<String> choice = others.of(isSsl(), turn);
     if (!ended && canMove && !choice.isEmpty()) {
@@ -284,7 +283,8 @@ final class TcpConnection extends ClientConnection
   }
 
   /**
-   * Staggers the first pings of clients that connect together. The ping falls in the second half of the interval, because an earlier one would be skipped after the recent beat.
+   * Staggers the first pings of clients that connect together. The ping falls in the second half of
+   * the interval, because an earlier one would be skipped after the recent beat.
    */
   private long firstNanos(ClientSpec named) {
     int phaseMillis = ingress.sink().firstBeatMillis((int) (named.intervalNanos() / 1_000_000));
@@ -416,7 +416,8 @@ final class TcpConnection extends ClientConnection
   }
 
   /**
-   * Resets the connection of a misbehaving client. A graceful close would wait for the client to read, and it may have stopped reading.
+   * Resets the connection of a misbehaving client. A graceful close would wait for the client to
+   * read, and it may have stopped reading.
    */
   void expel() {
     if (!ended) {

@@ -24,7 +24,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives beats over TCP, in the format described in {@code docs/reference/protocol.md}. One event loop serves all connections. <p>A client's input affects only its own record and the counters. An error on one connection closes only that connection.
+ * Receives beats over TCP, in the format described in {@code docs/reference/protocol.md}. One event
+ * loop serves all connections.
+ *
+ * <p>A client's input affects only its own record and the counters. An error on one connection
+ * closes only that connection.
  */
 public final class TcpIngress {
   private static final String TOO_MANY = "ERR too many connections\n";
@@ -47,15 +51,14 @@ public final class TcpIngress {
   private long sweepTimer = -1;
   private final TimerOnDemand turns;
 
-  /**
-   * Creates an ingress without TLS. Does not open the port.
-   */
+  /** Creates an ingress without TLS. Does not open the port. */
   public TcpIngress(Vertx vertx, TcpIngressOptions options, BeatSink sink, MeterRegistry meters) {
     this(vertx, options, ServerSocketSetup.plain(), ClientProtocolSettings.OFF, sink, meters);
   }
 
   /**
    * Creates the ingress without opening its ports.
+   *
    * @param tlsPort the TLS port; 0 for any free port, {@link ClientProtocolSettings#OFF} for none
    */
   public TcpIngress(
@@ -78,9 +81,7 @@ public final class TcpIngress {
             vertx, ConnectionTimingWheel.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
   }
 
-  /**
-   * Opens the ports on a dedicated event loop. Call once.
-   */
+  /** Opens the ports on a dedicated event loop. Call once. */
   public Future<Void> start() {
     context = DedicatedEventLoop.of(vertx);
     return DedicatedEventLoop.call(context, this::listen);
@@ -91,15 +92,14 @@ public final class TcpIngress {
     return ports.port();
   }
 
-  /**
-   * Returns the TLS port, or 0 if it is not bound.
-   */
+  /** Returns the TLS port, or 0 if it is not bound. */
   public int tlsPort() {
     return ports.tlsPort();
   }
 
   /**
    * Redirects the clients that support it. They are served until they disconnect.
+   *
    * @param others other nodes; may be empty
    */
   public void drain(AlternativeEndpoints others) {
@@ -115,9 +115,7 @@ public final class TcpIngress {
     }
   }
 
-  /**
-   * Closes the ports and all connections. The clients are dropped without a verdict.
-   */
+  /** Closes the ports and all connections. The clients are dropped without a verdict. */
   public Future<Void> stop() {
     return DedicatedEventLoop.callIfStarted(context, this::close);
   }
@@ -183,16 +181,12 @@ public final class TcpIngress {
     return counters;
   }
 
-  /**
-   * Called when a connection has registered a client.
-   */
+  /** Called when a connection has registered a client. */
   void identified(TcpConnection connection) {
     unauthenticated.remove(connection);
   }
 
-  /**
-   * Reschedules a connection whose deadline has moved earlier.
-   */
+  /** Reschedules a connection whose deadline has moved earlier. */
   void watch(TcpConnection connection) {
     rounds.sooner(connection);
   }

@@ -2,13 +2,16 @@ package io.phial.node.access.tcp;
 
 /**
  * Limits of the plain TCP ingress.
+ *
  * @param host address to bind
  * @param port 0 for any free one
  * @param connectionsMax connection limit; further connections get an error and are closed
- * @param idleMillisMax idle timeout; longer than any valid interval, because the ingress does not judge silence
+ * @param idleMillisMax idle timeout; longer than any valid interval, because the ingress does not
+ *     judge silence
  * @param strangerMillisMax timeout for a connection's first beat
  * @param errorsMax number of errors that closes a connection
- * @param beatGapNanosMin beats closer together than this are acknowledged but skipped; they come from a draining queue or a faulty client
+ * @param beatGapNanosMin beats closer together than this are acknowledged but skipped; they come
+ *     from a draining queue or a faulty client
  */
 public record TcpIngressOptions(
     String host,
@@ -29,7 +32,8 @@ public record TcpIngressOptions(
   }
 
   /**
-   * Returns the defaults: 100,000 connections, 25 hours idle, one minute for the first beat, 8 errors and 2 ms between beats.
+   * Returns the defaults: 100,000 connections, 25 hours idle, one minute for the first beat, 8
+   * errors and 2 ms between beats.
    */
   public static TcpIngressOptions of(String host, int port) {
     return new TcpIngressOptions(host, port, 100_000, 90_000_000, 60_000, 8, 2_000_000);

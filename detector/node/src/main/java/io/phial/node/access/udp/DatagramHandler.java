@@ -15,9 +15,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Handles the datagrams of one socket. Confined to its event loop, except for {@link #close}.
- */
+/** Handles the datagrams of one socket. Confined to its event loop, except for {@link #close}. */
 final class DatagramHandler implements DatagramPort.Receiver {
   private static final int AUTHENTIC = -1;
   private static final int QUIET = -2;
@@ -52,9 +50,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
     port = opened;
   }
 
-  /**
-   * Returns the port, or an empty stream if it is closed.
-   */
+  /** Returns the port, or an empty stream if it is closed. */
   Stream<DatagramPort> port() {
     return Stream.ofNullable(port);
   }
@@ -85,7 +81,8 @@ final class DatagramHandler implements DatagramPort.Receiver {
   }
 
   /**
-   * Verifies the MAC. Returns an announced quiet period in milliseconds, AUTHENTIC, QUIET, or NOTHING if the MAC is invalid.
+   * Verifies the MAC. Returns an announced quiet period in milliseconds, AUTHENTIC, QUIET, or
+   * NOTHING if the MAC is invalid.
    */
   private static int said(BeatCodec.Kind kind, SessionKey key, byte[] data, int length) {
     if (BeatCodec.isAuthentic(kind, key, data, length)) {

@@ -1,8 +1,6 @@
 package io.phial.node.access.udp;
 
-/**
- * A rate limiter that allows bursts of one second's worth of permits. Not thread-safe.
- */
+/** A rate limiter that allows bursts of one second's worth of permits. Not thread-safe. */
 final class RateLimit {
   private static final long SECOND = 1_000_000_000L;
 
@@ -28,9 +26,7 @@ final class RateLimit {
     return true;
   }
 
-  /**
-   * Returns the last permit unused.
-   */
+  /** Returns the last permit unused. */
   void giveBack() {
     spentNanos -= gapNanos;
   }

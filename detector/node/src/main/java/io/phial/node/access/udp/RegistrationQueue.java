@@ -8,50 +8,40 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * Queues UDP registrations so that beats take priority. A registration costs as much as a hundred or so beats, so a burst handled in arrival order would delay beats for seconds. Only senders that answered their challenge are queued, so spoofed packets cannot fill the queue. Confined to its event loop.
+ * Queues UDP registrations so that beats take priority. A registration costs as much as a hundred
+ * or so beats, so a burst handled in arrival order would delay beats for seconds. Only senders that
+ * answered their challenge are queued, so spoofed packets cannot fill the queue. Confined to its
+ * event loop.
  */
 final class RegistrationQueue {
-  /**
-   * The time budget for hellos between two polls of the socket.
-   */
+  /** The time budget for hellos between two polls of the socket. */
   static final long TURN_NANOS_MAX = 5_000_000L;
 
-  /**
-   * The pause between batches while the sink is busy.
-   */
+  /** The pause between batches while the sink is busy. */
   static final long PAUSE_NANOS = 10_000_000L;
 
-  /**
-   * The batch size while the sink is busy. A hung owner must not block other owners' clients.
-   */
+  /** The batch size while the sink is busy. A hung owner must not block other owners' clients. */
   static final int BUSY_TURN = 4;
 
   private record Waiting(Hello hello, InetSocketAddress sender) {}
 
-  /**
-   * Receives dequeued hellos.
-   */
+  /** Receives dequeued hellos. */
   interface Sink {
     /** Registers a client. */
     void onHello(Hello hello, InetSocketAddress sender);
 
-    /**
-     * Called when a hello is dropped because the queue is full.
-     */
+    /** Called when a hello is dropped because the queue is full. */
     void onDropped();
 
-    /**
-     * Returns true while many earlier registrations are still in progress.
-     */
+    /** Returns true while many earlier registrations are still in progress. */
     boolean isBusy();
   }
 
-  /**
-   * Runs a task after the event loop has polled its sockets.
-   */
+  /** Runs a task after the event loop has polled its sockets. */
   interface Turns {
     /**
      * Runs a task after a delay.
+     *
      * @param nanos at least 1
      */
     void run(long nanos, Runnable task);
@@ -59,9 +49,7 @@ final class RegistrationQueue {
 
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
-  /**
-   * The nonces of queued hellos. A client that retries keeps its position.
-   */
+  /** The nonces of queued hellos. A client that retries keeps its position. */
   private final Set<Long> nonces = new HashSet<>();
 
   private final int hellosMax;
@@ -72,7 +60,9 @@ final class RegistrationQueue {
 
   /**
    * Creates an empty queue.
-   * @param hellosMax the capacity; further hellos are dropped, and their clients retry after one second, then back off
+   *
+   * @param hellosMax the capacity; further hellos are dropped, and their clients retry after one
+   *     second, then back off
    * @param clock monotonic, nanoseconds
    */
   RegistrationQueue(int hellosMax, Sink sink, Turns turns, LongSupplier clock) {
@@ -82,9 +72,7 @@ final class RegistrationQueue {
     this.clock = clock;
   }
 
-  /**
-   * Queues a hello unless it is already queued. Drops it if the queue is full.
-   */
+  /** Queues a hello unless it is already queued. Drops it if the queue is full. */
   void add(Hello hello, InetSocketAddress sender) {
     if (nonces.contains(hello.nonce())) {
       return;

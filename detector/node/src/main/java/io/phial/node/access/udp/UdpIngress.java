@@ -19,12 +19,15 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Receives beats over UDP, in the format described in {@code docs/reference/protocol.md}. Each event loop has its own socket if the platform lets sockets share a port. Otherwise there is one socket. <p>The ingress keeps no per-client state: keys and cookies are derived from the secret. Malformed datagrams and invalid MACs get no reply, and no reply is longer than its request.
+ * Receives beats over UDP, in the format described in {@code docs/reference/protocol.md}. Each
+ * event loop has its own socket if the platform lets sockets share a port. Otherwise there is one
+ * socket.
+ *
+ * <p>The ingress keeps no per-client state: keys and cookies are derived from the secret. Malformed
+ * datagrams and invalid MACs get no reply, and no reply is longer than its request.
  */
 public final class UdpIngress {
-  /**
-   * Larger than any valid datagram, so that oversized ones can be detected.
-   */
+  /** Larger than any valid datagram, so that oversized ones can be detected. */
   private static final int DATAGRAM_BYTES_MAX = 256;
 
   private final UdpIngressOptions options;
@@ -35,9 +38,7 @@ public final class UdpIngress {
   private volatile int port;
   private volatile boolean draining;
 
-  /**
-   * Creates the ingress without opening the port.
-   */
+  /** Creates the ingress without opening the port. */
   public UdpIngress(
       UdpIngressOptions options, SessionMasterSecret secret, BeatSink sink, MeterRegistry meters) {
     this.options = options;
@@ -52,7 +53,9 @@ public final class UdpIngress {
 
   /**
    * Binds the port.
-   * @param loops at least one event loop; only the first is used if they cannot share the port. Ideally, a slot's shard runs on the loop at index slot modulo loop count
+   *
+   * @param loops at least one event loop; only the first is used if they cannot share the port.
+   *     Ideally, a slot's shard runs on the loop at index slot modulo loop count
    */
   public Future<Void> start(List<Context> loops) {
     boolean shared = loops.size() > 1 && loops.stream().allMatch(DatagramPort::isShareable);
@@ -127,9 +130,7 @@ public final class UdpIngress {
     return sockets.size();
   }
 
-  /**
-   * Sets whether acknowledgements ask clients to use another node. Thread-safe.
-   */
+  /** Sets whether acknowledgements ask clients to use another node. Thread-safe. */
   public void draining(boolean value) {
     draining = value;
   }

@@ -21,7 +21,8 @@ import java.net.InetSocketAddress;
 import java.util.function.BiConsumer;
 
 /**
- * Registers UDP clients. The client first answers a stateless challenge. The owner of its slot then accepts or rejects it. Confined to one event loop.
+ * Registers UDP clients. The client first answers a stateless challenge. The owner of its slot then
+ * accepts or rejects it. Confined to one event loop.
  */
 final class UdpRegistrations implements RegistrationQueue.Sink {
   private static final long MILLI = 1_000_000L;

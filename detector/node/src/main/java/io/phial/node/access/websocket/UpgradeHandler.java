@@ -26,7 +26,8 @@ import io.phial.node.access.NettyConnection;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Handles a connection before the WebSocket upgrade. It serves one request, either for the example page or for the upgrade (RFC 6455, section 4.2). Confined to its event loop.
+ * Handles a connection before the WebSocket upgrade. It serves one request, either for the example
+ * page or for the upgrade (RFC 6455, section 4.2). Confined to its event loop.
  */
 final class UpgradeHandler extends NettyConnection {
   private static final int LINE_BYTES_MAX = 2_048;
@@ -44,9 +45,7 @@ final class UpgradeHandler extends NettyConnection {
     this.openedNanos = nowNanos;
   }
 
-  /**
-   * Installs the HTTP codecs and starts reading.
-   */
+  /** Installs the HTTP codecs and starts reading. */
   void start() {
     HttpDecoderConfig limits =
         new HttpDecoderConfig()
@@ -59,9 +58,7 @@ final class UpgradeHandler extends NettyConnection {
     return openedNanos;
   }
 
-  /**
-   * Closes a connection that sent no request in time.
-   */
+  /** Closes a connection that sent no request in time. */
   void expel() {
     asked = true;
     closeInOrder();

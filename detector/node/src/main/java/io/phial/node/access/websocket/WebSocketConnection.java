@@ -27,9 +27,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One client's WebSocket. Confined to its event loop.
- */
+/** One client's WebSocket. Confined to its event loop. */
 final class WebSocketConnection extends ClientConnection implements ConnectionTimingWheel.Item {
   private static final int NORMAL = 1000;
   private static final int GOING_AWAY = 1001;
@@ -57,8 +55,10 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
 
   /**
    * The parameters of a client's upgrade request.
+   *
    * @param spec with a positive interval
-   * @param messagesOnly true if pings and pongs do not count as beats, because the browser sends them even when the page is frozen
+   * @param messagesOnly true if pings and pongs do not count as beats, because the browser sends
+   *     them even when the page is frozen
    */
   record Claim(ClientSpec spec, boolean messagesOnly) {}
 
@@ -79,9 +79,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     counters().registrations.increment();
   }
 
-  /**
-   * Staggers the pings of clients that connect or change their interval at the same time.
-   */
+  /** Staggers the pings of clients that connect or change their interval at the same time. */
   private void startSomewhere(BeatSink sink, long nowNanos) {
     int intervalMillis = (int) (intervalNanos / 1_000_000);
     dueNanos = nowNanos + sink.firstBeatMillis(intervalMillis) * 1_000_000L;
@@ -287,9 +285,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     return ended;
   }
 
-  /**
-   * Changes the ping interval. The client follows automatically by replying.
-   */
+  /** Changes the ping interval. The client follows automatically by replying. */
   @Override
   public void interval(ClientSpec told, int millis) {
     later(() -> follow(millis * 1_000_000L));
@@ -304,9 +300,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     }
   }
 
-  /**
-   * The client answers one ping per interval and may send messages in between.
-   */
+  /** The client answers one ping per interval and may send messages in between. */
   @Override
   public boolean isKeepAlive() {
     return !claim.messagesOnly();
@@ -338,7 +332,8 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
   }
 
   /**
-   * Redirects the client without a verdict because this node is leaving. The turn rotates the targets.
+   * Redirects the client without a verdict because this node is leaving. The turn rotates the
+   * targets.
    */
   void leave(AlternativeEndpoints others, int turn) {
     List<String> choice = others.of(isSsl(), turn);
@@ -346,9 +341,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     close(GOING_AWAY, use(choice));
   }
 
-  /**
-   * Builds a close reason with as many complete addresses as fit.
-   */
+  /** Builds a close reason with as many complete addresses as fit. */
   private static String use(List<String> choice) {
     StringBuilder reason = new StringBuilder("use");
     for (String address : choice) {

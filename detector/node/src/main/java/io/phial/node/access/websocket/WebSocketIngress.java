@@ -39,7 +39,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives beats over WebSocket (RFC 6455), as described in {@code docs/reference/protocol.md}. One event loop serves all connections. A plain {@code GET /} returns an example page. <p>The node pings each client once per interval. Pings, pongs and messages from the client count as beats. Compression is off, because it costs memory per connection and beats are short. <p>The ingress uses Netty's codecs directly. A Vert.x WebSocket retains the handshake and several queues, three times the memory of an idle client's other state.
+ * Receives beats over WebSocket (RFC 6455), as described in {@code docs/reference/protocol.md}. One
+ * event loop serves all connections. A plain {@code GET /} returns an example page.
+ *
+ * <p>The node pings each client once per interval. Pings, pongs and messages from the client count
+ * as beats. Compression is off, because it costs memory per connection and beats are short.
+ *
+ * <p>The ingress uses Netty's codecs directly. A Vert.x WebSocket retains the handshake and several
+ * queues, three times the memory of an idle client's other state.
  */
 public final class WebSocketIngress {
   static final String PATH = "/v1/beat";
@@ -71,9 +78,7 @@ public final class WebSocketIngress {
   private boolean leaving;
   private final TimerOnDemand turns;
 
-  /**
-   * Creates an ingress without TLS. Does not open the port.
-   */
+  /** Creates an ingress without TLS. Does not open the port. */
   public WebSocketIngress(
       Vertx vertx, WebSocketIngressOptions options, BeatSink sink, MeterRegistry meters) {
     this(vertx, options, ServerSocketSetup.plain(), ClientProtocolSettings.OFF, sink, meters);
@@ -81,6 +86,7 @@ public final class WebSocketIngress {
 
   /**
    * Creates the ingress without opening its ports.
+   *
    * @param tlsPort the TLS port; 0 for any free port, {@link ClientProtocolSettings#OFF} for none
    */
   public WebSocketIngress(
@@ -113,30 +119,25 @@ public final class WebSocketIngress {
     }
   }
 
-  /**
-   * Opens the ports on a dedicated event loop. Call once.
-   */
+  /** Opens the ports on a dedicated event loop. Call once. */
   public Future<Void> start() {
     context = DedicatedEventLoop.of(vertx);
     return DedicatedEventLoop.call(context, () -> ports.open(options.port(), tlsPortWanted));
   }
 
-  /**
-   * Returns the plain port, or 0 if it is not bound.
-   */
+  /** Returns the plain port, or 0 if it is not bound. */
   public int port() {
     return ports.port();
   }
 
-  /**
-   * Returns the TLS port, or 0 if it is not bound.
-   */
+  /** Returns the TLS port, or 0 if it is not bound. */
   public int tlsPort() {
     return ports.tlsPort();
   }
 
   /**
    * Redirects all clients and closes the ports. The clients are dropped without a verdict.
+   *
    * @param others the redirect targets
    */
   public Future<Void> stop(AlternativeEndpoints others) {
@@ -213,9 +214,7 @@ public final class WebSocketIngress {
     return !leaving && connections.size() + opening < options.connectionsMax();
   }
 
-  /**
-   * Adjusts the number of upgrades in progress.
-   */
+  /** Adjusts the number of upgrades in progress. */
   void opening(int more) {
     opening += more;
   }
@@ -250,9 +249,7 @@ public final class WebSocketIngress {
         : new WebSocketConnection.Claim(profiled.withTerms(profiled.terms().following()), false);
   }
 
-  /**
-   * Called when an upgrade has completed.
-   */
+  /** Called when an upgrade has completed. */
   void opened(UpgradeHandler stranger, WebSocketConnection connection) {
     unauthenticated.remove(stranger);
     counters.connectionsOpened.increment();
@@ -264,9 +261,7 @@ public final class WebSocketIngress {
     }
   }
 
-  /**
-   * Called when a connection closes before its upgrade.
-   */
+  /** Called when a connection closes before its upgrade. */
   void ended(UpgradeHandler stranger) {
     unauthenticated.remove(stranger);
   }

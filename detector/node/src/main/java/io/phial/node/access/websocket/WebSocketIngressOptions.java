@@ -2,6 +2,7 @@ package io.phial.node.access.websocket;
 
 /**
  * Limits of the WebSocket ingress.
+ *
  * @param host address to bind
  * @param port 0 for any free one
  * @param connectionsMax connection limit; further connections get a 503

@@ -34,9 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests a server limited to four connections, using grpc-java.
- */
+/** Tests a server limited to four connections, using grpc-java. */
 @Timeout(60)
 class GrpcHealthServerTest {
   private static final int CONNECTIONS_MAX = 4;

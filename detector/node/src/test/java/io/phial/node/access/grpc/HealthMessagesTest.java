@@ -25,9 +25,7 @@ class HealthMessagesTest {
     assertThat(HealthMessages.statusOf(HealthMessages.response(serving))).isEqualTo(serving);
   }
 
-  /**
-   * Covers untrusted requests and responses from probe targets.
-   */
+  /** Covers untrusted requests and responses from probe targets. */
   @Property(tries = 20_000)
   void shouldReadMessagesOrRefuseThem(@ForAll long seed) {
     List<byte[]> valid =

@@ -32,9 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests MQTT at the byte level. {@code RealClientsTest} covers third-party clients.
- */
+/** Tests MQTT at the byte level. {@code RealClientsTest} covers third-party clients. */
 @Timeout(60)
 class MqttIngressTest {
   private final Vertx vertx = Vertx.vertx();

@@ -75,9 +75,7 @@ class RawMqtt {
     return "%02x".formatted(type) + length("00".repeat(length)) + read(length);
   }
 
-  /**
-   * Reads one PUBLISH and returns it as text.
-   */
+  /** Reads one PUBLISH and returns it as text. */
   String publication() throws IOException {
     int type = in.readUnsignedByte();
     int first = in.readUnsignedByte();

@@ -27,9 +27,7 @@ class StatusSubscriberTest {
   private final StatusSubscriber subscriber =
       new StatusSubscriber(new ReadySink(), feed, new HeldTurns(), context);
 
-  /**
-   * Holds queries until the test releases them.
-   */
+  /** Holds queries until the test releases them. */
   private final class HeldTurns implements StatusSubscriber.Turns {
     @Override
     public <T> Future<T> ask(Supplier<Future<T>> question) {
@@ -107,9 +105,7 @@ class StatusSubscriberTest {
     assertThat(sent.size()).isEqualTo(1);
   }
 
-  /**
-   * The client's next beat produces no change event.
-   */
+  /** The client's next beat produces no change event. */
   @Test
   void shouldTellOfAClientThatWasTakenOverAsItWas() throws Exception {
     feed.set("a", "UNKNOWN");

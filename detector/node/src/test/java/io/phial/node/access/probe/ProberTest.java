@@ -60,9 +60,7 @@ class ProberTest {
     }
   }
 
-  /**
-   * Fills the port's accept queue, so that the kernel drops further attempts.
-   */
+  /** Fills the port's accept queue, so that the kernel drops further attempts. */
   private void fill(int port) throws IOException {
     while (true) {
       Socket socket = new Socket();
@@ -75,9 +73,7 @@ class ProberTest {
     }
   }
 
-  /**
-   * Counts unanswered connection attempts to a port (state 02 in proc(5)).
-   */
+  /** Counts unanswered connection attempts to a port (state 02 in proc(5)). */
   private static long connecting(int port) throws IOException {
     String to = ":%04X 02 ".formatted(port);
     long count = 0;

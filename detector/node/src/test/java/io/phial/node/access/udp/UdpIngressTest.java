@@ -109,9 +109,7 @@ class UdpIngressTest {
     assertThat(count("unknown_session")).isEqualTo(1);
   }
 
-  /**
-   * The previous secret is still accepted after a rotation.
-   */
+  /** The previous secret is still accepted after a rotation. */
   @Test
   void shouldTakeBeatsWithAnEarlierKeyAndAskForRegistrationNowAndThen() throws Exception {
     Await.completed(ingress.stop());
