@@ -9,7 +9,7 @@
   <version>0.1.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Phial</name>
-  <description>A distributed failure detector: which of my processes, devices and nodes are alive, how sure are we, and why?</description>
+  <description>A distributed failure detector for processes, devices and nodes.</description>
 
   <licenses>
     <license>
@@ -34,11 +34,11 @@
     <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
 
-    <!-- The stack. docs/decisions.md says why these and not others. -->
+    <!-- Main libraries. docs/decisions.md explains the choices. -->
     <vertx.version>5.2.3</vertx.version>
-    <!-- Never below 5.7.0: earlier community releases have an open remote hole. -->
+    <!-- Never below 5.7.0: earlier community releases have an unpatched remote vulnerability. -->
     <hazelcast.version>5.7.0</hazelcast.version>
-    <!-- Netty's Java and native parts must be of one version. -->
+    <!-- Netty's Java and native artifacts must have the same version. -->
     <netty.version>4.2.21.Final</netty.version>
     <jna.version>5.19.1</jna.version>
     <jctools.version>4.0.7</jctools.version>
@@ -62,21 +62,21 @@
     <jmh.version>1.37</jmh.version>
     <jol.version>0.17</jol.version>
 
-    <!-- Only in detector/bench: the detectors that ours is measured against. -->
+    <!-- Only in detector/bench: other detectors to compare against. -->
     <pekko.version>1.7.0</pekko.version>
     <cassandra.version>5.0.6</cassandra.version>
-    <!-- What Cassandra's detector needs of its dependencies. -->
+    <!-- Dependencies of Cassandra's detector. -->
     <semver4j.version>3.1.0</semver4j.version>
     <guava.version>33.7.2-jre</guava.version>
 
-    <!-- The newest of both that still run on JDK 17. -->
+    <!-- The latest versions that run on JDK 17. -->
     <errorprone.version>2.42.0</errorprone.version>
     <google-java-format.version>1.28.0</google-java-format.version>
 
-    <!-- Hazelcast asks for these; Netty asks for the last on newer JDKs. -->
+    <!-- Hazelcast needs these. Netty needs the last one on newer JDKs. -->
     <jvm.opens>--add-modules java.se --add-exports java.base/jdk.internal.ref=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --add-opens java.management/sun.management=ALL-UNNAMED --add-opens jdk.management/com.sun.management.internal=ALL-UNNAMED --enable-native-access=ALL-UNNAMED</jvm.opens>
     <surefire.jvm/>
-    <!-- Modules with sockets and processes run a failed test once more and report it as flaky; the core may not. -->
+    <!-- Modules that use sockets or processes retry a failed test once and report it as flaky. The core never retries. -->
     <surefire.rerun>0</surefire.rerun>
   </properties>
 
@@ -160,7 +160,7 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- The parts of grpc-java disagree about both. The node ships this protobuf, too. -->
+      <!-- grpc-java's modules require conflicting versions of both. The node also ships this protobuf version. -->
       <dependency>
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
@@ -236,7 +236,7 @@
         <artifactId>pekko-remote_2.13</artifactId>
         <version>${pekko.version}</version>
         <exclusions>
-          <!-- The detector needs none of what carries its messages. -->
+          <!-- The detector does not need the transport dependencies. -->
           <exclusion>
             <groupId>org.apache.pekko</groupId>
             <artifactId>pekko-stream_2.13</artifactId>
@@ -421,7 +421,7 @@
             <argLine>${jvm.opens} -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 ${surefire.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <rerunFailingTestsCount>${surefire.rerun}</rerunFailingTestsCount>
-            <!-- A test that hangs fails with the stacks of all threads, also one that no interrupt reaches. -->
+            <!-- A hung test fails with a thread dump, even if it ignores interrupts. -->
             <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
             <properties>
               <configurationParameters>
@@ -440,7 +440,7 @@
             <createDependencyReducedPom>false</createDependencyReducedPom>
             <filters>
               <filter>
-                <!-- Its native parts for two dozen platforms: only Linux on two of them is asked for. -->
+                <!-- Of the native libraries for two dozen platforms, only two Linux ones are needed. -->
                 <artifact>net.java.dev.jna:jna</artifact>
                 <includes>
                   <include>com/sun/jna/*</include>
@@ -517,7 +517,7 @@
                     <exclude>log4j:log4j</exclude>
                     <exclude>commons-logging:commons-logging</exclude>
                   </excludes>
-                  <message>Hazelcast must be 5.7.0 or later (earlier community releases have an open remote hole), and logging goes through SLF4J.</message>
+                  <message>Hazelcast must be 5.7.0 or later (earlier community releases have an unpatched remote vulnerability), and logging goes through SLF4J.</message>
                 </bannedDependencies>
               </rules>
             </configuration>

@@ -77,7 +77,7 @@
       <groupId>io.phial</groupId>
       <artifactId>phial-testkit</artifactId>
       <exclusions>
-        <!-- Needed only for property tests, not for generating malformed input. -->
+        <!-- Only property tests need these; the malformed-input generators do not. -->
         <exclusion>
           <groupId>net.jqwik</groupId>
           <artifactId>jqwik-api</artifactId>
@@ -92,7 +92,7 @@
       <resource>
         <directory>src/main/resources</directory>
       </resource>
-      <!-- Bundle the charts, so that tests run the pods they render. -->
+      <!-- Bundle the charts so that tests run the pods they render. -->
       <resource>
         <directory>../helm</directory>
         <excludes>

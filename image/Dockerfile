@@ -1,6 +1,6 @@
-# The image of node and agent. The jars are built outside: mvn package, then image/build.
+# The node and agent image. Run mvn package to build the jars, then image/build.
 #
-# BUILD_IMAGE needs a shell and Java; where it has jlink, the runtime is cut down to the modules in use.
+# BUILD_IMAGE needs a shell and Java. If it has jlink, the runtime includes only the modules in use.
 # RUN_IMAGE needs the C library that Java was linked with and nothing else: no shell, no package manager.
 ARG BUILD_IMAGE=eclipse-temurin:17-jdk
 ARG RUN_IMAGE=debian:12-slim

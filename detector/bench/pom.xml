@@ -28,7 +28,7 @@
       <groupId>org.openjdk.jol</groupId>
       <artifactId>jol-core</artifactId>
     </dependency>
-    <!-- The detectors to compare against, and their dependencies. -->
+    <!-- Other detectors to compare against, and their dependencies. -->
     <dependency>
       <groupId>com.hazelcast</groupId>
       <artifactId>hazelcast</artifactId>
@@ -71,7 +71,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- Adds the JMH annotation processor alongside Error Prone. -->
+          <!-- JMH generates its harness with an annotation processor, which runs alongside Error Prone. -->
           <annotationProcessorPaths combine.children="append">
             <path>
               <groupId>org.openjdk.jmh</groupId>

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: phial
-description: "A distributed failure detector: which of my processes, devices and nodes are alive, how sure are we, and why?"
+description: "A distributed failure detector for processes, devices and nodes."
 type: application
 version: 0.1.0
 appVersion: "0.1.0"

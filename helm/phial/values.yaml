@@ -1,6 +1,6 @@
-# Settings of the chart. values.schema.json refuses what is not listed here, by name.
+# Chart settings. values.schema.json rejects unknown keys.
 
-# How many nodes. Three ride out the loss of one; a majority must be in reach for a node to be declared DEAD.
+# Number of nodes. Three tolerate the loss of one. Declaring a node DEAD requires a reachable majority.
 replicas: 3
 
 image:
@@ -12,34 +12,34 @@ image:
 nameOverride: ""
 fullnameOverride: ""
 
-# The label that keeps clusters apart. Never change it under a running cluster.
+# Keeps clusters apart. Never change it while the cluster is running.
 clusterName: phial
-# What names end in, as the cluster's DNS has it.
+# The DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
 
 node:
-  # Any setting of docs/reference/settings.md by its name, for example member.stability: 5s. The chart refuses unknown names, the node
-  # itself what is out of bounds.
+  # Any setting from docs/reference/settings.md, for example member.stability: 5s.
+  # The chart rejects unknown names, and the node rejects invalid values.
   config: {}
   # Failure domain of all nodes; leave it empty and spread the pods by topologySpread instead.
   zone: ""
   # Threads that judge clients; 0 is one per processor.
   eventLoops: 1
-  # What client and API sockets listen on. All of a pod's addresses, its loopback included, so that port-forward and exec
-  # reach them; "::" where pods have IPv6 only. Hazelcast listens on the pod's address alone.
+  # Listen address for clients and the API. The default includes loopback, which port-forward and exec need.
+  # Use "::" for IPv6-only pods. Hazelcast listens only on the pod's address.
   bind: 0.0.0.0
-  # A graceful stop takes at most this long: drain, hand over, say goodbye. Keep it below terminationGracePeriodSeconds.
+  # Time limit for a graceful stop (drain, handover, goodbye). Keep it below terminationGracePeriodSeconds.
   stopTimeout: 20s
-  # Java options that win over those of the image, for example -XX:TieredStopAtLevel=4 for very many clients.
+  # Java options that override the image's, for example -XX:TieredStopAtLevel=4 for large fleets.
   jvmOptions: ""
   extraEnv: []
 
-# Keys come from secrets. Give inline values only for trials: they end up in the release.
+# Keys come from Secrets. Use inline values only for testing, because Helm stores them in the release.
 secrets:
   gossip:
     existingSecret: ""   # <fullname>-gossip when empty; see NOTES for how to make one
     key: keys
-    value: ""            # what `phial keygen --file` writes: "cluster: ID" and keys, "id: base64", a line each, the one to use first
+    value: ""            # the file from `phial keygen --file`: "cluster: ID", then one "id: base64" per line, active key first
   clients:
     existingSecret: ""   # <fullname>-clients when empty
     key: secret
@@ -53,19 +53,19 @@ ports:
   udp: 7070
   http: 8080
   health: 8081
-  # Protocols that others made; 0 opens none.
+  # Standard protocols. 0 disables a port.
   websocket: 0       # 7071 is a good choice
-  mqtt: 0            # 1883 is what clients expect
+  mqtt: 0            # 1883 is the standard port
   grpc: 0            # 9090 is a good choice
 
 tls:
-  # A secret of the type kubernetes.io/tls, such as cert-manager keeps; a renewed certificate needs no restart.
+  # A kubernetes.io/tls Secret, for example from cert-manager. Nodes load a renewed certificate without a restart.
   existingSecret: ""
-  # Ports that speak TLS, beside the plain ones; 0 opens none.
+  # TLS ports, in addition to the plain ones. 0 disables a port.
   ports: {tcp: 0, http: 0, websocket: 0, mqtt: 0}
 
-# One service per client protocol: each can be exposed, or not, on its own. It has the ports that are open, with plain: false only those
-# that speak TLS. One without any port is not made.
+# One Service per client protocol, so you can expose each separately. A Service lists the enabled ports, or only the
+# TLS ports with plain: false. The chart omits a Service that has no ports.
 services:
   tcp: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
   udp: {enabled: true, type: ClusterIP, annotations: {}}
@@ -74,25 +74,25 @@ services:
   mqtt: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
   grpc: {enabled: true, type: ClusterIP, annotations: {}}
 
-# Each node writes down which clients exist, so that a restart of all nodes at once forgets nobody. In a directory of the pod this
-# survives crashes; a volume of its own survives new pods, too, such as after an outage of the whole cluster. Choose at the first install:
-# Kubernetes lets nobody change the volumes of a StatefulSet, other than by deleting it with --cascade=orphan first.
+# Each node saves its client list so that it survives a restart of the whole cluster. By default, the list survives
+# container crashes. With a persistent volume, it also survives pod replacement. Decide before the first install:
+# to change a StatefulSet's volumes, you must delete it with --cascade=orphan.
 persistence:
   enabled: false
-  size: 1Gi          # some 200 bytes a client, twice; also the bound of the pod's directory
+  size: 1Gi          # two copies of about 200 bytes per client; also limits the emptyDir
   storageClass: ""   # the cluster's default when empty
 
 resources:
   requests: {cpu: 100m, memory: 256Mi}
   limits: {memory: 512Mi}
 
-# The node must have time to drain (node.stopTimeout) and Kubernetes to notice.
+# Must exceed node.stopTimeout, so that the node has time to drain.
 terminationGracePeriodSeconds: 45
-# A new pod counts as up when it was ready for so long; the next one is replaced only then.
+# A rolling update waits until a new pod has been ready this long before it replaces the next one.
 minReadySeconds: 5
 
-# Liveness asks only whether the loops that judge clients turn, waits 20 s for that and gives up after minutes:
-# a slow node is not killed, because its neighbours judge it better than the kubelet does.
+# The liveness probe checks only that the client event loops respond within 20 s, and tolerates minutes of failures.
+# This avoids killing a slow node: its peers can assess it better than the kubelet.
 probes:
   startup: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 90}
   liveness: {periodSeconds: 30, timeoutSeconds: 25, failureThreshold: 6}
@@ -109,12 +109,12 @@ topologySpread:
 
 networkPolicy:
   enabled: true
-  # Who may send beats: NetworkPolicy peers; everybody when empty.
+  # NetworkPolicy peers that may send heartbeats. Empty allows all sources.
   clientsFrom: []
-  # Who besides the nodes may ask the API, which has no authentication, and beat over HTTP: NetworkPolicy peers. When empty, all pods of
-  # this Kubernetes cluster, because agents ask it for their peers; everybody when services.api.type is not ClusterIP.
+  # NetworkPolicy peers, besides the nodes, that may use the unauthenticated API and send HTTP heartbeats. Empty allows
+  # all pods, because agents query the API for peers. If services.api.type is not ClusterIP, empty allows all sources.
   apiFrom: []
-  # Who may scrape and probe: NetworkPolicy peers; everybody when empty.
+  # NetworkPolicy peers that may scrape metrics and run probes. Empty allows all sources.
   healthFrom: []
 
 serviceMonitor:

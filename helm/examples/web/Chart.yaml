@@ -1,6 +1,6 @@
 apiVersion: v2
 name: web
-description: "A web server that is watched: how your own chart adds the agent."
+description: "A monitored web server that shows how to add the agent to your chart."
 type: application
 version: 0.1.0
 kubeVersion: ">=1.30.0-0"   # sidecars, and preStop hooks that sleep

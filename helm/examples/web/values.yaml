@@ -1,15 +1,15 @@
 replicas: 2
 image: nginxinc/nginx-unprivileged:stable   # listens on 8080, runs as any user
 port: 8080
-# Instead of the image's own.
+# Overrides the image's default.
 command: []
 phial:
   image: phial:0.1.0
-  # The service of the chart phial, in the namespace phial.
+  # The phial chart's Service, in the phial namespace.
   nodes: phial.phial.svc.cluster.local
   group: shop/web
-  # Whose thresholds judge the program.
+  # The profile whose thresholds apply to the program.
   profile: service
   http: 8080/
-  # Both are needed for evidence at once: the process must be visible (shareProcessNamespace) and named.
+  # To detect an exit immediately, the agent needs both shareProcessNamespace and the process name.
   process: nginx

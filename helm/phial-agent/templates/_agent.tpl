@@ -5,28 +5,28 @@ initContainers of your pod:
   initContainers:
     {{- include "phial.agent" (dict "agent" .Values.phial) | nindent 8 }}
 
-Your program's container needs a preStop hook that takes a moment: phial.agent.lifecycle, unless it has one already. All
-hooks of a pod begin at the same time, and the agent's, which announces the end, must be heard before the end comes.
+Your program's container needs a preStop hook that delays shutdown briefly. Use phial.agent.lifecycle if it has none.
+All hooks in a pod start together, and the agent's hook must announce the shutdown before your program exits.
 
-The agent has no readiness probe, because a sidecar's readiness is the pod's: the agent must never take your program out of
-service. It has no start-up probe either, because that would hold your program back until it has passed. A setting that is not known is refused by name.
+The agent has no readiness probe, because an unready sidecar would take the whole pod out of service. It has no startup
+probe, because that would delay your program. The template rejects unknown settings.
 */}}
 {{- define "phial.agent" -}}
 {{- $known := list "image" "pullPolicy" "nodes" "group" "profile" "zone" "interval" "http" "tcp" "process" "timeout" "refused" "payload" "port" "healthPort" "poll" "resources" -}}
 {{- range $key, $ := .agent -}}
 {{- if not (has $key $known) -}}
-{{- fail (printf "phial.agent: unknown setting %q; known are %s" $key (join ", " $known)) -}}
+{{- fail (printf "phial.agent: unknown setting %q; valid settings: %s" $key (join ", " $known)) -}}
 {{- end -}}
 {{- end -}}
 {{- $agent := .agent -}}
 - name: phial-agent
-  image: {{ required "phial.agent: image is needed" $agent.image }}
+  image: {{ required "phial.agent: image is required" $agent.image }}
   imagePullPolicy: {{ default "IfNotPresent" $agent.pullPolicy }}
   restartPolicy: Always
   command: [java, "@/opt/phial/agent.jvm", -jar, /opt/phial/phial-agent.jar]
   env:
     - name: PHIAL_AGENT_NODES
-      value: {{ required "phial.agent: nodes is needed, the name of the nodes' service" $agent.nodes | quote }}
+      value: {{ required "phial.agent: nodes is required: the name of the nodes' service" $agent.nodes | quote }}
     - name: PHIAL_AGENT_NAME
       valueFrom: {fieldRef: {fieldPath: metadata.name}}
     - name: PHIAL_AGENT_HEALTH_BIND
@@ -56,7 +56,7 @@ service. It has no start-up probe either, because that would hold your program b
     failureThreshold: 4
   lifecycle:
     preStop:
-      # Announces your program's end, so that it is seen as LEFT and not as a death.
+      # Announces the shutdown, so that your program becomes LEFT instead of DEAD.
       exec:
         command: [java, -Xmx8m, -XX:TieredStopAtLevel=1, -XX:+UseSerialGC, -cp, /opt/phial/phial-agent.jar, io.phial.agent.PreStopHook]
   resources:
@@ -83,19 +83,19 @@ service. It has no start-up probe either, because that would hold your program b
 {{ default 7171 .agent.port }}
 {{- end -}}
 
-{{/* What the pod needs for the agent: a place for Java's own files. */}}
+{{/* The volume for the agent JVM's temporary files. */}}
 {{- define "phial.agent.volumes" -}}
 - name: phial-agent-tmp
   emptyDir: {sizeLimit: 16Mi}
 {{- end -}}
 
-{{/* For your program's container: where it finds the agent. */}}
+{{/* For your program's container: the agent's address. */}}
 {{- define "phial.agent.env" -}}
 - name: PHIAL_AGENT_PORT
   value: {{ include "phial.agent.port" . | quote }}
 {{- end -}}
 
-{{/* For your program's container: time for the agent to hear that the pod ends, and for others to turn away from it. */}}
+{{/* For your program's container: delays shutdown so that the agent can announce it and peers can stop sending traffic. */}}
 {{- define "phial.agent.lifecycle" -}}
 preStop:
   sleep: {seconds: 5}

@@ -32,7 +32,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{ include "phial.fullname" . }}-nodes
 {{- end -}}
 
-{{/* The name behind which all nodes are, ready or not. */}}
+{{/* The name that resolves to all nodes, ready or not. */}}
 {{- define "phial.nodesName" -}}
 {{ include "phial.headless" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
@@ -65,8 +65,8 @@ yes
 {{- end -}}
 
 {{/*
-The open ports of each client protocol, by the name of its service: [{name, port, protocol, tls}]. Everything that lists
-ports asks this: containers, services and the network policy.
+The open ports of each client protocol, by the name of its service: [{name, port, protocol, tls}]. Containers, Services
+and the NetworkPolicy all use this list.
 */}}
 {{- define "phial.clientPorts" -}}
 {{- $ports := .Values.ports -}}

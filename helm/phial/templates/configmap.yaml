@@ -22,14 +22,14 @@
 {{- range $name := list "tcp" "websocket" "mqtt" -}}
 {{- $service := get $.Values.services $name -}}
 {{- if and $service.enabled (ne $service.type "ClusterIP") -}}
-{{- /* From outside, the addresses of pods lead nowhere. */ -}}
+{{- /* External clients cannot reach pod addresses. */ -}}
 {{- $_ := set $defaults "clients.redirect" false -}}
 {{- end -}}
 {{- end -}}
 {{- $elsewhere := list "node.id" "node.bind" "node.advertise" "gossip.keys" "gossip.keys-file" "clients.secret" "clients.secret-file" -}}
 {{- range $key, $_ := .Values.node.config -}}
 {{- if or (has $key $elsewhere) (hasKey $own $key) (hasSuffix ".port" $key) (hasSuffix "-port" $key) -}}
-{{- fail (printf "node.config: %s has a value of its own in this chart" $key) -}}
+{{- fail (printf "node.config: %s is managed by the chart; use the corresponding chart value" $key) -}}
 {{- end -}}
 {{- end -}}
 apiVersion: v1

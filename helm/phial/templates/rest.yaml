@@ -1,5 +1,5 @@
 {{- if .Values.serviceAccount.create }}
-# No role is bound to it: nodes find each other by DNS and ask the API server nothing.
+# Needs no role: nodes find each other by DNS and never call the API server.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -41,7 +41,7 @@ metadata:
   labels: {{- include "phial.labels" . | nindent 4 }}
 spec:
   maxUnavailable: {{ .Values.podDisruptionBudget.maxUnavailable }}
-  # A pod that is not ready guards nothing; it must not hold up the drain of its machine.
+  # An unready pod must not block draining its machine.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "phial.selectorLabels" . | nindent 6 }}
@@ -59,7 +59,7 @@ spec:
     matchLabels: {{- include "phial.selectorLabels" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    # Among nodes only: what they say and store is sealed, but Hazelcast itself lets in who knows the id of the cluster.
+    # Nodes only. Messages and stored values are encrypted, but Hazelcast admits anyone who knows the cluster id.
     - from:
         - podSelector:
             matchLabels: {{- include "phial.selectorLabels" . | nindent 14 }}
@@ -82,7 +82,7 @@ spec:
         - {port: {{ .name }}, protocol: {{ .protocol }}}
         {{- end }}
       {{- if .Values.networkPolicy.apiFrom }}
-      # The nodes, too: they pass on beats that came over HTTP to one that does not judge the client.
+      # Nodes need access too, to forward HTTP heartbeats to the client's owner.
       from:
         - podSelector:
             matchLabels: {{- include "phial.selectorLabels" . | nindent 14 }}

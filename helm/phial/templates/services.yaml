@@ -1,4 +1,4 @@
-# Where nodes find each other: all of them, ready or not, or none would ever become ready.
+# Node discovery. Includes unready pods, because nodes must find each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,7 +14,7 @@ spec:
     - {name: hazelcast, port: {{ .Values.ports.hazelcast }}, targetPort: hazelcast, protocol: TCP}
     - {name: bus, port: {{ .Values.ports.bus }}, targetPort: bus, protocol: TCP}
 ---
-# Where agents and other clients find all ready nodes by name.
+# Agents and other clients resolve this name to find all ready nodes.
 apiVersion: v1
 kind: Service
 metadata:

@@ -2,7 +2,7 @@
 {{- $unit := regexFind "[a-z]+$" $stop -}}
 {{- $seconds := mulf (regexFind "^[0-9]+" $stop | float64) (get (dict "ms" 0.001 "s" 1.0 "m" 60.0 "h" 3600.0) $unit) -}}
 {{- if le (float64 .Values.terminationGracePeriodSeconds) $seconds -}}
-{{- fail (printf "terminationGracePeriodSeconds must be more than node.stopTimeout, %s: a node that is killed while it drains is held DEAD" $stop) -}}
+{{- fail (printf "terminationGracePeriodSeconds must be more than node.stopTimeout, %s: a node that is killed while it drains is declared DEAD" $stop) -}}
 {{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -55,7 +55,7 @@ spec:
         {{- range $ports }}{{ if lt (int .port) 1024 }}{{ $low = true }}{{ end }}{{ end }}
         {{- end }}
         {{- if $low }}
-        # Ports below 1024, without being root and without a capability.
+        # Allows ports below 1024 without root or extra capabilities.
         sysctls: [{name: net.ipv4.ip_unprivileged_port_start, value: "0"}]
         {{- end }}
       {{- if .Values.topologySpread.enabled }}
@@ -87,7 +87,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: PHIAL_NODE_BIND
               value: {{ .Values.node.bind | quote }}
-            # Hazelcast listens on this address alone: it has no authentication.
+            # Hazelcast has no authentication, so it listens only on this address.
             - name: PHIAL_NODE_ADVERTISE
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: PHIAL_GOSSIP_KEYS_FILE

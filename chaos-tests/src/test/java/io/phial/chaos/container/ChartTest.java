@@ -80,7 +80,7 @@ class ChartTest {
         "terminationGracePeriodSeconds: 20 | more than node.stopTimeout, 20s",
         "node: {stopTimeout: 1m} | more than node.stopTimeout, 1m",
         "node: {config: {mqtt.port: 1883}} | mqtt.port",
-        "node: {config: {node.id: n1}} | node.id has a value of its own",
+        "node: {config: {node.id: n1}} | node.id is managed by the chart",
         "node: {config: {member.stabilty: 5s}} | 'member.stabilty'",
         "node: {config: {profiles.iot.interval-mni: 5s}} | 'profiles.iot.interval-mni'",
       })

@@ -13,14 +13,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code phial agent}: starts the agent, which is a program of its own so that neither Hazelcast
- * nor Vert.x is on its class path, and ends with it. In the image the agent's jar is started
- * directly, which saves this process.
+ * {@code phial agent}: runs the agent as a child process and exits with it. A separate process
+ * keeps Hazelcast and Vert.x off the agent's class path. The image starts the agent's jar directly.
  */
 @Command(
     name = "agent",
     description = {
-      "Watch a program, beat for it, and answer on the loopback which peers are alive.",
+      "Monitor a program, send heartbeats for it, and tell it which peers are alive.",
       "All arguments go to the agent: 'phial agent -- --help' lists them."
     })
 final class AgentCommand implements Callable<Integer> {
@@ -29,7 +28,10 @@ final class AgentCommand implements Callable<Integer> {
       List.of("-XX:+UseSerialGC", "-Xmx24m", "-Xss256k", "-XX:TieredStopAtLevel=1");
   private static final long STOP_SECONDS = 10;
 
-  @Parameters(arity = "0..*", paramLabel = "ARGUMENT", description = "What the agent is told.")
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "ARGUMENT",
+      description = "Arguments to pass to the agent.")
   private List<String> arguments = new ArrayList<>();
 
   @Override
@@ -48,7 +50,7 @@ final class AgentCommand implements Callable<Integer> {
     return agent.waitFor();
   }
 
-  // Our own end is the agent's: it says goodbye before it stops.
+  // Stop the agent gracefully so that it can send its goodbye.
   private static void end(Process agent) {
     agent.destroy();
     try {
@@ -60,7 +62,7 @@ final class AgentCommand implements Callable<Integer> {
     }
   }
 
-  /** Beside our own jar, or where a build leaves it. */
+  /** Finds the agent's jar next to this jar or in the build directory. */
   private static Path jar() throws IOException {
     try {
       Path own =
@@ -76,7 +78,7 @@ final class AgentCommand implements Callable<Integer> {
       }
       throw new IOException(JAR + " must be beside " + own);
     } catch (URISyntaxException e) {
-      throw new IOException("own jar has no path", e);
+      throw new IOException("cannot determine the path of phial.jar", e);
     }
   }
 }

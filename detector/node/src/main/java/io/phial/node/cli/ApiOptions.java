@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** How commands reach a running node. */
+/** Options and HTTP client for commands that query a running node. */
 final class ApiOptions {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
@@ -45,9 +45,9 @@ final class ApiOptions {
   }
 
   /**
-   * Asks a question.
+   * Sends a GET request and parses the JSON response.
    *
-   * @throws IOException with a sentence for people when there is no good answer
+   * @throws IOException with a user-facing message if the request fails
    */
   JsonNode get(String path) throws IOException {
     HttpResponse<String> response =
@@ -87,7 +87,7 @@ final class ApiOptions {
         return HttpRequest.newBuilder(URI.create(base + path)).GET();
       }
     } catch (IllegalArgumentException e) {
-      // Told below, with the bound.
+      // Reported below.
     }
     throw new ParameterException(
         spec.commandLine(), "--api must be a URL such as http://127.0.0.1:8080, was " + api);
@@ -116,7 +116,7 @@ final class ApiOptions {
         return error.textValue();
       }
     } catch (JsonProcessingException e) {
-      // Not ours; the status has to do.
+      // The body is not a Phial error, so report only the status.
     }
     return "the node answered with status " + status;
   }

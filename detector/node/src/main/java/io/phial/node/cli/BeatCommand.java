@@ -19,8 +19,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Is a client, for trying things out and for scripts. */
-@Command(name = "beat", description = "Beat as a client until Ctrl-C, then say goodbye.")
+/** Runs a client, for experiments and scripts. */
+@Command(name = "beat", description = "Send heartbeats until Ctrl-C, then send a goodbye.")
 final class BeatCommand implements Callable<Integer> {
   private static final long POLL_MILLIS = 20;
   private static final Duration SLACK = Duration.ofSeconds(10);
@@ -35,25 +35,26 @@ final class BeatCommand implements Callable<Integer> {
       paramLabel = "HOST:PORT,…",
       split = ",",
       defaultValue = "127.0.0.1:7070",
-      description = "Nodes at their port for the transport (default: ${DEFAULT-VALUE}).")
+      description =
+          "Node addresses, with the port of the chosen transport (default: ${DEFAULT-VALUE}).")
   private List<String> nodes = List.of();
 
   @Option(
       names = "--transport",
       paramLabel = "udp|tcp",
-      description = "How beats travel (default: ${DEFAULT-VALUE}).")
+      description = "Transport for heartbeats (default: ${DEFAULT-VALUE}).")
   private String transport = "udp";
 
   @Option(
       names = "--interval",
       paramLabel = "DURATION",
-      description = "Promised time between beats (default: ${DEFAULT-VALUE}).")
+      description = "Time between heartbeats (default: ${DEFAULT-VALUE}).")
   private String interval = "1s";
 
   @Option(
       names = "--count",
       paramLabel = "N",
-      description = "Stop after this many beats; 0 for never (default: ${DEFAULT-VALUE}).")
+      description = "Stop after N heartbeats; 0 for no limit (default: ${DEFAULT-VALUE}).")
   private long count;
 
   @Spec private CommandSpec spec;
@@ -107,10 +108,10 @@ final class BeatCommand implements Callable<Integer> {
     }
   }
 
-  /** Waits until stopped or done; false when the beats took far longer than promised. */
+  /** Waits for a stop signal or the last beat. Returns false on timeout. */
   private boolean await(Phial client, Duration every) throws InterruptedException {
     long begun = System.nanoTime();
-    // Past 146 years a long of nanoseconds ends; nobody waits that long.
+    // Use a double because the product can overflow a long.
     double nanosMax = SLACK.toNanos() + 2.0 * count * every.toNanos();
     while (!signals.isRequested() && (count == 0 || client.status().beats() < count)) {
       if (count > 0 && System.nanoTime() - begun > nanosMax) {
@@ -131,7 +132,7 @@ final class BeatCommand implements Callable<Integer> {
     }
   }
 
-  /** Says on stderr how the client stands. */
+  /** Prints connection status changes to stderr. */
   private record Notes(PrintWriter err) implements ConnectionStatusListener {
     @Override
     public void onRegistered(Endpoint node, Duration interval) {
@@ -150,7 +151,7 @@ final class BeatCommand implements Callable<Integer> {
 
     @Override
     public void onRefused(Endpoint node, String reason, Duration retryAfter) {
-      err.println(node + " refused: " + reason + "; again in " + Durations.format(retryAfter));
+      err.println(node + " refused: " + reason + "; retrying in " + Durations.format(retryAfter));
     }
   }
 }

@@ -19,26 +19,26 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** Lists clients, or explains one. */
-@Command(name = "clients", description = "List the clients of the cluster, or explain one of them.")
+@Command(name = "clients", description = "List the cluster's clients, or show the details of one.")
 final class ClientsCommand implements Callable<Integer> {
   private static final int LIMIT_MAX = 1_000_000;
 
-  @Parameters(arity = "0..1", paramLabel = "ID", description = "Explain this client.")
+  @Parameters(arity = "0..1", paramLabel = "ID", description = "Show the details of this client.")
   private @Nullable String id;
 
   @Option(
       names = "--verdict",
       paramLabel = "VERDICT",
-      description = "Only those that are UNKNOWN, ALIVE, SUSPECT, DEAD or LEFT.")
+      description = "List only clients with this verdict: UNKNOWN, ALIVE, SUSPECT, DEAD or LEFT.")
   private @Nullable String verdict;
 
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "At most this many (default: ${DEFAULT-VALUE}).")
+      description = "Maximum number of clients to list (default: ${DEFAULT-VALUE}).")
   private int limit = 1000;
 
-  @Option(names = "--local", description = "Only those that the asked node itself judges.")
+  @Option(names = "--local", description = "List only clients that the queried node monitors.")
   private boolean isLocal;
 
   @Mixin private ApiOptions api = new ApiOptions();
@@ -62,7 +62,7 @@ final class ClientsCommand implements Callable<Integer> {
     return Main.OK;
   }
 
-  /** Page by page, because a page is bounded. */
+  /** Fetches pages until the limit or the end of the list. */
   private JsonNode list() throws IOException {
     JsonNode first = page("", limit);
     ArrayNode rows = (ArrayNode) first.withArray("clients");
@@ -89,7 +89,8 @@ final class ClientsCommand implements Callable<Integer> {
     }
     JsonNode page = api.get(path.toString());
     if (!page.isObject() || !page.path("clients").isArray()) {
-      throw new IOException("the answer must hold clients: it is not from a Phial node");
+      throw new IOException(
+          "the response has no client list; check that --api points to a Phial node");
     }
     return page;
   }

@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Shows what a node would run with. */
+/** Validates and prints the effective configuration. */
 @Command(
     name = "config",
     description = "Check and print the effective configuration with the source of each value.")

@@ -16,8 +16,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The flags that configure a node. They are texts here: the one place that validates them is the
- * configuration itself.
+ * The flags that configure a node. Values stay strings until {@link ConfigLoader} validates them.
  */
 @Command(abbreviateSynopsis = true)
 final class ConfigFlags {
@@ -68,7 +67,7 @@ final class ConfigFlags {
     flags.putAll(values);
   }
 
-  /** The configuration of file, environment and these flags. */
+  /** Loads the configuration from the file, the environment and these flags. */
   ConfigLoader.Loaded load(Map<String, String> environment) throws ConfigException {
     return ConfigLoader.load(file, environment, flags);
   }

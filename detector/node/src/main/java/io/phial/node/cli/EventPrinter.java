@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prints every event since the node's start as a line, on a thread of its own: stdout may be a full
- * pipe, and no event loop may wait for it.
+ * Prints one line per event since the node started. Uses a dedicated thread because stdout may
+ * block, and event loops must not.
  */
 final class EventPrinter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EventPrinter.class);
@@ -37,13 +37,13 @@ final class EventPrinter implements AutoCloseable {
     long position = EventJournal.FIRST;
     try {
       while (true) {
-        // Read before the drain of the batch, so that what was published before it is printed.
+        // Read the flag first so that all events published before close() are printed.
         boolean isLast = isClosed;
         position = print(position);
         if (isLast || out.checkError()) {
           return;
         }
-        // Returns at once when something was published since the batch was read.
+        // Returns immediately if an event was published after the batch was read.
         LockSupport.park(this);
       }
     } finally {
@@ -59,7 +59,7 @@ final class EventPrinter implements AutoCloseable {
         VerdictEvent event = item.event();
         missed += item.missed();
         if (event != null) {
-          // One newline on every system: these lines are for programs.
+          // Programs parse these lines, so use the same line ending on every platform.
           out.print(EventLine.encode(event) + '\n');
         }
       }
@@ -72,7 +72,7 @@ final class EventPrinter implements AutoCloseable {
     return page.next();
   }
 
-  /** Prints what is left, for half a second at most. */
+  /** Waits up to half a second for the remaining events to be printed. */
   @Override
   public void close() {
     isClosed = true;

@@ -20,16 +20,16 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Makes a key that seals what nodes tell each other. */
+/** Generates a key that encrypts traffic between nodes. */
 @Command(
     name = "keygen",
     description = {
-      "Make a key for gossip.keys or gossip.keys-file, from the system's secure randomness.",
-      "Beside the first key it makes the id of the cluster, which stays when keys change. Without",
-      "--file both are printed as YAML for the node's configuration. With --file the key is added",
-      "to that file as the last one, which opens but does not seal: give the file to all nodes,",
-      "then move the new line to the top, then drop the old one. Nodes read the file again by",
-      "themselves. A file without the id of the cluster gets that alone."
+      "Generate a random key for gossip.keys or gossip.keys-file.",
+      "The first key comes with a cluster id, which stays the same when keys change.",
+      "Without --file, print both as YAML. With --file, append the key to the file.",
+      "The first key in the file encrypts; all keys decrypt. Nodes reload the file.",
+      "To rotate, on all nodes: add the new key, move it to the top, remove the old one.",
+      "If an existing file has no cluster id, add only the id."
     })
 final class KeygenCommand implements Callable<Integer> {
   private final SecureRandom random = new SecureRandom();
@@ -37,19 +37,19 @@ final class KeygenCommand implements Callable<Integer> {
   @Option(
       names = "--bits",
       paramLabel = "BITS",
-      description = "128 or 256 (default ${DEFAULT-VALUE}).")
+      description = "Key size: 128 or 256 (default: ${DEFAULT-VALUE}).")
   private int bits = 256;
 
   @Option(
       names = "--key-id",
       paramLabel = "ID",
-      description = "1 to 255, different from every other key in use; random when not given.")
+      description = "An unused key id from 1 to 255 (default: random).")
   private @Nullable Integer id;
 
   @Option(
       names = "--file",
       paramLabel = "FILE",
-      description = "File of keys to add to; made, for its owner only, when there is none.")
+      description = "Key file to append to. A new file is readable only by its owner.")
   private @Nullable Path file;
 
   @Spec private CommandSpec spec;
@@ -76,7 +76,7 @@ final class KeygenCommand implements Callable<Integer> {
     return bytes;
   }
 
-  /** A first key and the id of a new cluster. */
+  /** Generates the first key and the id of a new cluster. */
   private KeyRing first() {
     return KeyRing.of(idOutside(List.of()), bytes(bits / 8))
         .withCluster(bytes(KeyRing.CLUSTER_BYTES));
@@ -117,18 +117,19 @@ final class KeygenCommand implements Callable<Integer> {
           complete
               ? known.with(idOutside(known.ids()), bytes(bits / 8))
               : known.withCluster(bytes(KeyRing.CLUSTER_BYTES));
-      // The id of the cluster is the first line, the new key the last one.
+      // The first line is the cluster id, and the last line is the new key.
       List<String> lines = ring.text().lines().toList();
       String added = lines.get(complete ? lines.size() - 1 : 0) + "\n";
       replace(target, before + (before.isEmpty() || before.endsWith("\n") ? "" : "\n") + added);
       if (!complete) {
-        out.println("# The id of the cluster was missing and is added; no key is.");
+        out.println("# Added the missing cluster id. No key was added.");
       }
     } else {
       ring = first();
       replace(target, ring.text());
     }
-    out.println("# Keys in the file: " + ring.ids() + "; the first one seals, all open.");
+    out.println(
+        "# Keys in the file: " + ring.ids() + "; the first key encrypts, all keys decrypt.");
     out.println("gossip:");
     out.println("  keys-file: \"" + target.toAbsolutePath() + "\"");
     out.flush();
@@ -138,11 +139,11 @@ final class KeygenCommand implements Callable<Integer> {
     try {
       return KeyRing.parse(text);
     } catch (IllegalArgumentException e) {
-      throw new IOException(target + " is no file of keys: " + e.getMessage());
+      throw new IOException(target + " is not a valid key file: " + e.getMessage());
     }
   }
 
-  // Whole or not at all: a node may read it at any moment.
+  // Replace the file atomically because a node may read it at any time.
   private static void replace(Path target, String text) throws IOException {
     Path whole = target.toAbsolutePath();
     FileAttribute<?>[] owner =

@@ -14,13 +14,13 @@ import picocli.CommandLine;
 
 /** The {@code phial} command. */
 public final class Main {
-  /** Everything went as asked. */
+  /** Exit code for success. */
   static final int OK = 0;
 
-  /** It was asked rightly and failed. */
+  /** Exit code for a run-time failure. */
   static final int FAILED = 1;
 
-  /** It was asked wrongly, or configured wrongly. */
+  /** Exit code for invalid usage or configuration. */
   static final int MISUSED = 2;
 
   private static final String PARALLELISM = "java.util.concurrent.ForkJoinPool.common.parallelism";
@@ -34,7 +34,7 @@ public final class Main {
     main(args, config -> new PhialNode(config, Version.text()));
   }
 
-  /** The same with another way to make nodes. */
+  /** Runs a command with a custom node factory, then exits. */
   static void main(String[] args, Function<NodeConfig, NodeHandle> factory) {
     widenCommonPool();
     forgetNamesSoon();
@@ -45,9 +45,9 @@ public final class Main {
   }
 
   /**
-   * With one or two processors the JDK's common pool has one thread, and Hazelcast then starts a
-   * new thread for every completion of an asynchronous call: 28 to 40 times slower, measured. Two
-   * threads avoid it. Must run before anything touches the pool; a choice of the user's wins.
+   * Gives the JDK's common pool at least two threads, unless the user set its size. With one or two
+   * processors the pool has one thread, and Hazelcast then starts a new thread for every
+   * asynchronous completion (measured: 28 to 40 times slower). Call before the pool is first used.
    */
   static void widenCommonPool() {
     int threads = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
@@ -55,8 +55,8 @@ public final class Main {
   }
 
   /**
-   * The JDK keeps what a name meant for 30 s and that it meant nothing for 10 s; pods come and go
-   * faster. A choice of the user's wins.
+   * Caches DNS results for 2 s. Pods change faster than the JDK's defaults of 30 s, or 10 s for
+   * failed lookups. Keeps a user-defined TTL for successful lookups.
    */
   static void forgetNamesSoon() {
     for (String property :
@@ -68,9 +68,8 @@ public final class Main {
   }
 
   /**
-   * Netty's event loops run tasks for up to a second before they look at their sockets again; a
-   * tenth is the least that can be set. Must run before the first loop; a choice of the user's
-   * wins.
+   * Makes Netty's event loops poll their sockets after 100 ms of tasks (the minimum) instead of 1
+   * s, unless the user set a value. Call before the first event loop starts.
    */
   static void lookAtSocketsOften() {
     System.getProperties().putIfAbsent(TASKS_MILLIS, "100");
@@ -83,6 +82,12 @@ public final class Main {
       PrintWriter err,
       Map<String, String> environment,
       Function<NodeConfig, NodeHandle> factory) {
+    return commandLine(environment, factory).setOut(out).setErr(err).execute(args);
+  }
+
+  /** Builds the command with all its subcommands. */
+  static CommandLine commandLine(
+      Map<String, String> environment, Function<NodeConfig, NodeHandle> factory) {
     CommandLine line =
         new CommandLine(new PhialCommand())
             .addSubcommand(new NodeCommand(environment, factory, StopSignals.ofProcess()))
@@ -94,14 +99,12 @@ public final class Main {
             .addSubcommand(new ConfigCommand(environment))
             .addSubcommand(new KeygenCommand())
             .addSubcommand(new PlanCommand())
-            .setOut(out)
-            .setErr(err)
             .setUsageHelpWidth(100)
             .setExecutionExceptionHandler(Main::failed)
             .setParameterExceptionHandler(Main::misused);
     describe(line);
     line.getSubcommands().values().forEach(Main::describe);
-    return line.execute(args);
+    return line;
   }
 
   private static void describe(CommandLine command) {

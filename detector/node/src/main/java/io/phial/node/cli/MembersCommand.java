@@ -46,7 +46,7 @@ final class MembersCommand implements Callable<Integer> {
             .formatted(
                 answer.path("self").asText(),
                 answer.path("epoch").asText(),
-                answer.path("usable").asBoolean() ? "usable" : "out of reach")
+                answer.path("usable").asBoolean() ? "usable" : "unavailable")
         + problems
         + table;
   }

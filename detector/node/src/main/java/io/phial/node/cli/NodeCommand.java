@@ -28,7 +28,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Runs a node until it is told to stop. */
+/** Runs a node until it receives a stop signal. */
 @Command(
     name = "node",
     description = "Run a node until SIGTERM or Ctrl-C.",
@@ -60,14 +60,14 @@ final class NodeCommand implements Callable<Integer> {
     ConfigLoader.Loaded loaded = flags.load(environment);
     NodeConfig config = loaded.config();
     signals.install(config.node().stopTimeout().toMillis());
-    // The descriptor itself: System.err is synchronised, and only one thread writes here.
+    // Bypass the lock in System.err, since only one thread writes the log.
     OutputStream err = new FileOutputStream(FileDescriptor.err);
     try (Logging logging = Logging.configure(config.log(), err)) {
       LOG.atInfo()
           .addKeyValue("version", Version.text())
           .addKeyValue("id", config.node().id())
           .addKeyValue("cluster", config.cluster().name())
-          .log("node starts");
+          .log("node starting");
       loaded.warnings().forEach(LOG::warn);
       return run(config, logging);
     } finally {
@@ -80,7 +80,7 @@ final class NodeCommand implements Callable<Integer> {
     try {
       node = factory.apply(config);
     } catch (RuntimeException e) {
-      LOG.error("node cannot be made", e);
+      LOG.error("cannot create the node", e);
       return Main.FAILED;
     }
     AtomicReference<Throwable> failure = new AtomicReference<>();
@@ -90,7 +90,7 @@ final class NodeCommand implements Callable<Integer> {
     started.onSuccess(nothing -> LOG.debug("node started"));
     if (awaitStart(started)) {
       logReady(config, node.info());
-      // The line about being ready comes before the first event.
+      // Write the ready line before the first event.
       logging.flush();
       runUntilStop(config, node);
     }
@@ -109,7 +109,7 @@ final class NodeCommand implements Callable<Integer> {
     signals.request();
   }
 
-  /** Waits for the start or the wish to stop, whichever comes first; true when it started. */
+  /** Waits until startup ends or a stop is requested. Returns true if the node started. */
   private boolean awaitStart(Future<Void> started) throws InterruptedException {
     CountDownLatch either = new CountDownLatch(1);
     started.onComplete(done -> either.countDown());
@@ -145,7 +145,7 @@ final class NodeCommand implements Callable<Integer> {
   }
 
   private static boolean stop(NodeConfig config, NodeHandle node) throws InterruptedException {
-    LOG.info("node stops");
+    LOG.info("node stopping");
     long millisMax = config.node().stopTimeout().toMillis();
     try {
       node.stop().toCompletionStage().toCompletableFuture().get(millisMax, TimeUnit.MILLISECONDS);

@@ -5,10 +5,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The command above all others; alone it is a misuse. */
+/** The top-level command. It requires a subcommand. */
 @Command(
     name = "phial",
-    description = "Which of my processes, devices and nodes are alive, how sure are we, and why?",
+    description = "Detect failed processes, devices and nodes from their heartbeats.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {"", "Exit codes: 0 ok, 1 run-time failure, 2 bad usage or configuration."})
 final class PhialCommand implements Runnable {

@@ -18,13 +18,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Computes what a cluster with given settings can be expected to do. */
+/** Estimates the performance of a cluster with the given settings. */
 @Command(
     name = "plan",
     description = {
-      "Tell what to expect of a cluster of nodes with these settings.",
-      "Time to detect a hung node, mistakes per year, bytes per second, from the formulas that the"
-          + " nodes use."
+      "Estimate how a cluster will perform with the given settings.",
+      "Prints the time to detect a hung node, false alarms per year and traffic per node."
     })
 final class PlanCommand implements Callable<Integer> {
   private final Map<String, String> flags = new LinkedHashMap<>();
@@ -33,16 +32,16 @@ final class PlanCommand implements Callable<Integer> {
       names = "--nodes",
       paramLabel = "N",
       required = true,
-      description = "How many nodes, 2 or more.")
+      description = "Number of nodes, at least 2.")
   private int nodes;
 
   @Option(
       names = "--loss",
       paramLabel = "SHARE",
-      description = "Share of lost datagrams, as 1%% or 0.01; 0 to 50%% (default 0).")
+      description = "Packet loss from 0 to 50%%, written as 1%% or 0.01 (default: 0).")
   private String loss = "0";
 
-  @Option(names = "--json", description = "One line of JSON instead of a table.")
+  @Option(names = "--json", description = "Print one line of JSON instead of a table.")
   private boolean isJson;
 
   @Spec private CommandSpec spec;
@@ -94,10 +93,10 @@ final class PlanCommand implements Callable<Integer> {
     TextTable table = new TextTable("WHAT", "EXPECTED");
     table.row("a hung node is UNREACHABLE after", millis(plan.expectedUnreachableMillis()));
     table.row("a hung node is DEAD after", millis(plan.expectedDeadMillis()));
-    table.row("mistaken suspicions per year, over within ms", rare(plan.mistakesPerYear()));
-    table.row("of these UNREACHABLE, at most", rare(plan.unreachablePerYearMax()));
+    table.row("brief false suspicions per year", rare(plan.mistakesPerYear()));
+    table.row("false UNREACHABLE per year, at most", rare(plan.unreachablePerYearMax()));
     table.row(
-        "bytes per second and node",
+        "bytes per second per node",
         String.format(Locale.ROOT, "%.0f", plan.bytesPerSecondPerNode()));
     return table.toString();
   }
@@ -123,7 +122,7 @@ final class PlanCommand implements Callable<Integer> {
     return all + "\n";
   }
 
-  /** Never is null: JSON has no infinity. */
+  /** Maps infinity, which JSON cannot represent, to null. */
   private static @Nullable Double finite(double value) {
     return Double.isFinite(value) ? (Double) value : null;
   }

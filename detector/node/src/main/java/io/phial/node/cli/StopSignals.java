@@ -8,13 +8,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The wish to stop: SIGTERM, SIGINT or SIGHUP. The first asks for a graceful stop; a second ends
- * the process at once.
+ * Handles SIGTERM, SIGINT and SIGHUP. The first signal requests a graceful stop. A second one halts
+ * the process.
  *
- * <p>A shutdown hook alone would not do: the JVM ends with 143 whatever the hook does, and ignores
- * a second signal while hooks run. The JDK's own handler of signals is not part of its published
- * interface and so is reached by reflection; where it is missing or the JVM runs with {@code -Xrs},
- * a shutdown hook takes its place.
+ * <p>A shutdown hook is not enough: the JVM always exits with 143 and ignores a second signal while
+ * hooks run. The JDK's signal API is unofficial, so this class calls it by reflection. It falls
+ * back to a shutdown hook if the API is missing or the JVM runs with {@code -Xrs}.
  */
 public final class StopSignals {
   private static final List<String> NAMES = List.of("TERM", "INT", "HUP");
@@ -28,18 +27,18 @@ public final class StopSignals {
     this.isOfProcess = isOfProcess;
   }
 
-  /** Follows the signals of this process once installed. */
+  /** Returns an instance that handles this process's signals once installed. */
   public static StopSignals ofProcess() {
     return new StopSignals(true);
   }
 
-  /** Follows only {@link #request}. */
+  /** Returns an instance that responds only to {@link #request}. */
   static StopSignals onRequest() {
     return new StopSignals(false);
   }
 
   /**
-   * Begins to listen.
+   * Installs the signal handlers.
    *
    * @param stopMillisMax a hook waits at most this long for {@link #finished}
    */
@@ -62,17 +61,17 @@ public final class StopSignals {
     requested.countDown();
   }
 
-  /** Waits until a stop is wanted. */
+  /** Waits until a stop is requested. */
   void await() throws InterruptedException {
     requested.await();
   }
 
-  /** True once a stop is wanted. */
+  /** Returns whether a stop was requested. */
   public boolean isRequested() {
     return requested.getCount() == 0;
   }
 
-  /** The graceful stop is over. */
+  /** Marks the graceful stop as complete. */
   public void finished() {
     finished.countDown();
   }
@@ -90,7 +89,7 @@ public final class StopSignals {
     try {
       signalType.getMethod("handle", signalType, handlerType).invoke(null, signal, handler);
     } catch (InvocationTargetException e) {
-      throw new IllegalArgumentException("signal " + name + " is taken", e);
+      throw new IllegalArgumentException("signal " + name + " is already in use", e);
     }
   }
 

@@ -19,14 +19,14 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Prints verdicts as they change, until interrupted. */
-@Command(name = "watch", description = "Print changes of verdicts as they happen, until Ctrl-C.")
+@Command(name = "watch", description = "Print verdict changes as they happen, until Ctrl-C.")
 final class WatchCommand implements Callable<Integer> {
   private static final long RETRY_SECONDS = 2;
 
   @Option(
       names = "--count",
       paramLabel = "N",
-      description = "Stop after this many changes; 0 for never (default: ${DEFAULT-VALUE}).")
+      description = "Stop after N changes; 0 for no limit (default: ${DEFAULT-VALUE}).")
   private long count;
 
   @Mixin private ApiOptions api = new ApiOptions();
@@ -40,7 +40,7 @@ final class WatchCommand implements Callable<Integer> {
     if (count < 0) {
       throw new ParameterException(spec.commandLine(), "--count must be 0 or more, was " + count);
     }
-    // The first connection must work: a wrong address shall not be retried for ever.
+    // Do not retry the first connection, so that a wrong address fails fast.
     boolean isFirst = true;
     while (!isDone()) {
       try {
@@ -67,7 +67,7 @@ final class WatchCommand implements Callable<Integer> {
         new BufferedReader(
             new InputStreamReader(api.stream("/v1/events", lastEventId), StandardCharsets.UTF_8))) {
       if (!isFirst) {
-        note("connected again");
+        note("reconnected");
       }
       String event = "";
       String line;

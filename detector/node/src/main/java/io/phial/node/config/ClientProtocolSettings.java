@@ -4,27 +4,27 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The settings of the protocols beside plain TCP and datagrams. Immutable.
+ * Settings for client protocols other than plain TCP and UDP. Immutable.
  *
- * @param payloads what clients say with their beats
- * @param sockets the connections of all clients
- * @param webSocket browsers and the like
- * @param mqtt devices
+ * @param payloads limits on heartbeat payloads
+ * @param sockets TLS for client connections
+ * @param webSocket the WebSocket server
+ * @param mqtt the MQTT server
  * @param grpc the gRPC health service
- * @param probes things that do not beat by themselves
+ * @param probes probes of services that send no heartbeats
  */
 public record ClientProtocolSettings(
     Payloads payloads, Sockets sockets, WebSocket webSocket, Mqtt mqtt, Grpc grpc, Probes probes) {
-  /** The value of a port that is not opened. */
+  /** The value that disables a port. */
   public static final int OFF = -1;
 
   /**
-   * The latest payload of each client.
+   * Limits for storing each client's latest payload.
    *
-   * @param bytesMax longer ones are refused; at least 256
+   * @param bytesMax maximum payload size; at least 256
    */
   public record Payloads(int bytesMax) {
-    /** Clients whose payload is kept; beyond this the oldest is forgotten. */
+    /** Maximum number of stored payloads. The oldest is evicted first. */
     public int clientsMax() {
       return DerivedLimits.byHeap(100_000 * DerivedLimits.PAYLOAD_BYTES / bytesMax);
     }
@@ -35,15 +35,15 @@ public record ClientProtocolSettings(
    *
    * @param tlsCert PEM file of the certificates; empty for none
    * @param tlsKey PEM file of the key; empty for none
-   * @param tlsReload how often the files are looked at
+   * @param tlsReload how often to check the files for changes
    */
   public record Sockets(String tlsCert, String tlsKey, Duration tlsReload) {}
 
   /**
-   * Clients that beat over WebSocket.
+   * WebSocket settings.
    *
    * @param port 0 for any free one, {@link #OFF} for none
-   * @param tlsPort the same inside TLS
+   * @param tlsPort like {@code port}, for TLS
    */
   public record WebSocket(int port, int tlsPort) {
     /** Time between pings to clients that declare no interval. */
@@ -53,10 +53,10 @@ public record ClientProtocolSettings(
   }
 
   /**
-   * Clients that speak MQTT.
+   * MQTT settings.
    *
    * @param port 0 for any free one, {@link #OFF} for none
-   * @param tlsPort the same inside TLS
+   * @param tlsPort like {@code port}, for TLS
    */
   public record Mqtt(int port, int tlsPort) {
     /** Longest keep alive of an MQTT 5 client. */
@@ -64,17 +64,17 @@ public record ClientProtocolSettings(
       return Duration.ofMinutes(5);
     }
 
-    /** Longest packet that is read. */
+    /** Maximum packet size. */
     public int messageBytesMax() {
       return 8192;
     }
 
-    /** Most filters of one connection. */
+    /** Maximum number of topic filters per connection. */
     public int subscriptionsMax() {
       return 16;
     }
 
-    /** Most connections with subscriptions. */
+    /** Maximum number of connections with subscriptions. */
     public int subscribersMax() {
       return DerivedLimits.byProcessors(256);
     }
@@ -86,22 +86,22 @@ public record ClientProtocolSettings(
    * @param port 0 for any free one, {@link #OFF} for none
    */
   public record Grpc(int port) {
-    /** Most open connections. */
+    /** Maximum number of open connections. */
     public int connectionsMax() {
       return DerivedLimits.byProcessors(256);
     }
 
-    /** Most open Watch calls. */
+    /** Maximum number of open Watch calls. */
     public int watchesMax() {
       return DerivedLimits.byProcessors(1024);
     }
   }
 
   /**
-   * What this cluster probes.
+   * Probe settings.
    *
    * @param targets the same list on every node
-   * @param concurrencyMax probes of this node under way
+   * @param concurrencyMax maximum number of concurrent probes on this node
    */
   public record Probes(List<ProbeTarget> targets, int concurrencyMax) {}
 }

@@ -3,7 +3,7 @@ package io.phial.node.config;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A configuration that was refused, with every reason; nothing was started. */
+/** Reports all problems in an invalid configuration, before anything starts. */
 public final class ConfigException extends Exception {
   private final List<String> problems;
 
@@ -12,7 +12,7 @@ public final class ConfigException extends Exception {
     this.problems = List.copyOf(problems);
   }
 
-  /** One sentence for each thing that is wrong, in the order of the options. */
+  /** Returns one message per problem, in the order of the settings. */
   public List<String> problems() {
     return problems;
   }

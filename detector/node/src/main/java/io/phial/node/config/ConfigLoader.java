@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the effective configuration: defaults, then the file, then the environment, then flags; the
- * later wins. All validation of settings happens here and in {@link ConfigRules}, before anything
+ * Loads the configuration from defaults, the file, the environment and flags. Later sources
+ * override earlier ones. This class and {@link ConfigRules} validate all settings before anything
  * starts.
  */
 public final class ConfigLoader {
@@ -33,21 +33,21 @@ public final class ConfigLoader {
   private ConfigLoader() {}
 
   /**
-   * The outcome.
+   * A validated configuration.
    *
    * @param config the settings
    * @param settings every option with its value and source, in the order of the documentation
-   * @param warnings what to log once logging is up; free of secrets
+   * @param warnings messages to log once logging is set up; they contain no secrets
    */
   public record Loaded(NodeConfig config, List<EffectiveSetting> settings, List<String> warnings) {}
 
   /**
-   * Loads and validates.
+   * Loads and validates the configuration.
    *
    * @param file a YAML file, or null for none
    * @param environment the process environment
    * @param flags values by option name
-   * @throws ConfigException with everything that is wrong
+   * @throws ConfigException listing all problems
    */
   public static Loaded load(
       @Nullable Path file, Map<String, String> environment, Map<String, String> flags)
@@ -82,7 +82,7 @@ public final class ConfigLoader {
     throw new ConfigException(problems);
   }
 
-  /** The further profiles, before anything else: which options there are depends on them. */
+  /** Reads the custom profile names, which determine what other settings exist. */
   private static List<String> profiles(
       Map<String, String> file, Map<String, String> environment, Map<String, String> flags) {
     Setting<List<String>> list = Settings.PROFILES_CUSTOM;
@@ -92,7 +92,7 @@ public final class ConfigLoader {
     try {
       return list.kind().parse(text);
     } catch (IllegalArgumentException e) {
-      // Told when all values are read.
+      // Reported later, when all values are parsed.
       return List.of();
     }
   }
@@ -103,7 +103,9 @@ public final class ConfigLoader {
         .filter(name -> ProfileSettings.isCustom(name) && !profiles.contains(name))
         .distinct()
         .map(
-            name -> "profiles.custom must name %s, which profiles.%s sets up".formatted(name, name))
+            name ->
+                "profiles.custom must list %s because profiles.%s is configured"
+                    .formatted(name, name))
         .forEach(problems::add);
   }
 
@@ -147,7 +149,7 @@ public final class ConfigLoader {
     }
   }
 
-  /** Adds the option's value, or a problem. Returns the setting as it may be shown. */
+  /** Records the parsed value or a problem. Returns the setting with secrets masked. */
   private EffectiveSetting parse(Setting<?> option, Map<String, Object> values) {
     String name = option.name();
     EffectiveSetting found =

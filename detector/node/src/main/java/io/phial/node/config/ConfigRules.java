@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Rules between settings, and the settings as records. */
+/** Checks constraints between settings and builds the {@link NodeConfig}. */
 final class ConfigRules {
   private static final int SECRET_FILE_BYTES_MAX = 4096;
   private static final int CLIENT_SECRETS_MAX = 4;
@@ -26,11 +26,11 @@ final class ConfigRules {
   private final List<String> warnings;
 
   /**
-   * Takes values that each passed their own bound.
+   * Takes values that were already validated individually.
    *
    * @param values by option name
-   * @param problems is added to
-   * @param warnings is added to
+   * @param problems collects errors
+   * @param warnings collects warnings
    */
   ConfigRules(Map<String, Object> values, List<String> problems, List<String> warnings) {
     this.values = values;
@@ -38,7 +38,7 @@ final class ConfigRules {
     this.warnings = warnings;
   }
 
-  /** Checks what one setting demands of another. */
+  /** Checks the constraints between settings. */
   void check() {
     checkAddresses();
     checkPorts();
@@ -64,18 +64,19 @@ final class ConfigRules {
     if (of(Settings.GOSSIP_SEAL) != SealKind.PLAIN && !hasKeys() && expectsOthers()) {
       violated(
           Settings.GOSSIP_KEYS,
-          "given, or gossip.keys-file ('phial keygen' makes keys), or gossip.seal plain,"
-              + " when there are other nodes");
+          "set to join other nodes (run 'phial keygen'), unless gossip.keys-file is set"
+              + " or gossip.seal is plain");
     }
   }
 
-  /** A port inside TLS needs both files. */
+  /** A TLS port needs both a certificate and a key. */
   private void checkTls() {
     boolean cert = !of(Settings.TLS_CERT).isEmpty();
     boolean key = !of(Settings.TLS_KEY).isEmpty();
     if (cert != key) {
       violated(
-          cert ? Settings.TLS_KEY : Settings.TLS_CERT, "given with the other of the two files");
+          cert ? Settings.TLS_KEY : Settings.TLS_CERT,
+          "set because TLS needs both a certificate and a key");
     }
     for (Setting<Integer> port :
         List.of(
@@ -189,7 +190,7 @@ final class ConfigRules {
     problems.add(new Violation(option.name(), bound, value).message());
   }
 
-  /** The settings as records; call only when nothing was violated. */
+  /** Builds the configuration. Call only after validation succeeds. */
   NodeConfig build() {
     return new NodeConfig(
         node(),
@@ -223,7 +224,7 @@ final class ConfigRules {
         of(Settings.EVENTS_PRINT));
   }
 
-  /** A node that is told of no other one is a lone node. */
+  /** Resolves {@code auto}: a node without {@code join} runs standalone. */
   private ViewStoreKind view() {
     ViewStoreKind given = of(Settings.CLUSTER_VIEW);
     if (given != ViewStoreKind.AUTO) {
@@ -270,13 +271,13 @@ final class ConfigRules {
       warnings.add(
           "gossip.seal is "
               + Settings.GOSSIP_SEAL.kind().format(of(Settings.GOSSIP_SEAL))
-              + ": whoever reaches the gossip port can forge what nodes tell each other");
+              + ": anyone who can reach the gossip port can forge messages between nodes");
     }
     if (!of(Settings.GOSSIP_KEYS).isEmpty()) {
       return shared(
           KeyRing.parse(of(Settings.GOSSIP_KEYS)),
           Settings.GOSSIP_KEYS,
-          "keys beside the id of the cluster (cluster:ID; 'phial keygen' prints both)",
+          "keys plus a cluster id (cluster:ID; 'phial keygen' prints both)",
           Secret.MASK);
     }
     String file = of(Settings.GOSSIP_KEYS_FILE);
@@ -292,17 +293,17 @@ final class ConfigRules {
         return shared(
             KeyRing.parse(Files.readString(Path.of(file), StandardCharsets.US_ASCII)),
             Settings.GOSSIP_KEYS_FILE,
-            "a file that holds the id of the cluster, too ('phial keygen --file FILE' adds it)",
+            "a file that includes a cluster id ('phial keygen --file FILE' adds it)",
             file);
       }
     } catch (IOException | IllegalArgumentException e) {
-      // Told below; the cause may quote the content.
+      // Reported below without the cause, which may quote a key.
     }
     violated(Settings.GOSSIP_KEYS_FILE, "a readable file with " + Settings.GOSSIP_KEYS.bound());
     return null;
   }
 
-  /** Keys of nodes that share Hazelcast have the id by which it knows them. */
+  /** Requires a cluster id when Hazelcast is used, because it admits members by that id. */
   private KeyRing shared(KeyRing ring, Setting<String> option, String bound, String shown) {
     if (view() == ViewStoreKind.HAZELCAST && ring.clusterId().isEmpty()) {
       problems.add(new Violation(option.name(), bound, shown).message());
@@ -310,11 +311,11 @@ final class ConfigRules {
     return ring;
   }
 
-  /** Nobody else is expected; whoever comes all the same is kept out until there are keys. */
+  /** Generates a temporary key for a standalone node, which keeps other nodes out. */
   private KeyRing ownKey() {
     warnings.add(
-        "no gossip.keys are configured: this node made a key of its own, so no other node can"
-            + " join it; 'phial keygen' makes keys");
+        "no gossip.keys are configured: this node generated a temporary key, so no"
+            + " other node can join it; run 'phial keygen' to create a shared key");
     SecureRandom random = new SecureRandom();
     byte[] key = new byte[32];
     random.nextBytes(key);
@@ -387,7 +388,7 @@ final class ConfigRules {
     return profileNames().stream().map(name -> ProfileSettings.read(name, this)).toList();
   }
 
-  /** That in use first. */
+  /** Returns the client secrets, with the active one first. */
   private List<Secret> secrets() {
     byte[] given = of(Settings.CLIENTS_SECRET);
     String file = of(Settings.CLIENTS_SECRET_FILE);
@@ -398,14 +399,14 @@ final class ConfigRules {
       return fromFile(Settings.CLIENTS_SECRET_FILE, file, CLIENT_SECRETS_MAX);
     }
     warnings.add(
-        "no clients.secret is configured: the key of the clients' beats is derived from the name"
-            + " of the cluster, so whoever knows that name can forge beats; set "
+        "no clients.secret is configured: the heartbeat key is derived from the cluster"
+            + " name, so anyone who knows that name can forge beats; set "
             + Settings.CLIENTS_SECRET.environmentName()
             + " or clients.secret-file");
     return List.of(new Secret(derived(of(Settings.CLUSTER_NAME))));
   }
 
-  /** One secret a line. */
+  /** Reads one secret per line. */
   private List<Secret> fromFile(Setting<String> option, String file, int max) {
     try {
       if (Files.size(Path.of(file)) <= SECRET_FILE_BYTES_MAX) {
@@ -445,7 +446,7 @@ final class ConfigRules {
     }
   }
 
-  // Each value was put there by the option's own kind.
+  // The cast is safe because the setting's own ValueType parsed the value.
   @SuppressWarnings("unchecked")
   <T> T of(Setting<T> option) {
     return (T) values.get(option.name());

@@ -3,7 +3,7 @@ package io.phial.node.config;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.registry.ShardOptions;
 
-/** Settings as the core takes them; the only place that knows both. */
+/** Converts node settings to the options of the core module. */
 public final class CoreOptionsMapper {
   private static final double UNREACHABLE_PHI_MIN = 5;
   private static final long TICK_NANOS = 10_000_000;
@@ -13,10 +13,9 @@ public final class CoreOptionsMapper {
   private CoreOptionsMapper() {}
 
   /**
-   * The options of one shard. Profiles keep to the bounds that hold for the intervals of all
-   * clients.
+   * Returns the options of one shard, with profiles clamped to the global interval bounds.
    *
-   * @param clients the node's settings; all shards together share its limit of clients
+   * @param clients the node's settings; its client limit applies to all shards together
    */
   public static ShardOptions shard(NodeConfig.Clients clients) {
     long shortest = clients.intervalMin().toNanos();

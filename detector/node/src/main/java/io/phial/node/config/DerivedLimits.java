@@ -18,12 +18,12 @@ final class DerivedLimits {
 
   private DerivedLimits() {}
 
-  /** The base for each full GiB of heap. */
+  /** Scales the base by the heap size in whole GiB. */
   static int byHeap(int base) {
     return scaled(base, Runtime.getRuntime().maxMemory() >> 30);
   }
 
-  /** The base for every four processors. */
+  /** Scales the base by a quarter of the processor count. */
   static int byProcessors(int base) {
     return scaled(base, Runtime.getRuntime().availableProcessors() / 4);
   }

@@ -5,19 +5,18 @@ import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations as people write them: {@code 10ms}, {@code 1.5s}, {@code 2m}. */
+/** Parses and formats durations such as {@code 10ms}, {@code 1.5s} and {@code 2m}. */
 public final class Durations {
-  // At most nine digits before the point, so that no unit can overflow a long of nanoseconds by
-  // much.
+  // Limits the number of digits. parse() still checks for overflow.
   private static final Pattern FORM =
       Pattern.compile("([0-9]{1,9}(?:\\.[0-9]{1,9})?)(ns|us|ms|s|m|h|d)");
 
   private Durations() {}
 
   /**
-   * Reads a number with its unit. A bare number is refused: its unit would be a guess.
+   * Parses a number with a mandatory unit.
    *
-   * @throws IllegalArgumentException when the text has another form or does not fit in nanoseconds
+   * @throws IllegalArgumentException if the text is malformed or overflows a long of nanoseconds
    */
   public static Duration parse(String text) {
     Matcher matcher = FORM.matcher(text);

@@ -1,6 +1,6 @@
 package io.phial.node.config;
 
-/** How far apart two names are. */
+/** Computes the edit distance between two names. */
 final class EditDistance {
   private static final int CHARACTERS_MAX = 100;
 

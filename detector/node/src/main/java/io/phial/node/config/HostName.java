@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** This machine's name, found without asking a name server: that can block for seconds. */
+/** Finds the host name without a DNS lookup, which can block for seconds. */
 final class HostName {
   private static final String UNKNOWN = "node";
 
@@ -18,7 +18,7 @@ final class HostName {
     return label(name);
   }
 
-  /** The first part of a full name, with only what an id may hold. */
+  /** Converts the first label of a host name to a valid node id. */
   static String label(String name) {
     String first = name.strip().split("\\.", 2)[0].replaceAll("[^A-Za-z0-9_-]", "-");
     String cut = first.substring(0, Math.min(first.length(), 64));

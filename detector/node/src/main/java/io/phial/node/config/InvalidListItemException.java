@@ -1,6 +1,6 @@
 package io.phial.node.config;
 
-/** One part of a list cannot be used; people are shown that part instead of the whole list. */
+/** Identifies an invalid list item, so that the error need not quote the whole list. */
 final class InvalidListItemException extends IllegalArgumentException {
   private final String part;
 

@@ -1,9 +1,9 @@
 package io.phial.node.config;
 
-/** How log lines look. */
+/** The log format. */
 public enum LogFormat {
-  /** One line for people. */
+  /** Human-readable lines. */
   TEXT,
-  /** One JSON object a line for collectors. */
+  /** One JSON object per line, for log collectors. */
   JSON
 }

@@ -1,14 +1,14 @@
 package io.phial.node.config;
 
-/** From which importance on lines are logged. */
+/** The minimum severity to log. */
 public enum LogLevel {
-  /** Only what needs somebody now. */
+  /** Failures that need immediate attention. */
   ERROR,
-  /** Also what may need somebody. */
+  /** Adds problems that may need attention. */
   WARN,
-  /** Also every transition. */
+  /** Adds state changes. */
   INFO,
-  /** Also why. */
+  /** Adds diagnostic details. */
   DEBUG,
   /** Everything. */
   TRACE

@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of one node, all within their bounds. Immutable. {@code docs/reference/settings.md}
- * gives both directions of each trade-off. A fixed or derived limit is a method, unless it depends
- * on another group or tests vary it.
+ * The validated settings of one node. Immutable. {@code docs/reference/settings.md} explains the
+ * trade-offs. A fixed or derived limit is a method, unless it depends on another group or tests
+ * vary it.
  */
 public record NodeConfig(
     Node node,
@@ -30,15 +30,15 @@ public record NodeConfig(
     boolean printEvents) {
 
   /**
-   * The process.
+   * Process settings.
    *
-   * @param id its own name, unique in the cluster
+   * @param id node name, unique in the cluster
    * @param zone failure domain, may be empty
    * @param capacity relative weight in placement, 1 to 1000
    * @param bind numeric address that all its sockets listen on
-   * @param advertise numeric address that others are told; never a wildcard
+   * @param advertise numeric address announced to nodes and clients; never a wildcard
    * @param eventLoops threads that judge clients, 1 or more
-   * @param nativeTransport use the operating system's own way to wait for sockets where it loads
+   * @param nativeTransport whether to use epoll where available
    * @param stopTimeout a graceful stop takes at most this long
    * @param dataDir where snapshots for a warm restart are kept; empty for none
    */
@@ -54,14 +54,14 @@ public record NodeConfig(
       String dataDir) {}
 
   /**
-   * What the nodes share.
+   * Cluster settings.
    *
    * @param name label that keeps clusters apart
-   * @param join where the gossip of some nodes is; may be empty, may hold this node. A host may be
-   *     a name, which stands for all its addresses
-   * @param view where the shared view lives; never {@link ViewStoreKind#AUTO} any more
+   * @param join gossip addresses of seed nodes; may be empty or include this node. A host name
+   *     stands for all its addresses
+   * @param view where the view is stored; never {@link ViewStoreKind#AUTO}
    * @param operationTimeout an operation on the shared view fails after this long
-   * @param checkpoint how often the records of living clients are written again
+   * @param checkpoint how often the records of live clients are saved
    */
   public record Cluster(
       String name,
@@ -81,13 +81,13 @@ public record NodeConfig(
   }
 
   /**
-   * The nodes' own beats.
+   * Gossip settings.
    *
    * @param port UDP and TCP, 1 to 65535
    * @param seal how frames are protected
-   * @param keys of the seal; null only without any seal
-   * @param keysFile where the keys came from and may change; empty for nowhere
-   * @param keysReload how often that file is read again
+   * @param keys encryption keys; null only in plain mode
+   * @param keysFile file to reload the keys from; empty for none
+   * @param keysReload how often to reload that file
    * @param idleTimeout a connection without traffic is closed after this long
    */
   public record Gossip(
@@ -102,7 +102,7 @@ public record NodeConfig(
       return 262_144;
     }
 
-    /** Most connections from other nodes. */
+    /** Maximum number of connections from other nodes. */
     public int connectionsMax() {
       return 1024;
     }
@@ -117,11 +117,10 @@ public record NodeConfig(
   public record Hazelcast(int port, int busPort) {}
 
   /**
-   * Plain connections of clients.
+   * Settings for TCP clients.
    *
    * @param port 0 for any free one
-   * @param tlsPort the same inside TLS; 0 for any free one, {@link ClientProtocolSettings#OFF} for
-   *     none
+   * @param tlsPort TLS port; 0 for any free one, {@link ClientProtocolSettings#OFF} for none
    */
   public record Tcp(int port, int tlsPort) {
     /** A connection without a heartbeat is closed after this time. */
@@ -131,10 +130,10 @@ public record NodeConfig(
   }
 
   /**
-   * Datagrams of clients.
+   * Settings for UDP clients.
    *
    * @param port 0 for any free one
-   * @param registrationsPerSecondMax registrations beyond are told to come back later
+   * @param registrationsPerSecondMax rate above which clients must retry later
    */
   public record Udp(int port, int registrationsPerSecondMax) {
     /** Registrations that may wait at one event loop. */
@@ -152,13 +151,12 @@ public record NodeConfig(
    * The HTTP API.
    *
    * @param port 0 for any free one
-   * @param tlsPort the same inside TLS; 0 for any free one, {@link ClientProtocolSettings#OFF} for
-   *     none
-   * @param connectionsMax connections beyond are closed at once
+   * @param tlsPort TLS port; 0 for any free one, {@link ClientProtocolSettings#OFF} for none
+   * @param connectionsMax maximum number of open connections
    * @param idleTimeout a connection without traffic is closed after this long
-   * @param forwardsMax beats that wait for the owners of their clients at other nodes
-   * @param queryTimeout an answer that takes longer is a 503
-   * @param eventReadersMax readers of the event stream at once
+   * @param forwardsMax maximum number of beats being forwarded to other nodes
+   * @param queryTimeout time until a query fails with 503
+   * @param eventReadersMax maximum number of event stream readers
    * @param eventKeepAlive time between two comment lines on a quiet event stream
    */
   public record Http(
@@ -172,18 +170,18 @@ public record NodeConfig(
       Duration eventKeepAlive) {}
 
   /**
-   * Health and metrics on a port of their own.
+   * A separate port for health checks and metrics.
    *
-   * @param port 0: none is opened; the HTTP API answers them
+   * @param port 0 to serve them only on the HTTP API
    */
   public record Health(int port) {}
 
   /**
-   * How nodes are judged.
+   * Failure detection settings for nodes.
    *
    * @param interval time between two beats to an observer
    * @param observers how many observers a node has at most
-   * @param suspectPhi an observer accuses at this phi
+   * @param suspectPhi phi at which an observer suspects a node
    * @param stability how long UNREACHABLE must last before DEAD
    */
   public record Members(Duration interval, int observers, double suspectPhi, Duration stability) {
@@ -194,27 +192,25 @@ public record NodeConfig(
   }
 
   /**
-   * How clients are judged.
+   * Failure detection settings for clients.
    *
-   * @param max clients that this node holds at most; registrations beyond are refused
+   * @param max maximum number of clients on this node; further registrations are rejected
    * @param connectionsMax for each of TCP, WebSocket and MQTT
    * @param suspectPhi threshold of SUSPECT
    * @param deadPhi threshold of DEAD, at least {@code suspectPhi}
-   * @param graceIntervals DEAD by silence never before this many intervals
-   * @param graceMin DEAD by silence never before this long
-   * @param reconnectGrace how long a named client may take to come back after its connection closed
-   * @param redirect whether clients are told which node to go to
+   * @param graceIntervals minimum number of silent intervals before DEAD
+   * @param graceMin minimum silence before DEAD
+   * @param reconnectGrace time a named client has to reconnect
+   * @param redirect whether to redirect clients to other nodes
    * @param deadRetention how long a DEAD or LEFT client stays listed
-   * @param intervalMin shortest interval that a client is told to keep
-   * @param intervalMax longest interval that a client is told to keep
-   * @param busyMax share of the time that an event loop may be busy; beyond, clients are slowed
-   *     down
-   * @param registrationsPerSecondMax datagram clients that may register in a second; others are
-   *     told when to come back
-   * @param connectsPerSecondMax named connections in a second, likewise
-   * @param secret key of the clients' message authentication
-   * @param secretsAccepted others that clients may still, or already, have keys of
-   * @param profiles of kinds of clients, by number from 1 on
+   * @param intervalMin shortest interval assigned to a client
+   * @param intervalMax longest interval assigned to a client
+   * @param busyMax event loop utilization above which clients are slowed down
+   * @param registrationsPerSecondMax registration rate above which clients must retry later
+   * @param connectsPerSecondMax the same limit for named connections
+   * @param secret key that authenticates client messages
+   * @param secretsAccepted additional secrets accepted during rotation
+   * @param profiles client profiles, numbered from 1
    */
   public record Clients(
       int max,
@@ -239,12 +235,12 @@ public record NodeConfig(
       return DerivedLimits.admissionsPerSecond(registrationsPerSecondMax);
     }
 
-    /** Tenants that admission tells apart. */
+    /** Maximum number of tenants that admission control tracks. */
     public int tenantsMax() {
       return DerivedLimits.byHeap(1024);
     }
 
-    /** Longest time that a client is told to wait. */
+    /** Longest retry delay sent to a client. */
     public Duration retryAfterMax() {
       return Duration.ofSeconds(60);
     }
@@ -273,21 +269,21 @@ public record NodeConfig(
   }
 
   /**
-   * Who is told of verdict changes by HTTP.
+   * Webhook settings.
    *
    * @param urls each gets every event; empty for none
-   * @param secret key of the signature; empty only when there are no urls
-   * @param timeout a request that takes longer has failed
-   * @param pauseMax the longest pause before a failed request is tried again
+   * @param secret signing key; empty only when there are no URLs
+   * @param timeout request timeout
+   * @param pauseMax longest delay between retries
    */
   public record Webhooks(List<String> urls, Secret secret, Duration timeout, Duration pauseMax) {}
 
   /**
-   * Log lines.
+   * Logging settings.
    *
-   * @param format how they look
-   * @param level from which importance on Phial's own lines are shown
-   * @param librariesLevel the same for the libraries
+   * @param format text or JSON
+   * @param level minimum severity for Phial's loggers
+   * @param librariesLevel minimum severity for libraries
    */
   public record Log(LogFormat format, LogLevel level, LogLevel librariesLevel) {}
 }

@@ -6,12 +6,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that is asked for its life because it does not tell. Written as {@code id url
- * [interval=5s] [timeout=1s] [expect=200]}; the time-out is a second, or the interval when that is
- * shorter. Immutable.
+ * A service that nodes probe because it sends no heartbeats. The syntax is {@code id url
+ * [interval=5s] [timeout=1s] [expect=200]}. The timeout defaults to one second or the interval,
+ * whichever is shorter. Immutable.
  *
- * @param id the client that a success is a beat of
- * @param kind how it is asked
+ * @param id the client id; each successful probe counts as its beat
+ * @param kind the probe protocol
  * @param host a name or an address
  * @param port 1 to 65535
  * @param path of an HTTP request, or the service of a gRPC health check without a slash
@@ -32,20 +32,20 @@ public record ProbeTarget(
   private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(1);
   private static final Duration INTERVAL_MAX = Duration.ofHours(24);
 
-  /** How a target is asked. */
+  /** The probe protocol. */
   public enum Kind {
-    /** A connection that is accepted. */
+    /** Succeeds if the target accepts a connection. */
     TCP,
-    /** A GET that is answered with the expected status. */
+    /** Succeeds if a GET returns the expected status. */
     HTTP,
-    /** A health check that is answered with SERVING. */
+    /** Succeeds if the health check returns SERVING. */
     GRPC
   }
 
   /**
-   * Reads a target.
+   * Parses a target.
    *
-   * @throws IllegalArgumentException when it has another form
+   * @throws IllegalArgumentException if the text is malformed
    */
   public static ProbeTarget parse(String text) {
     String[] words = text.strip().split("\\s+", -1);
@@ -64,7 +64,7 @@ public record ProbeTarget(
         case "interval" -> interval = Durations.parse(value);
         case "timeout" -> timeout = Durations.parse(value);
         case "expect" -> expect = Integer.parseInt(value);
-        default -> throw new IllegalArgumentException("unknown word in target: " + words[i]);
+        default -> throw new IllegalArgumentException("unknown parameter in target: " + words[i]);
       }
     }
     Duration limit = timeout == null ? shorter(interval, TIMEOUT_DEFAULT) : timeout;
@@ -113,7 +113,7 @@ public record ProbeTarget(
     };
   }
 
-  /** As it is written. */
+  /** Returns the target in configuration syntax. */
   @Override
   public String toString() {
     String slash = kind == Kind.GRPC && !path.isEmpty() ? "/" : "";

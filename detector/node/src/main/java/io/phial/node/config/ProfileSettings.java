@@ -8,15 +8,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The options of profiles, {@code profiles.<name>.<key>}: those of the four that are always there,
- * and of further ones that {@code profiles.custom} names. A further one begins with the defaults of
- * {@code service}.
+ * Declares the {@code profiles.<name>.<key>} settings for the four built-in profiles and those in
+ * {@code profiles.custom}. Custom profiles start with the defaults of {@code service}.
  */
 final class ProfileSettings {
   static final String PREFIX = "profiles.";
   static final String MODEL = "service";
 
-  /** Names of the profiles that are always there, by number from 1 on. */
+  /** Names of the built-in profiles, numbered from 1. */
   static final List<String> NAMES = List.of("game", MODEL, "im", "iot");
 
   static final int CUSTOM_MAX = ClientSpec.PROFILE_MAX - NAMES.size();
@@ -34,8 +33,8 @@ final class ProfileSettings {
           "interval-min",
           ValueTypes.duration("10ms", "1d"),
           List.of("250ms", "500ms", "20s", "1m"),
-          "Shortest interval that clients are told; 50 ms is the floor. Longer: less "
-              + "load. Shorter: faster detection.");
+          "Shortest interval assigned to clients, never below 50 ms. Longer: less load."
+              + " Shorter: faster detection.");
   static final Key<Duration> INTERVAL_MAX =
       key(
           "interval-max",
@@ -47,8 +46,8 @@ final class ProfileSettings {
           "detection-target",
           ValueTypes.duration("100ms", "7d"),
           List.of("4s", "6s", "4m", "20m"),
-          "Wanted time from the last heartbeat to DEAD; sets the interval of clients "
-              + "that declare none. Longer: less load. Shorter: faster detection.");
+          "Target time from the last heartbeat to DEAD; sets the interval of clients that"
+              + " declare none. Longer: less load. Shorter: faster detection.");
   static final Key<Double> SUSPECT_PHI =
       key(
           "suspect-phi",
@@ -122,7 +121,7 @@ final class ProfileSettings {
     return new Setting<>(PREFIX + profile + "." + key.name(), key.kind(), defaultText);
   }
 
-  /** The option of a further profile by this name, whether or not the profile is listed. */
+  /** Looks up a profile setting, even if {@code profiles.custom} does not list the profile. */
   static Optional<Setting<?>> byName(String name) {
     String profile = profileOf(name);
     if (!Profile.isName(profile)) {
@@ -131,7 +130,7 @@ final class ProfileSettings {
     return of(profile).stream().filter(option -> option.name().equals(name)).findFirst();
   }
 
-  /** The profile that the name of an option speaks of, or an empty text. */
+  /** Returns the profile part of a setting's name, or an empty string. */
   static String profileOf(String name) {
     int dot = name.lastIndexOf('.');
     return name.startsWith(PREFIX) && dot > PREFIX.length()
@@ -139,7 +138,7 @@ final class ProfileSettings {
         : "";
   }
 
-  /** True for the name of a profile that is not there by itself. */
+  /** Returns whether this is a valid name for a custom profile. */
   static boolean isCustom(String profile) {
     return Profile.isName(profile)
         && !NAMES.contains(profile)
@@ -147,7 +146,7 @@ final class ProfileSettings {
         && !profile.equals("custom");
   }
 
-  /** Reads one profile from values that each passed their own bound. */
+  /** Builds a profile from validated values. */
   static Profile read(String name, ConfigRules values) {
     return new Profile(
         name,

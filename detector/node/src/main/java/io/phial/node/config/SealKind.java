@@ -2,10 +2,10 @@ package io.phial.node.config;
 
 /** How the frames between nodes are protected. */
 public enum SealKind {
-  /** With the keys; nothing else is taken. */
+  /** Sends and accepts only encrypted frames. */
   SEALED,
-  /** With the keys; plain text is taken too. Only for the way from plain text to keys. */
+  /** Sends encrypted frames but also accepts plain text. Use only to migrate to encryption. */
   MIXED,
-  /** Not at all; sealed frames are taken too when there are keys. */
+  /** Sends plain text. Also accepts encrypted frames if keys are configured. */
   PLAIN
 }

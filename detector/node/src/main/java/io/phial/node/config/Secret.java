@@ -3,9 +3,9 @@ package io.phial.node.config;
 import java.security.MessageDigest;
 import java.util.Arrays;
 
-/** A key that never shows itself in text. Immutable. */
+/** A key that {@link #toString} masks. Immutable. */
 public final class Secret {
-  /** What is shown instead of a secret. */
+  /** The placeholder printed instead of a secret. */
   public static final String MASK = "******";
 
   private final byte[] bytes;

@@ -38,12 +38,15 @@ public final class Setting<T> {
     return this;
   }
 
-  /** One sentence that says what it is, then the trade-off. In Markdown. */
+  /** Returns the help in Markdown: one sentence of description, then the trade-off. */
   public String help() {
     return help;
   }
 
-  /** Its flags, such as {@code --gossip-port}. A secret has none: other users can read flags. */
+  /**
+   * Returns the flags, such as {@code --gossip-port}. Secrets have none, because other users can
+   * read command lines.
+   */
   public List<String> flags() {
     if (secret) {
       return List.of();
@@ -52,18 +55,18 @@ public final class Setting<T> {
     return alias.isEmpty() ? List.of(flag) : List.of(alias, flag);
   }
 
-  /** Its name in files, messages and after {@code --set}: {@code gossip.port}. */
+  /** Returns the name used in files, messages and {@code --set}, such as {@code gossip.port}. */
   public String name() {
     return name;
   }
 
-  /** Its name in the environment: {@code PHIAL_GOSSIP_PORT}. */
+  /** Returns the environment variable, such as {@code PHIAL_GOSSIP_PORT}. */
   public String environmentName() {
     return Settings.ENVIRONMENT_PREFIX
         + name.replace('.', '_').replace('-', '_').toUpperCase(Locale.ROOT);
   }
 
-  /** The default as one would write it in a file; empty when there is none. */
+  /** Returns the default in configuration syntax, or an empty string if there is none. */
   public String defaultText() {
     return defaultText;
   }
@@ -73,7 +76,7 @@ public final class Setting<T> {
     return kind.bound();
   }
 
-  /** True when its value is never shown. */
+  /** Returns whether the value must be masked. */
   public boolean isSecret() {
     return secret;
   }

@@ -13,14 +13,14 @@ import java.util.function.Function;
  * ProfileSettings}.
  */
 public final class Settings {
-  /** What the environment names of all options begin with. */
+  /** The prefix of all environment variables. */
   public static final String ENVIRONMENT_PREFIX = "PHIAL_";
 
   private static final int TYPOS_MAX = 2;
   static final int HOSTS_MAX = 64;
   static final int TARGETS_MAX = 10_000;
 
-  // Declared before the options: they enter it as they are created.
+  // Must come first, because each declaration below adds to this list.
   private static final List<Setting<?>> OPTIONS = new ArrayList<>();
 
   /** This node's own name. */
@@ -77,9 +77,9 @@ public final class Settings {
   static final Setting<List<String>> JOIN =
       option("join", ValueTypes.hosts(HOSTS_MAX), "")
           .help(
-              "Nodes to find the cluster by; may include this one. A name stands for all "
-                  + "its addresses. Add a gossip port only if it differs from this node's; "
-                  + "`hazelcast.port` must then differ by as much.");
+              "Seed nodes to contact; may include this one. A host name stands for all its"
+                  + " addresses. Add a gossip port only if it differs from this node's;"
+                  + " `hazelcast.port` must then differ by the same amount.");
   static final Setting<ViewStoreKind> CLUSTER_VIEW =
       option("cluster.view", ValueTypes.choice(ViewStoreKind.class), "auto")
           .alias("--view")
@@ -116,7 +116,8 @@ public final class Settings {
           .help("TCP port of Hazelcast. It has no TLS: open it to nodes only.");
   static final Setting<Integer> HAZELCAST_BUS_PORT =
       option("hazelcast.bus-port", ValueTypes.integer(0, 65535), "0")
-          .help("TCP port of the event bus. Fix it if a firewall separates the nodes.");
+          .help(
+              "TCP port of the event bus. Choose a fixed port if a firewall separates the nodes.");
 
   static final Setting<Integer> TCP_PORT =
       option("tcp.port", ValueTypes.integer(0, 65535), "7070").help("Port for TCP heartbeats.");
@@ -181,7 +182,8 @@ public final class Settings {
                   + "found sooner, in about three intervals.");
   static final Setting<Integer> MEMBER_OBSERVERS =
       option("member.observers", ValueTypes.integer(2, 16), "4")
-          .help("How many nodes watch each node. More: surer verdicts. Fewer: less traffic.");
+          .help(
+              "How many nodes watch each node. More: more reliable verdicts. Fewer: less traffic.");
   static final Setting<Double> MEMBER_SUSPECT_PHI =
       option("member.suspect-phi", ValueTypes.decimal(0.5, 16), "2.5")
           .help(
@@ -197,14 +199,14 @@ public final class Settings {
   static final Setting<Integer> CLIENTS_MAX =
       option("clients.max", ValueTypes.integer(1, 50_000_000), "1000000")
           .help(
-              "Most clients on this node. Higher: room for more, at 64 bytes plus the name "
-                  + "each. Lower: a flood cannot exhaust the heap.");
+              "Maximum number of clients on this node. Higher: room for more, at 64 bytes"
+                  + " plus the name each. Lower: a flood cannot exhaust the heap.");
   static final Setting<Integer> CLIENTS_CONNECTIONS_MAX =
       option("clients.connections-max", ValueTypes.integer(0, 1_000_000), "0")
           .help(
-              "Most connections for each of TCP, WebSocket and MQTT; 0 for 100,000 per GiB of "
-                  + "heap. Higher: room for more, at 2 KB each or 30 KB with TLS. "
-                  + "Lower: a flood cannot exhaust the heap.");
+              "Connection limit for each of TCP, WebSocket and MQTT; 0 for 100,000 per GiB of"
+                  + " heap. Higher: room for more, at 2 KB each or 30 KB with TLS. Lower: a flood"
+                  + " cannot exhaust the heap.");
   static final Setting<Double> CLIENTS_SUSPECT_PHI =
       option("clients.suspect-phi", ValueTypes.decimal(1, 16), "4")
           .help(
@@ -300,19 +302,19 @@ public final class Settings {
 
   private Settings() {}
 
-  /** All of them and those of further profiles. */
+  /** Returns all settings, including those of the given custom profiles. */
   static List<Setting<?>> with(List<String> profiles) {
     List<Setting<?>> all = new ArrayList<>(OPTIONS);
     profiles.forEach(name -> all.addAll(ProfileSettings.of(name)));
     return List.copyOf(all);
   }
 
-  /** All of them, in the order of the documentation. */
+  /** Returns all built-in settings in documentation order. */
   public static List<Setting<?>> all() {
     return List.copyOf(OPTIONS);
   }
 
-  /** The option of this name; any name of a further profile is known. */
+  /** Looks up a setting. Accepts any valid custom profile name. */
   public static Optional<Setting<?>> byName(String name) {
     return OPTIONS.stream()
         .filter(option -> option.name().equals(name))
@@ -327,14 +329,14 @@ public final class Settings {
         .toList();
   }
 
-  /** What to tell someone who used an unknown name: a similar one, or where to look. */
+  /** Suggests a similar name for an unknown setting, or points to the reference. */
   static String advice(String unknown, Function<Setting<?>, String> spelling) {
     return OPTIONS.stream()
         .map(spelling)
         .filter(name -> EditDistance.distance(name, unknown) <= TYPOS_MAX)
         .min(Comparator.comparingInt(name -> EditDistance.distance(name, unknown)))
         .map(name -> "; did you mean " + name + "?")
-        .orElse("; docs/reference/settings.md lists the settings, CHANGELOG.md the removed ones");
+        .orElse("; docs/reference/settings.md lists the settings");
   }
 
   private static <T> Setting<T> option(String name, ValueType<T> kind, String defaultText) {

@@ -2,21 +2,21 @@ package io.phial.node.config;
 
 import io.vertx.core.Future;
 
-/** A node cannot start, for a reason that its operator can mend; the message says how. */
+/** A startup failure that the operator can fix. The message explains how. */
 public final class StartException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 
-  /** Creates it. */
+  /** Creates an exception without a cause. */
   public StartException(String message) {
     super(message);
   }
 
-  /** Creates it for a failure that the message explains. */
+  /** Creates an exception with its cause. */
   public StartException(String message, Throwable cause) {
     super(message, cause);
   }
 
-  /** The same future, but its failure names the setting of the port that could not be opened. */
+  /** Adds the setting's name and the port to the error if opening the port fails. */
   public static <T> Future<T> naming(String setting, int port, Future<T> opened) {
     String what = setting + " " + port + " cannot be opened: ";
     return opened.recover(e -> Future.failedFuture(new StartException(what + e.getMessage(), e)));

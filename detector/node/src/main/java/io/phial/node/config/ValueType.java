@@ -3,7 +3,7 @@ package io.phial.node.config;
 import java.util.function.Function;
 
 /**
- * How the text of a setting becomes its value, and what it may be.
+ * Parses, validates and formats the value of a setting.
  *
  * @param <T> the value
  * @param bound completes the sentence "the option must be …"

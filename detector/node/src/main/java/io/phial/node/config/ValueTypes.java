@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The kinds of settings there are. */
+/** The value types that settings use. */
 final class ValueTypes {
   static final int SECRET_BYTES_MIN = 16;
   static final int SECRET_BYTES_MAX = 64;
@@ -54,7 +54,7 @@ final class ValueTypes {
         min + " to " + max, Integer::valueOf, n -> n >= min && n <= max, String::valueOf);
   }
 
-  /** A port that may stay closed. */
+  /** A port number or {@code off}. */
   static ValueType<Integer> port() {
     ValueType<Integer> number = integer(0, 65_535);
     return new ValueType<>(
@@ -64,7 +64,7 @@ final class ValueTypes {
         value -> value == ClientProtocolSettings.OFF ? "off" : String.valueOf(value));
   }
 
-  /** What is probed; each id once. */
+  /** Probe targets with unique ids. */
   static ValueType<List<ProbeTarget>> targets(int max) {
     return new ValueType<>(
         "at most "
@@ -123,21 +123,23 @@ final class ValueTypes {
         value -> value.name().toLowerCase(Locale.ROOT));
   }
 
-  /** A name of nodes, zones and clusters. */
+  /** A node, zone or cluster name. */
   static ValueType<String> label(int charactersMin, int charactersMax) {
     String form = "[A-Za-z0-9._-]{%d,%d}".formatted(charactersMin, charactersMax);
     String bound = charactersMin + " to " + charactersMax + " characters of A-Z a-z 0-9 . _ -";
     return text(bound, label -> label.matches(form));
   }
 
-  /** A path of a file; whether it can be read is found out when it is read. */
+  /** A file path. Does not check that the file is readable. */
   static ValueType<String> path() {
     return text(
         "the path of a file, at most 4096 characters",
         path -> path.length() <= 4096 && path.indexOf('\0') < 0);
   }
 
-  /** A numeric address; a name would have to be resolved, which can block and change. */
+  /**
+   * A numeric address. Host names are rejected because lookups can block and results can change.
+   */
   static ValueType<String> address(boolean mayBeEmpty) {
     return new ValueType<>(
         "a numeric IPv4 or IPv6 address" + (mayBeEmpty ? " or empty" : ""),
@@ -148,7 +150,7 @@ final class ValueTypes {
         value -> value);
   }
 
-  /** Other nodes; {@link #endpoint} tells what each means. */
+  /** Node addresses in the syntax of {@link #endpoint}. */
   static ValueType<List<String>> hosts(int max) {
     return new ValueType<>(
         "at most " + max + " of host or host:port, separated by commas",
@@ -166,7 +168,7 @@ final class ValueTypes {
         value -> String.join(",", value));
   }
 
-  /** Addresses that requests are sent to. */
+  /** HTTP or HTTPS URLs. */
   static ValueType<List<String>> urls(int max) {
     return list(
         max,
@@ -174,19 +176,19 @@ final class ValueTypes {
         all -> all.stream().allMatch(ValueTypes::isUrl));
   }
 
-  /** Names of further profiles, each once. */
+  /** Unique names of custom profiles. */
   static ValueType<List<String>> profiles(int max) {
     return list(
         max,
-        "names of 1 to 16 of a-z 0-9 -, none of them built in, each once",
+        "unique names (1 to 16 characters of a-z 0-9 -) that are not built in",
         all -> all.stream().filter(ProfileSettings::isCustom).distinct().count() == all.size());
   }
 
-  /** What the ids of clients begin with. */
+  /** Client id prefixes. */
   static ValueType<List<String>> prefixes(int max) {
     return list(
         max,
-        "beginnings of ids, 1 to 128 printable characters without blanks",
+        "id prefixes of 1 to 128 printable characters without spaces",
         all -> all.stream().allMatch(word -> word.matches("[!-~]{1,128}")));
   }
 
@@ -221,7 +223,7 @@ final class ValueTypes {
         value -> HexFormat.of().formatHex(value));
   }
 
-  /** Keys of the seal between nodes, as text; empty when not given. */
+  /** Gossip encryption keys as text; empty if unset. */
   static ValueType<String> keys() {
     return new ValueType<>(
         "1 to 16 of id:base64 (ids 1 to 255, keys of 16 or 32 bytes) and one cluster:ID, separated"
@@ -238,7 +240,7 @@ final class ValueTypes {
   }
 
   /**
-   * Where a host is; a name is looked up by whoever uses it, and stands for all it means.
+   * Parses an address without resolving its host name.
    *
    * @param text {@code host}, {@code host:port} or {@code [v6]:port}
    * @param otherwise the port when none is given
@@ -246,7 +248,7 @@ final class ValueTypes {
   static Endpoint endpoint(String text, int otherwise) {
     boolean hasPort = text.indexOf(':') >= 0 && !NetUtil.isValidIpV6Address(text);
     Endpoint parsed = Endpoint.parse(hasPort ? text : text + ":" + otherwise);
-    // The one name whose meaning is fixed; everybody types it.
+    // localhost is common and needs no lookup.
     Endpoint found =
         parsed.host().equals("localhost") ? new Endpoint("127.0.0.1", parsed.port()) : parsed;
     require(isNumeric(found.host()) || isName(found.host()));
@@ -264,7 +266,7 @@ final class ValueTypes {
     return NetUtil.isValidIpV4Address(address) || NetUtil.isValidIpV6Address(address);
   }
 
-  // What has a colon or only digits and dots is an address with a mistake, not a name.
+  // Text with a colon, or with only digits and dots, is a mistyped address.
   private static boolean isName(String host) {
     return host.length() <= 253 && HOST_NAME.matcher(host).matches() && !host.matches("[0-9.]+");
   }

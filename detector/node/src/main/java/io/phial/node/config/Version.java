@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 
-/** Which Phial this is, from a resource that the build filled in; the same in jars and IDEs. */
+/** Reads Phial's version from a resource that the build fills in. Works in jars and IDEs. */
 public final class Version {
   private static final String TEXT = read();
 

@@ -2,10 +2,10 @@ package io.phial.node.config;
 
 /** Where the shared view lives. */
 public enum ViewStoreKind {
-  /** Embedded when the node knows of no other one, else in Hazelcast. */
+  /** Uses Hazelcast if {@code join} is set, and the embedded store otherwise. */
   AUTO,
-  /** In Hazelcast: any number of nodes. */
+  /** Shares the view between nodes through Hazelcast. */
   HAZELCAST,
-  /** In each process its own: nodes watch each other, clients stay where they beat. */
+  /** Keeps a separate view per node. Nodes monitor each other but do not take over clients. */
   EMBEDDED
 }

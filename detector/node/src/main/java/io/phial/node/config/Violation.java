@@ -1,23 +1,23 @@
 package io.phial.node.config;
 
 /**
- * A setting that cannot be used.
+ * An invalid setting.
  *
  * @param option the option's name
- * @param bound what it must be
- * @param value what it was; secrets are masked before they get here
+ * @param bound the allowed values
+ * @param value the actual value; the caller masks secrets
  */
 public record Violation(String option, String bound, String value) {
   private static final int VALUE_CHARACTERS_MAX = 200;
 
-  /** Cuts long values: a message is for people. */
+  /** Truncates long values to keep the message readable. */
   public Violation {
     if (value.length() > VALUE_CHARACTERS_MAX) {
       value = value.substring(0, VALUE_CHARACTERS_MAX) + "…";
     }
   }
 
-  /** The whole sentence: option, bound and value. */
+  /** Returns the error message. */
   public String message() {
     return option + " must be " + bound + ", was " + (value.isEmpty() ? "empty" : value);
   }

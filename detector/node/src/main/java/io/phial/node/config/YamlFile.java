@@ -24,11 +24,11 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.representer.Representer;
 
 /**
- * A configuration file as flat names and texts.
+ * Flattens a YAML configuration file to names and string values.
  *
- * <p>Only the tree of nodes is read, never objects, so that a value stays the text that was typed
- * (no {@code no} that becomes false, no {@code 010} that becomes 8) and every complaint can name
- * its line. The file is bounded in size and depth.
+ * <p>Reads the node tree without constructing objects. Values therefore stay as typed ({@code no}
+ * does not become false, nor {@code 010} 8), and errors can include line numbers. File size and
+ * nesting depth are limited.
  */
 final class YamlFile {
   static final int BYTES_MAX = 1 << 20;
@@ -43,7 +43,7 @@ final class YamlFile {
     this.problems = problems;
   }
 
-  /** Reads a file; whatever is wrong with it is added to the problems. */
+  /** Reads a file and adds any errors to {@code problems}. */
   static Map<String, String> read(Path path, List<String> problems) {
     YamlFile file = new YamlFile(path, problems);
     file.read();

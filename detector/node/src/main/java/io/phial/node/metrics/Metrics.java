@@ -1,7 +1,9 @@
 package io.phial.node.metrics;
 
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -10,18 +12,20 @@ import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.List;
+import java.util.ResourceBundle;
 
 /**
  * The meters of one node. Thread-safe.
  *
- * <p>Names begin with {@code phial.} and tags have few values: a node id or a verdict may be one, a
- * client id never is, because there may be millions and each would live in every scrape for ever.
+ * <p>Names start with {@code phial}, and {@code help.properties} describes each one. Keep tag
+ * cardinality low. Never tag by client id: millions of series would stay in every scrape.
  */
 public final class Metrics implements AutoCloseable {
-  /** What scrapers are told about the text. */
+  /** The content type of the Prometheus text format. */
   public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
   private final PrometheusMeterRegistry registry =
@@ -35,8 +39,8 @@ public final class Metrics implements AutoCloseable {
    * @param nodeId shown by {@code phial_build_info}
    */
   public Metrics(String version, String nodeId) {
-    // All of these read a bean when scraped and cost nothing between scrapes; the collector's
-    // listener runs once a collection.
+    registry.config().meterFilter(new HelpFilter());
+    // These cost nothing between scrapes, except for one listener call per garbage collection.
     for (MeterBinder binder :
         List.of(
             gc,
@@ -49,13 +53,12 @@ public final class Metrics implements AutoCloseable {
       binder.bindTo(registry);
     }
     Gauge.builder("phial.build.info", () -> 1)
-        .description("Which Phial this is; always 1.")
         .tag("version", version)
         .tag("node", nodeId)
         .register(registry);
   }
 
-  /** Where others register their meters. */
+  /** Returns the registry for the node's meters. */
   public MeterRegistry registry() {
     return registry;
   }
@@ -69,5 +72,20 @@ public final class Metrics implements AutoCloseable {
   public void close() {
     gc.close();
     registry.close();
+  }
+
+  /** Takes each meter's description from {@code help.properties}. */
+  private static final class HelpFilter implements MeterFilter {
+    private final ResourceBundle help = ResourceBundle.getBundle("io.phial.node.metrics.help");
+
+    @Override
+    public Meter.Id map(Meter.Id id) {
+      String key = id.getName().replace('.', '_');
+      if (!help.containsKey(key)) {
+        return id;
+      }
+      return new Meter.Id(
+          id.getName(), Tags.of(id.getTags()), id.getBaseUnit(), help.getString(key), id.getType());
+    }
   }
 }

@@ -68,7 +68,7 @@ class KeysAndPlanTest {
     assertThat(ring.ids()).containsExactly(7);
     assertThat(ring.clusterId()).hasSize(32);
     assertThat(phial.out.toString())
-        .contains("no key is")
+        .contains("No key was added")
         .doesNotContain("AAEC")
         .doesNotContain(ring.clusterId());
   }
@@ -90,9 +90,9 @@ class KeysAndPlanTest {
         .hasSize(6)
         .anyMatch(line -> line.matches("a hung node is UNREACHABLE after +[0-9]+ ms"))
         .anyMatch(line -> line.matches("a hung node is DEAD after +[0-9]+ ms"))
-        .anyMatch(line -> line.startsWith("mistaken suspicions per year"))
-        .anyMatch(line -> line.matches("of these UNREACHABLE, at most +0[.][0-9]+"))
-        .anyMatch(line -> line.matches("bytes per second and node +[0-9]+"));
+        .anyMatch(line -> line.startsWith("brief false suspicions per year"))
+        .anyMatch(line -> line.matches("false UNREACHABLE per year, at most +0[.][0-9]+"))
+        .anyMatch(line -> line.matches("bytes per second per node +[0-9]+"));
     CommandLineFixture json = new CommandLineFixture();
     json.run("plan", "--nodes=50", "--interval=500ms", "--loss=0.01", "--json");
     JsonNode plan = new ObjectMapper().readTree(json.out.toString());

@@ -103,7 +103,7 @@ class NodeProcessTest {
     try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {
       assertThat(out.readLine()).isNotNull();
       signal(process, "TERM");
-      while (!errors().contains("node stops")) {
+      while (!errors().contains("node stopping")) {
         TimeUnit.MILLISECONDS.sleep(10);
       }
       signal(process, "TERM");

@@ -167,7 +167,7 @@ class QueryCommandsTest {
                 + EventLine.encode(PuppetNode.event("after x-1"))
                 + "\n");
     assertThat(phial.err.toString())
-        .contains("3 changes were missed", "the node ended the stream", "connected again");
+        .contains("3 changes were missed", "the node ended the stream", "reconnected");
   }
 
   @Test

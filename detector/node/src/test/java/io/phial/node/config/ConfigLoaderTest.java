@@ -54,8 +54,8 @@ class ConfigLoaderTest {
   @Test
   void shouldDemandKeysAsSoonAsThereAreOthers() throws ConfigException {
     String demand =
-        "gossip.keys must be given, or gossip.keys-file ('phial keygen' makes keys), or"
-            + " gossip.seal plain, when there are other nodes, was empty";
+        "gossip.keys must be set to join other nodes (run 'phial keygen'), unless"
+            + " gossip.keys-file is set or gossip.seal is plain, was empty";
     assertThat(problems(Map.of("join", "10.0.0.1"))).containsExactly(demand);
     assertThat(problems(Map.of("join", "127.0.0.1,a"))).containsExactly(demand);
 
@@ -73,12 +73,12 @@ class ConfigLoaderTest {
     Map<String, String> others = Map.of("join", "10.0.0.1");
     assertThatThrownBy(() -> ConfigLoader.load(null, keyed, others))
         .hasMessageContaining(
-            "gossip.keys must be keys beside the id of the cluster (cluster:ID; 'phial keygen'"
+            "gossip.keys must be keys plus a cluster id (cluster:ID; 'phial keygen'"
                 + " prints both), was ******");
     Path file = Files.writeString(folder.resolve("keys"), "7: " + KEY);
     assertThat(problems(Map.of("gossip.keys-file", file.toString(), "cluster.view", "hazelcast")))
         .containsExactly(
-            "gossip.keys-file must be a file that holds the id of the cluster, too ('phial keygen"
+            "gossip.keys-file must be a file that includes a cluster id ('phial keygen"
                 + " --file FILE' adds it), was "
                 + file);
     assertThat(flags(Map.of("cluster.view", "hazelcast")).gossip().keys().clusterId()).hasSize(32);
@@ -112,7 +112,7 @@ class ConfigLoaderTest {
   @Test
   void shouldWarnOfPlainTextAndOfAKeyThatNobodyElseHas() throws ConfigException {
     assertThat(ConfigLoader.load(null, Map.of(), Map.of("gossip.seal", "plain")).warnings())
-        .anyMatch(warning -> warning.startsWith("gossip.seal is plain: whoever reaches"));
+        .anyMatch(warning -> warning.startsWith("gossip.seal is plain: anyone who can reach"));
     assertThat(ConfigLoader.load(null, Map.of(), Map.of()).warnings())
         .anyMatch(warning -> warning.startsWith("no gossip.keys are configured"));
   }
@@ -480,9 +480,9 @@ class ConfigLoaderTest {
             "profiles.iot.dead-phi must be at least profiles.iot.suspect-phi (4), was 2");
     assertThatThrownBy(
             () -> ConfigLoader.load(null, Map.of(), Map.of("profiles.taxi.dead-phi", "9")))
-        .hasMessageContaining("profiles.custom must name taxi");
+        .hasMessageContaining("profiles.custom must list taxi");
     assertThatThrownBy(() -> ConfigLoader.load(null, Map.of(), Map.of("profiles.custom", "iot")))
-        .hasMessageContaining("profiles.custom must be at most 11 names");
+        .hasMessageContaining("profiles.custom must be at most 11 unique names");
     assertThatThrownBy(
             () -> ConfigLoader.load(null, Map.of(), Map.of("profiles.iot.suspect-phi", "0")))
         .hasMessageContaining("profiles.iot.suspect-phi must be 1 to 16, was 0");

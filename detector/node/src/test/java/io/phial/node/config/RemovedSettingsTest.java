@@ -14,7 +14,7 @@ class RemovedSettingsTest {
   @CsvSource({
     "PHIAL_GOSIP_PORT,did you mean PHIAL_GOSSIP_PORT?",
     "PHIAL_GOSSIP_SEEDS,is not a setting",
-    "PHIAL_CLIENTS_QUEUE_MAX,the removed ones",
+    "PHIAL_CLIENTS_QUEUE_MAX,lists the settings",
     "PHIAL_PROFILES_TAXI_IDS,is not a setting"
   })
   void shouldRefuseAnUnknownVariableWithoutShowingItsValue(String name, String advice) {
