@@ -34,17 +34,9 @@ final class EventStreams {
     this.journal = journal;
     this.readersMax = http.eventReadersMax();
     this.keepAliveMillis = http.eventKeepAlive().toMillis();
-    this.missed =
-        Counter.builder("phial.http.events.missed")
-            .description("Events that slow readers of the event stream missed.")
-            .register(registry);
-    this.refused =
-        Counter.builder("phial.http.event.readers.refused")
-            .description("Readers of the event stream beyond the limit.")
-            .register(registry);
-    Gauge.builder("phial.http.event.readers", readers, Set::size)
-        .description("Readers of the event stream.")
-        .register(registry);
+    this.missed = Counter.builder("phial.http.events.missed").register(registry);
+    this.refused = Counter.builder("phial.http.event.readers.refused").register(registry);
+    Gauge.builder("phial.http.event.readers", readers, Set::size).register(registry);
   }
 
   /** Starts the keep-alive timer. */

@@ -23,17 +23,9 @@ final class HttpMeters {
   HttpMeters(MeterRegistry registry, String prefix) {
     this.registry = registry;
     this.prefix = prefix;
-    this.invalid =
-        Counter.builder(prefix + ".invalid")
-            .description("What came to this port and was no HTTP request.")
-            .register(registry);
-    this.refused =
-        Counter.builder(prefix + ".connections.refused")
-            .description("Connections closed because there were too many.")
-            .register(registry);
-    Gauge.builder(prefix + ".connections", connections, AtomicInteger::get)
-        .description("Open connections to this port.")
-        .register(registry);
+    this.invalid = Counter.builder(prefix + ".invalid").register(registry);
+    this.refused = Counter.builder(prefix + ".connections.refused").register(registry);
+    Gauge.builder(prefix + ".connections", connections, AtomicInteger::get).register(registry);
   }
 
   /** Counts a new connection and evicts another one if the limit is exceeded. */
@@ -51,17 +43,12 @@ final class HttpMeters {
 
   /** Counts a request for a known route. */
   void asked(String route) {
-    Counter.builder(prefix + ".requests")
-        .description("Requests by route.")
-        .tag("route", route)
-        .register(registry)
-        .increment();
+    Counter.builder(prefix + ".requests").tag("route", route).register(registry).increment();
   }
 
   /** Counts a response by status code. */
   void answered(int status) {
     Counter.builder(prefix + ".answers")
-        .description("Answers by status.")
         .tag("status", Integer.toString(status))
         .register(registry)
         .increment();

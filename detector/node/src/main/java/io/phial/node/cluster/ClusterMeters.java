@@ -23,21 +23,15 @@ final class ClusterMeters {
 
   ClusterMeters(MeterRegistry registry) {
     this.registry = registry;
-    recordsWritten = counter("phial_cluster_records_written", "Record changes written");
-    recordsDropped = counter("phial_cluster_records_dropped", "Record changes lost to the bound");
-    recordsLeftOut =
-        counter(
-            "phial_cluster_records_left_out", "Clients that are over and not kept in the store");
-    recordsMalformed = counter("phial_cluster_records_malformed", "Stored values not understood");
-    recordBatchesFailed = counter("phial_cluster_record_batches_failed", "Batches tried in vain");
-    membersEvicted = counter("phial_cluster_members_evicted", "Members dropped by gossip verdict");
-    rejoins = counter("phial_cluster_rejoins", "Times this node left and joined afresh");
-    publicationsDropped =
-        counter("phial_cluster_publications_dropped", "Publications not sent to other nodes");
-    recordScan =
-        Timer.builder("phial_cluster_record_scan")
-            .description("One pass over the client records")
-            .register(registry);
+    recordsWritten = counter("phial_cluster_records_written");
+    recordsDropped = counter("phial_cluster_records_dropped");
+    recordsLeftOut = counter("phial_cluster_records_left_out");
+    recordsMalformed = counter("phial_cluster_records_malformed");
+    recordBatchesFailed = counter("phial_cluster_record_batches_failed");
+    membersEvicted = counter("phial_cluster_members_evicted");
+    rejoins = counter("phial_cluster_rejoins");
+    publicationsDropped = counter("phial_cluster_publications_dropped");
+    recordScan = Timer.builder("phial_cluster_record_scan").register(registry);
   }
 
   /** Counts a completed operation. */
@@ -54,11 +48,11 @@ final class ClusterMeters {
         .increment();
   }
 
-  void gauge(String name, String description, Supplier<Number> value) {
-    Gauge.builder(name, value).description(description).strongReference(true).register(registry);
+  void gauge(String name, Supplier<Number> value) {
+    Gauge.builder(name, value).strongReference(true).register(registry);
   }
 
-  private Counter counter(String name, String description) {
-    return Counter.builder(name).description(description).register(registry);
+  private Counter counter(String name) {
+    return Counter.builder(name).register(registry);
   }
 }

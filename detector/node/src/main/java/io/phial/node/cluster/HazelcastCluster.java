@@ -120,9 +120,9 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
         new StoreProbe(
             operations, this::joined, threads.scan(), () -> renewed("bus registration lost"));
     this.renewal = new ValueResealer(seal, options, meters, threads, this::joined);
-    meters.gauge("phial_cluster_record_queue", "Record changes not yet written", queue::size);
-    meters.gauge("phial_cluster_members", "Members that Hazelcast sees", this::members);
-    meters.gauge("phial_cluster_usable", "1 while operations succeed", () -> isUsable() ? 1 : 0);
+    meters.gauge("phial_cluster_record_queue", queue::size);
+    meters.gauge("phial_cluster_members", this::members);
+    meters.gauge("phial_cluster_usable", () -> isUsable() ? 1 : 0);
   }
 
   @Override

@@ -61,8 +61,8 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
     this.meters = new ClusterMeters(registry);
     this.handlers = new BusHandlers(vertx);
     this.hints = new ViewChangeNotifier(handlers);
-    meters.gauge("phial_cluster_members", "Members, this one", this::members);
-    meters.gauge("phial_cluster_usable", "1 while operations succeed", () -> running ? 1 : 0);
+    meters.gauge("phial_cluster_members", this::members);
+    meters.gauge("phial_cluster_usable", () -> running ? 1 : 0);
   }
 
   @Override

@@ -52,10 +52,7 @@ final class ValueResealer {
     this.threads = threads;
     this.timeoutMillis = options.operationTimeout().toMillis();
     this.joined = joined;
-    meters.gauge(
-        "phial_cluster_values_old_key",
-        "Values kept here that another key than the first one seals; 0: the other keys may go",
-        this::left);
+    meters.gauge("phial_cluster_values_old_key", this::left);
   }
 
   void start() {

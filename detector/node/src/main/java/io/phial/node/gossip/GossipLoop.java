@@ -177,10 +177,9 @@ public final class GossipLoop extends VerticleBase {
   private GossipMeters meters() {
     GossipMeters meters = new GossipMeters(registry);
     meters.members(() -> snapshot.members());
-    meters.gauge(
-        "impaired", "1 while this node must not judge others", () -> snapshot.impaired() ? 1 : 0);
-    meters.gauge("incarnation", "This node's incarnation", () -> snapshot.incarnation());
-    meters.gauge("turned.away", "Nodes not taken in because the roster was full", () -> turnedAway);
+    meters.gauge("impaired", () -> snapshot.impaired() ? 1 : 0);
+    meters.gauge("incarnation", () -> snapshot.incarnation());
+    meters.gauge("turned.away", () -> turnedAway);
     return meters;
   }
 

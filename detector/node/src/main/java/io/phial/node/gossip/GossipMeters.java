@@ -32,13 +32,12 @@ final class GossipMeters {
 
   GossipMeters(MeterRegistry registry) {
     this.registry = registry;
-    framesIn = counter("frames.in", "Frames taken from other nodes");
-    framesOut = counter("frames.out", "Frames sent to other nodes");
+    framesIn = counter("frames.in");
+    framesOut = counter("frames.out");
     for (Kind kind : Kind.values()) {
       dropped.put(
           kind,
           Counter.builder("phial.gossip.frames.dropped")
-              .description("Frames that were not taken, by reason")
               .tag("reason", kind.name().toLowerCase(Locale.ROOT))
               .register(registry));
     }
@@ -46,7 +45,6 @@ final class GossipMeters {
       withheld.put(
           share,
           Counter.builder("phial.gossip.frames.withheld")
-              .description("Frames not sent because the byte budget was spent or a queue was full")
               .tag("share", share.name().toLowerCase(Locale.ROOT))
               .register(registry));
     }
@@ -54,32 +52,28 @@ final class GossipMeters {
     udpOut = bytes("out", "udp");
     tcpIn = bytes("in", "tcp");
     tcpOut = bytes("out", "tcp");
-    refused = counter("connections.refused", "Connections closed because there were too many");
+    refused = counter("connections.refused");
   }
 
-  private Counter counter(String name, String description) {
-    return Counter.builder("phial.gossip." + name).description(description).register(registry);
+  private Counter counter(String name) {
+    return Counter.builder("phial.gossip." + name).register(registry);
   }
 
   private Counter bytes(String direction, String transport) {
     return Counter.builder("phial.gossip.bytes." + direction)
-        .description("Bytes between nodes; of datagrams with 28 bytes of headers each")
         .tag("transport", transport)
         .register(registry);
   }
 
   /** Registers the gauge for inbound connections. */
   void connections(IntSupplier open) {
-    Gauge.builder("phial.gossip.connections", open::getAsInt)
-        .description("Connections of other nodes")
-        .register(registry);
+    Gauge.builder("phial.gossip.connections", open::getAsInt).register(registry);
   }
 
   /** Registers a gauge for the number of nodes in each state. */
   void members(Supplier<List<Member>> members) {
     for (MemberState state : MemberState.values()) {
       Gauge.builder("phial.gossip.members", () -> count(members.get(), state))
-          .description("Nodes as this one sees them, by state, this one included")
           .tag("state", state.name().toLowerCase(Locale.ROOT))
           .register(registry);
     }
@@ -90,8 +84,8 @@ final class GossipMeters {
   }
 
   /** Registers a gauge that is evaluated on each scrape. */
-  void gauge(String name, String description, Supplier<Number> value) {
-    Gauge.builder("phial.gossip." + name, value).description(description).register(registry);
+  void gauge(String name, Supplier<Number> value) {
+    Gauge.builder("phial.gossip." + name, value).register(registry);
   }
 
   void datagramIn(int bytes) {

@@ -66,15 +66,10 @@ public final class GossipSeal {
     }
     changed = reloads(meters, "changed");
     failed = reloads(meters, "failed");
-    Gauge.builder("phial.gossip.key.used", this::usedId)
-        .description("Id of the key that seals; 0 in plain text")
-        .register(meters);
+    Gauge.builder("phial.gossip.key.used", this::usedId).register(meters);
     Gauge.builder("phial.gossip.keys", () -> keys == null ? 0 : keys.ring().ids().size())
-        .description("Keys that open frames")
         .register(meters);
-    Gauge.builder("phial.gossip.replay.forgotten", guard::forgotten)
-        .description("Senders' lives that the replay table had no room for")
-        .register(meters);
+    Gauge.builder("phial.gossip.replay.forgotten", guard::forgotten).register(meters);
   }
 
   private int usedId() {
@@ -82,10 +77,7 @@ public final class GossipSeal {
   }
 
   private static Counter reloads(MeterRegistry meters, String result) {
-    return Counter.builder("phial.gossip.key.reloads")
-        .description("Times that the file of keys was found changed, or could not be used")
-        .tag("result", result)
-        .register(meters);
+    return Counter.builder("phial.gossip.key.reloads").tag("result", result).register(meters);
   }
 
   private AesGcmSeal seal(String cluster, CurrentKeyRing sealing) {

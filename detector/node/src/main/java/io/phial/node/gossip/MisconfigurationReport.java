@@ -62,7 +62,6 @@ final class MisconfigurationReport {
 
   private Counter counter(Cause cause) {
     return Counter.builder("phial.cluster.problems")
-        .description("Settings found to differ between this node and others, by setting")
         .tag("cause", cause.name().toLowerCase(java.util.Locale.ROOT))
         .register(meters);
   }

@@ -45,10 +45,7 @@ final class TlsFiles {
   }
 
   private static Counter reloads(MeterRegistry meters, String result) {
-    return Counter.builder("phial.tls.reloads")
-        .description("Times that the certificate was found changed, or could not be used")
-        .tag("result", result)
-        .register(meters);
+    return Counter.builder("phial.tls.reloads").tag("result", result).register(meters);
   }
 
   /** Returns the certificate and key paths for a new server. */

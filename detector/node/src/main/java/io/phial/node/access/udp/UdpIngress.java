@@ -46,7 +46,6 @@ public final class UdpIngress {
     this.sink = sink;
     this.counters = new IngressCounters(meters, "udp");
     FunctionCounter.builder("phial_ingress_unread", this, UdpIngress::unread)
-        .description("Datagrams that the kernel dropped because this node did not read in time")
         .tag("transport", "udp")
         .register(meters);
   }
