@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * A program that keeps cores busy: {@code BusyLoop THREADS SECONDS}. It ends after that time, or as
- * soon as its standard input ends, so that it cannot outlive whoever started it.
+ * soon as its standard input ends, so that it cannot outlive its parent.
  */
 public final class BusyLoop {
   private static final int SECONDS_MAX = 600;

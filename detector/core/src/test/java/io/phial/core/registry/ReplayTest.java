@@ -34,7 +34,9 @@ class ReplayTest {
       f.shard.onBeat(row, old, f.now);
     }
     assertThat(f.verdicts("a")).containsExactly(Verdict.ALIVE, Verdict.SUSPECT, Verdict.DEAD);
-    assertThat(f.shard.isLost(row, 500)).as("a client that counts anew has to register").isTrue();
+    assertThat(f.shard.isLost(row, 500))
+        .as("a client that resets its counter must register")
+        .isTrue();
   }
 
   @Test

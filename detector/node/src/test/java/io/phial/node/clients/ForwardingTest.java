@@ -175,7 +175,7 @@ class ForwardingTest {
     owner.datagramBeat(session, 4);
     owner.turn();
     assertThat(store.readRecord(id).result().orElseThrow().quietUntilEpochMillis())
-        .as("whoever takes over knows it")
+        .as("the next owner knows the client")
         .isPositive();
     owner.pass(Duration.ofSeconds(60));
     assertThat(owner.verdict(id)).isEqualTo(Verdict.ALIVE);
@@ -298,7 +298,7 @@ class ForwardingTest {
     int sequence = beatUntilTold(loaded, session);
     assertThat(sequence).isLessThanOrEqualTo(4);
     assertThat(store.readRecord(id).result().orElseThrow().spec().intervalNanos())
-        .as("whoever takes over expects it as late")
+        .as("the next owner uses the same deadline")
         .isEqualTo(4_000_000_000L);
     ingress.relay.onFrame(node("n2").gossip(), loaded.frames.remove(0).frame());
     assertThat(ingress.clientRouter.ackIntervalMillis(session, sequence + 1)).isEqualTo(4_000);

@@ -76,7 +76,7 @@ class PacedConnectionTest {
     beatUntilTold();
     assertThat(told).containsExactly(4_000);
     assertThat(store.records.get(id).spec().intervalNanos())
-        .as("whoever takes over expects it as late")
+        .as("the next owner uses the same deadline")
         .isEqualTo(4 * SECOND);
     beatAfter(Duration.ofMillis(3_900));
     for (int beat = 0; beat < 10; beat++) {
