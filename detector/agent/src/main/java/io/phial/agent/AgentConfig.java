@@ -127,7 +127,7 @@ record AgentConfig(
       String name = text(AgentOption.NAME).isEmpty() ? host : text(AgentOption.NAME);
       String group = text(AgentOption.GROUP);
       String id = group.isEmpty() ? name : group + "/" + name;
-      if (!ClientIds.isValid(id) || id.indexOf('=') >= 0) {
+      if (!ClientIds.isAsciiWord(id) || id.indexOf('=') >= 0) {
         problems.add(
             "--group and --name must form an id of 1 to 128 printable characters without"
                 + " spaces or =, was '"

@@ -48,7 +48,7 @@ record BeaterOptions(
 
   BeaterOptions {
     nodes = List.copyOf(nodes);
-    if (!ClientIds.isValid(id)) {
+    if (!ClientIds.isAsciiWord(id)) {
       throw new IllegalArgumentException(
           "id must be 1 to 128 printable characters without spaces and must not start"
               + " with tcp:, was '"

@@ -45,7 +45,7 @@ public final class ClientRecordCodec {
   public static byte[] encode(ClientRecord record) {
     ClientSpec spec = record.spec();
     ClientTable.check(spec);
-    byte[] id = spec.id().getBytes(StandardCharsets.US_ASCII);
+    byte[] id = spec.id().getBytes(StandardCharsets.UTF_8);
     byte[] home = record.home().getBytes(StandardCharsets.UTF_8);
     byte[] zone = spec.zone().getBytes(StandardCharsets.US_ASCII);
     byte[] estimator = record.estimator();
@@ -116,7 +116,7 @@ public final class ClientRecordCodec {
     long lastSeenEpochMillis = in.getLong();
     long quietUntilEpochMillis = in.getLong();
     IntervalPreferences terms = (flags & TERMS) != 0 ? terms(in) : IntervalPreferences.NONE;
-    String id = new String(part(in, ColdFieldArena.ID_CHARS_MAX), StandardCharsets.ISO_8859_1);
+    String id = new String(part(in, ColdFieldArena.ID_CHARS_MAX), StandardCharsets.UTF_8);
     String home = new String(part(in, HOME_CHARS_MAX), StandardCharsets.UTF_8);
     String zone = new String(part(in, ClientSpec.ZONE_CHARS_MAX), StandardCharsets.ISO_8859_1);
     byte[] estimator = part(in, ArrivalModel.EXPORT_BYTES_MAX);

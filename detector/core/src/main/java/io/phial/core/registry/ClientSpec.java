@@ -3,7 +3,7 @@ package io.phial.core.registry;
 /**
  * What a client declares when it registers.
  *
- * @param id 1 to 128 printable ASCII characters without spaces
+ * @param id printable Unicode, 1 to 128 bytes in UTF-8
  * @param session the 32-bit handle that its datagrams carry, or 0 for a client without one; the low
  *     12 bits are its slot
  * @param incarnation increases each time the client starts; 0 if unknown

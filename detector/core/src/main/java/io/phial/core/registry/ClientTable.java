@@ -1,6 +1,7 @@
 package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
+import io.phial.core.wire.ClientIds;
 
 /** Stores a shard's clients and indexes them by id and by session. */
 final class ClientTable {
@@ -257,8 +258,11 @@ final class ClientTable {
   }
 
   static void check(ClientSpec spec) {
-    checkText("id", spec.id(), 1, ColdFieldArena.ID_CHARS_MAX);
-    checkText("zone", spec.zone(), 0, ClientSpec.ZONE_CHARS_MAX);
+    String problem = ClientIds.textProblem(spec.id());
+    if (problem != null) {
+      throw new IllegalArgumentException("id " + problem);
+    }
+    checkZone(spec.zone());
     if (spec.profile() < 0 || spec.profile() > ClientSpec.PROFILE_MAX) {
       throw new IllegalArgumentException(
           "profile must be 0 to " + ClientSpec.PROFILE_MAX + ", was " + spec.profile());
@@ -266,16 +270,15 @@ final class ClientTable {
     checkInterval(spec.intervalNanos());
   }
 
-  private static void checkText(String name, String text, int charsMin, int charsMax) {
-    if (text.length() < charsMin || text.length() > charsMax) {
+  private static void checkZone(String text) {
+    if (text.length() > ClientSpec.ZONE_CHARS_MAX) {
       throw new IllegalArgumentException(
-          name + " must be " + charsMin + " to " + charsMax + " characters, was " + text.length());
+          "zone must be 0 to " + ClientSpec.ZONE_CHARS_MAX + " characters, was " + text.length());
     }
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) <= ' ' || text.charAt(i) > '~') {
         throw new IllegalArgumentException(
-            name
-                + " must be printable ASCII without spaces, found character code "
+            "zone must be printable ASCII without spaces, found character code "
                 + (int) text.charAt(i));
       }
     }

@@ -1,6 +1,7 @@
 package io.phial.core.registry;
 
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Entries are aligned to 2 bytes. Layout, sizes in bytes: incarnation (8), gap in units of 0.1
  * ms (4), zone (1), id length minus 1 with a deleted bit (1), declared interval in ms (4), NAT
- * timeout in s (2), preference flags (1), id in ASCII.
+ * timeout in s (2), preference flags (1), id in UTF-8.
  */
 final class ColdFieldArena {
   /** Callback for a moved entry. */
@@ -21,7 +22,7 @@ final class ColdFieldArena {
     void onMoved(String id, int from, int to);
   }
 
-  /** Maximum length of an id. */
+  /** Maximum length of an id, in bytes. */
   static final int ID_CHARS_MAX = 128;
 
   private static final int UNIT = 2;
@@ -54,8 +55,9 @@ final class ColdFieldArena {
     return (long) held * PAGE_UNITS * UNIT;
   }
 
-  /** Stores an entry. The id is checked by the caller: ASCII, 1 to {@value #ID_CHARS_MAX}. */
-  int add(String id, long incarnation) {
+  /** Stores an entry. The id is checked by the caller: 1 to {@value #ID_CHARS_MAX} bytes. */
+  int add(String text, long incarnation) {
+    String id = encoded(text);
     int reference = allocate(units(id.length()));
     ByteBuffer page = page(reference);
     int at = offset(reference);
@@ -164,7 +166,18 @@ final class ColdFieldArena {
     release(reference);
   }
 
-  boolean isId(int reference, String id) {
+  /** Returns one character per byte of the id in UTF-8. Allocates nothing for an ASCII id. */
+  private static String encoded(String id) {
+    for (int i = 0; i < id.length(); i++) {
+      if (id.charAt(i) >= 0x80) {
+        return new String(id.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
+      }
+    }
+    return id;
+  }
+
+  boolean isId(int reference, String text) {
+    String id = encoded(text);
     int length = length(reference);
     if (length != id.length()) {
       return false;
@@ -172,7 +185,7 @@ final class ColdFieldArena {
     ByteBuffer page = page(reference);
     int at = offset(reference) + HEADER;
     for (int i = 0; i < length; i++) {
-      if (page.get(at + i) != id.charAt(i)) {
+      if (page.get(at + i) != (byte) id.charAt(i)) {
         return false;
       }
     }
@@ -180,20 +193,17 @@ final class ColdFieldArena {
   }
 
   String id(int reference) {
-    char[] chars = new char[length(reference)];
-    ByteBuffer page = page(reference);
-    int at = offset(reference) + HEADER;
-    for (int i = 0; i < chars.length; i++) {
-      chars[i] = (char) page.get(at + i);
-    }
-    return new String(chars);
+    byte[] bytes = new byte[length(reference)];
+    page(reference).get(offset(reference) + HEADER, bytes);
+    return new String(bytes, StandardCharsets.UTF_8);
   }
 
   /** The hash of an id, under a seed; equal to that of {@link #hash(int, int)}. */
-  static int hash(String id, int seed) {
+  static int hash(String text, int seed) {
+    String id = encoded(text);
     long h = seed;
     for (int i = 0; i < id.length(); i++) {
-      h = (h ^ id.charAt(i)) * 0x9E37_79B9_7F4A_7C15L;
+      h = (h ^ (byte) id.charAt(i)) * 0x9E37_79B9_7F4A_7C15L;
     }
     return finish(h);
   }

@@ -127,7 +127,7 @@ public record BeatLine(
       String word = words[i];
       int equals = word.indexOf('=');
       if (equals < 0) {
-        if (i > 0 || !ClientIds.isValid(word)) {
+        if (i > 0 || !ClientIds.isAsciiWord(word)) {
           return bad("id must be one word of 1 to 128 printable characters, first, not tcp:");
         }
         id = word;

@@ -1,8 +1,11 @@
 package io.phial.core.wire;
 
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
 /** Validates client ids and declared intervals. */
 public final class ClientIds {
-  /** Longest id, in characters: {@value}. */
+  /** Longest id, in bytes of UTF-8: {@value}. */
   public static final int LENGTH_MAX = 128;
 
   /** Prefix reserved for the ids that nodes give to anonymous connections. */
@@ -17,19 +20,57 @@ public final class ClientIds {
   private ClientIds() {}
 
   /**
-   * True for 1 to {@value #LENGTH_MAX} printable ASCII characters without blanks that do not begin
-   * with {@code tcp:}.
+   * True for printable Unicode, spaces included, of 1 to {@value #LENGTH_MAX} bytes in UTF-8 that
+   * does not begin with {@code tcp:}.
    */
   public static boolean isValid(String id) {
-    if (id.isEmpty() || id.length() > LENGTH_MAX || id.startsWith(ANONYMOUS_PREFIX)) {
-      return false;
-    }
-    for (int i = 0; i < id.length(); i++) {
-      if (id.charAt(i) <= ' ' || id.charAt(i) > '~') {
-        return false;
+    return problem(id) == null;
+  }
+
+  /** True for a valid id in ASCII without spaces. TCP lines and datagrams carry only these. */
+  public static boolean isAsciiWord(String id) {
+    return isValid(id) && id.chars().allMatch(c -> c > ' ' && c <= '~');
+  }
+
+  /** Returns why a client cannot choose this id, as "must ...", or null if it can. */
+  public static @Nullable String problem(String id) {
+    return id.startsWith(ANONYMOUS_PREFIX)
+        ? "must not begin with " + ANONYMOUS_PREFIX
+        : textProblem(id);
+  }
+
+  /** Like {@link #problem}, but accepts the ids of anonymous clients. */
+  public static @Nullable String textProblem(String id) {
+    int bytes = 0;
+    for (int i = 0; i < id.length(); ) {
+      int c = id.codePointAt(i);
+      if (!isPrintable(c)) {
+        return String.format(Locale.ROOT, "must be printable UTF-8, found U+%04X", c);
       }
+      bytes += c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
+      i += Character.charCount(c);
     }
-    return true;
+    return bytes > 0 && bytes <= LENGTH_MAX
+        ? null
+        : "must be 1 to " + LENGTH_MAX + " bytes, was " + bytes;
+  }
+
+  /** Makes any text safe to quote in a message. Shortens it and replaces what is not printable. */
+  public static String printable(String text) {
+    StringBuilder shown = new StringBuilder();
+    text.codePoints()
+        .limit(2 * LENGTH_MAX)
+        .forEach(c -> shown.appendCodePoint(isPrintable(c) ? c : '?'));
+    return shown.toString();
+  }
+
+  // Fixed ranges, because Unicode categories change with the JDK and all nodes must agree.
+  private static boolean isPrintable(int c) {
+    boolean breaksOrReversesLine = (c >= 0x2028 && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069);
+    boolean noncharacter = (c >= 0xFDD0 && c <= 0xFDEF) || (c & 0xFFFE) == 0xFFFE;
+    // Decoders replace malformed bytes with U+FFFD, which would merge different ids.
+    boolean malformed = c == 0xFFFD || (c >= 0xD800 && c <= 0xDFFF);
+    return !(Character.isISOControl(c) || breaksOrReversesLine || noncharacter || malformed);
   }
 
   /** True if the interval is in range or is 0, which means the node learns it from the beats. */

@@ -70,7 +70,7 @@ final class RegistrationCodec {
     long incarnation = ByteArrayNumbers.get(data, 24, 8);
     long intervalMillis = ByteArrayNumbers.get(data, 32, 4);
     boolean valid =
-        incarnation >= 0 && ClientIds.isInterval(intervalMillis) && ClientIds.isValid(id);
+        incarnation >= 0 && ClientIds.isInterval(intervalMillis) && ClientIds.isAsciiWord(id);
     return valid
         ? new Hello(
             nonce, ByteArrayNumbers.get(data, 16, 8), incarnation, (int) intervalMillis, id, usage)

@@ -398,7 +398,7 @@ class ShardTest {
 
   @Test
   void shouldRefuseIdsAndIntervalsOutOfBounds() {
-    for (String id : new String[] {"", "a b", "ä", "x".repeat(129)}) {
+    for (String id : new String[] {"", "a\nb", "ä".repeat(65), "x".repeat(129)}) {
       assertThatThrownBy(() -> f.register(ShardFixture.udp(id, 1)))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageStartingWith("id must be ");

@@ -57,11 +57,7 @@ public final class BeatUrlParameters {
   public static String id(String encoded) throws Unreadable {
     String id = decoded(encoded.replace("+", "%2B"));
     if (!ClientIds.isValid(id)) {
-      throw new Unreadable(
-          "id must be 1 to "
-              + ClientIds.LENGTH_MAX
-              + " printable ASCII characters without blanks, not beginning with "
-              + ClientIds.ANONYMOUS_PREFIX);
+      throw new Unreadable("id " + ClientIds.problem(id));
     }
     return id;
   }

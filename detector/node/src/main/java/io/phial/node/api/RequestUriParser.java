@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.core.wire.ClientIds;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -9,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Decodes and validates request paths and query strings. */
 final class RequestUriParser {
-  /** The length limit for client ids, which are printable ASCII without spaces. */
-  static final int ID_CHARACTERS_MAX = 128;
 
   private RequestUriParser() {}
 
@@ -25,15 +24,11 @@ final class RequestUriParser {
   }
 
   static String checkId(String parameter, String id) {
-    boolean isOk =
-        !id.isEmpty()
-            && id.length() <= ID_CHARACTERS_MAX
-            && id.chars().allMatch(character -> character > ' ' && character < 127);
-    if (!isOk) {
+    if (ClientIds.textProblem(id) != null) {
       throw RequestException.bad(
           parameter,
-          "1 to " + ID_CHARACTERS_MAX + " printable ASCII characters without blanks",
-          id.replaceAll("[^ -~]", "?"));
+          "1 to " + ClientIds.LENGTH_MAX + " bytes of printable UTF-8",
+          ClientIds.printable(id));
     }
     return id;
   }

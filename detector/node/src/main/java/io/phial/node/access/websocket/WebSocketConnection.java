@@ -23,6 +23,8 @@ import io.phial.node.access.ClientConnection;
 import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.sockets.ServerSocketSetup;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -371,9 +373,10 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
   private void close(int code, String reason) {
     if (!ended) {
       ended = true;
-      String fitting =
-          reason.length() > REASON_BYTES_MAX ? reason.substring(0, REASON_BYTES_MAX) : reason;
-      write(new CloseWebSocketFrame(code, fitting));
+      // The limit is in bytes. The encoder stops before a character that does not fit.
+      CharBuffer text = CharBuffer.wrap(reason);
+      StandardCharsets.UTF_8.newEncoder().encode(text, ByteBuffer.allocate(REASON_BYTES_MAX), true);
+      write(new CloseWebSocketFrame(code, reason.substring(0, text.position())));
       closeSoon();
     }
   }

@@ -229,7 +229,7 @@ public final class WebSocketIngress {
     boolean anonymous = given == null;
     String id = anonymous ? anonymousId : given;
     if (!anonymous && !ClientIds.isValid(id)) {
-      throw new BeatUrlParameters.Unreadable("invalid id");
+      throw new BeatUrlParameters.Unreadable("id " + ClientIds.problem(id));
     }
     String count = parameters.getOrDefault("count", "any");
     if (!count.equals("any") && !count.equals("messages")) {

@@ -175,7 +175,7 @@ class HttpIngressTest {
   @Test
   void shouldRefuseWhatItCannotTake() throws Exception {
     assertThat(send("PUT", "/v1/clients/a/beat", "x".repeat(17)).statusCode()).isEqualTo(413);
-    assertThat(send("PUT", "/v1/clients/a%20b/beat", "").statusCode()).isEqualTo(400);
+    assertThat(send("PUT", "/v1/clients/a%0Ab/beat", "").statusCode()).isEqualTo(400);
     assertThat(send("PUT", "/v1/clients/tcp:a/beat", "").statusCode()).isEqualTo(400);
     assertThat(send("PUT", "/v1/clients/a/beat?interval=1", "").statusCode()).isEqualTo(400);
     assertThat(send("PUT", "/v1/clients/a/beat?intervall=1s", "").statusCode()).isEqualTo(400);

@@ -200,7 +200,7 @@ class WebSocketIngressTest {
   @Test
   void shouldRefuseWhatItCannotServe() throws Exception {
     for (String query :
-        List.of("id=a%20b", "id=tcp:x", "interval=5", "count=no", "x=1", "id=a&id=b")) {
+        List.of("id=a%0Ab", "id=tcp:x", "interval=5", "count=no", "x=1", "id=a&id=b")) {
       assertThatThrownBy(() -> connect(query))
           .as(query)
           .hasCauseInstanceOf(WebSocketHandshakeException.class);
