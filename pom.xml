@@ -402,7 +402,7 @@
               <arg>-Werror</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF</arg>
+              <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>
@@ -419,6 +419,10 @@
           <version>3.5.4</version>
           <configuration>
             <argLine>${jvm.opens} -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 ${surefire.jvm}</argLine>
+            <!-- Some tests read the operating system's error messages. -->
+            <environmentVariables>
+              <LANGUAGE>C</LANGUAGE>
+            </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
             <rerunFailingTestsCount>${surefire.rerun}</rerunFailingTestsCount>
             <!-- A hung test fails with a thread dump, even if it ignores interrupts. -->

@@ -3,6 +3,7 @@ package io.phial.chaos;
 import io.phial.chaos.bench.BenchCommand;
 import io.phial.chaos.qos.QosCommand;
 import io.phial.chaos.sim.SimCommand;
+import java.util.Locale;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -33,6 +34,8 @@ public final class Main {
 
   /** Runs the program and ends the JVM with its exit code. */
   public static void main(String[] args) {
+    // Libraries format their messages in the default locale.
+    Locale.setDefault(Locale.ROOT);
     System.exit(commandLine().execute(args));
   }
 

@@ -55,6 +55,8 @@ public final class ChildProcess {
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.appendTo(log));
     // The user's own Phial settings must not affect the demo.
     builder.environment().keySet().removeIf(variable -> variable.startsWith("PHIAL_"));
+    // NodeLauncher recognises a port clash by the untranslated message of the operating system.
+    builder.environment().put("LANGUAGE", "C");
     builder.environment().putAll(environment);
     ChildProcess child = new ChildProcess(name, builder.start(), warden);
     child.watch(lines);

@@ -1,5 +1,6 @@
 package io.phial.demo;
 
+import java.util.Locale;
 import picocli.CommandLine;
 
 /** The entry point of {@code phial-demo.jar}. */
@@ -8,6 +9,8 @@ public final class Main {
 
   /** Runs the command line; the exit code is 0, 1 for a failure, 2 for bad usage. */
   public static void main(String[] args) {
+    // Libraries format their messages in the default locale.
+    Locale.setDefault(Locale.ROOT);
     System.exit(commandLine().execute(args));
   }
 

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -60,6 +61,7 @@ final class Show {
       object.put("udp", node.ports().udpEndpoint().toString());
       narrator.tell(
           String.format(
+              Locale.ROOT,
               "  %-4s pid %-7d %s   tcp %d  udp %d",
               node.id(),
               node.process().pid(),

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
@@ -44,7 +45,10 @@ class NodeApiTest {
   }
 
   private static String row(int number) {
-    return "{\"id\":\"c%04d\",\"verdict\":\"ALIVE\",\"home\":\"n1\",\"beats\":7}".formatted(number);
+    return String.format(
+        Locale.ROOT,
+        "{\"id\":\"c%04d\",\"verdict\":\"ALIVE\",\"home\":\"n1\",\"beats\":7}",
+        number);
   }
 
   private static String page(int from, int to, boolean partial) {

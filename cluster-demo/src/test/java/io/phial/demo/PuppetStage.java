@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -48,8 +49,14 @@ final class PuppetStage implements Stage {
   /** Emits an observer's event at this offset from the last fault. */
   void line(String observer, long afterMillis, String kind, String id, String from, String to) {
     String line =
-        "{\"at\":%d,\"kind\":\"%s\",\"id\":\"%s\",\"from\":\"%s\",\"to\":\"%s\","
-                .formatted(nowMillis + afterMillis, kind, id, from, to)
+        String.format(
+                Locale.ROOT,
+                "{\"at\":%d,\"kind\":\"%s\",\"id\":\"%s\",\"from\":\"%s\",\"to\":\"%s\",",
+                nowMillis + afterMillis,
+                kind,
+                id,
+                from,
+                to)
             + "\"reason\":\"recorded\",\"phi\":4.5}";
     verdicts.add(Sighting.now(observer, VerdictEvent.parse(line).orElseThrow()));
     if (kind.equals(VerdictEvent.NODE)) {

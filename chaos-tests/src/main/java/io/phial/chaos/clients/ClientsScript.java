@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /** Tests third-party clients against one cluster. See {@link MqttScript} for MQTT. */
@@ -61,14 +62,16 @@ final class ClientsScript {
         stage.python(
             "socket",
             "socket",
-            """
+            String.format(
+                Locale.ROOT,
+                """
             import socket, time
             c = socket.create_connection(("127.0.0.1", %d))
             print("port", c.getsockname()[1], flush=True)
             while True:
                 c.send(b"HEARTBEAT"); assert c.recv(1024) == b"ACK"; time.sleep(0.5)
-            """
-                .formatted(stage.cluster().nodes().get(0).ports().tcp()));
+            """,
+                stage.cluster().nodes().get(0).ports().tcp()));
     Stage.await("the program's port", () -> client.output().endsWith("\n"));
     String id = "tcp:127.0.0.1:" + client.output().strip().substring("port ".length());
     stage.awaitAll(id, "ALIVE", 0);
@@ -86,15 +89,17 @@ final class ClientsScript {
         stage.python(
             "websocket",
             "websockets",
-            """
+            String.format(
+                Locale.ROOT,
+                """
             import asyncio, websockets
             async def main():
                 url = "ws://127.0.0.1:%d/v1/beat?id=python-ws&interval=1s"
                 async with websockets.connect(url) as socket:
                     await socket.wait_closed()
             asyncio.run(main())
-            """
-                .formatted(stage.ports(0).webSocket()));
+            """,
+                stage.ports(0).webSocket()));
     stage.awaitAll("python-ws", "ALIVE", 0);
     ManagedChannel channel =
         NettyChannelBuilder.forAddress(
@@ -171,14 +176,16 @@ final class ClientsScript {
         stage.python(
             "redirect-websocket",
             "websockets",
-            """
+            String.format(
+                Locale.ROOT,
+                """
             import asyncio, websockets
             async def main():
                 s = await websockets.connect("ws://127.0.0.1:%d/v1/beat?id=redirected-ws")
                 await s.wait_closed(); print("told", s.close_code, s.close_reason)
             asyncio.run(main())
-            """
-                .formatted(stage.ports(index).webSocket()));
+            """,
+                stage.ports(index).webSocket()));
     stage.awaitAll("redirected", "ALIVE", 0);
     stage.awaitAll("redirected-ws", "ALIVE", 0);
     stage.cluster().leave(leaving);

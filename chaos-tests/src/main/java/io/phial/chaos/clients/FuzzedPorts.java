@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -146,7 +147,9 @@ final class FuzzedPorts {
     stage.python(
         "good-ws",
         "websockets",
-        """
+        String.format(
+            Locale.ROOT,
+            """
         import asyncio, websockets
         async def main():
             url = "ws://127.0.0.1:%d/v1/beat?id=good-ws&interval=1s"
@@ -154,8 +157,8 @@ final class FuzzedPorts {
                 while True:
                     await socket.send("HEARTBEAT"); await socket.recv(); await asyncio.sleep(1)
         asyncio.run(main())
-        """
-            .formatted(stage.ports(1).webSocket()));
+        """,
+            stage.ports(1).webSocket()));
     ids.addAll(List.of("good-mqtt", "good-ws"));
     return ids;
   }

@@ -120,8 +120,11 @@ final class IdleConnections {
       Path settings = cluster.logs().resolve("mosquitto.conf");
       Files.writeString(
           settings,
-          "listener %d %s\nmax_connections 20000\nallow_anonymous true\n"
-              .formatted(port, NodePorts.HOST));
+          String.format(
+              Locale.ROOT,
+              "listener %d %s\nmax_connections 20000\nallow_anonymous true\n",
+              port,
+              NodePorts.HOST));
       List<String> command = List.of(MOSQUITTO_PROGRAM, "-c", settings.toString());
       try (RealProgram server = RealProgram.start(cluster.logs(), "mosquitto", command)) {
         await("Mosquitto", () -> isOpen(port));

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /** The mosquitto and paho steps of {@link ClientsScript}. */
 final class MqttScript {
@@ -71,14 +72,19 @@ final class MqttScript {
         stage.python(
             id,
             "paho.mqtt",
-            """
+            String.format(
+                Locale.ROOT,
+                """
             import paho.mqtt.client as m
             c = m.Client("%s", protocol=m.MQTTv5)
             c.will_set("lwt/%s", "gone", qos=1)
             c.connect("127.0.0.1", %s, keepalive=%d)
             c.loop_forever()
-            """
-                .formatted(id, id, stage.mqtt(node), keepAliveSeconds));
+            """,
+                id,
+                id,
+                stage.mqtt(node),
+                keepAliveSeconds));
     stage.awaitAll(id, "ALIVE", 0);
     return client;
   }

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -80,7 +81,7 @@ final class Stage implements AutoCloseable {
   private void target(int port) throws IOException {
     String body =
         "import socket\ns = socket.create_server(('127.0.0.1', %d))\nwhile True: s.accept()[0].close()";
-    run("target", List.of(RealProgram.PYTHON, "-c", body.formatted(port)));
+    run("target", List.of(RealProgram.PYTHON, "-c", String.format(Locale.ROOT, body, port)));
   }
 
   DemoCluster cluster() {

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -213,7 +214,7 @@ final class Storm {
   private static long unread(DemoCluster cluster) throws IOException {
     List<String> ports =
         cluster.nodes().subList(0, LOST).stream()
-            .map(node -> ":%04X".formatted(node.ports().udp()))
+            .map(node -> String.format(Locale.ROOT, ":%04X", node.ports().udp()))
             .toList();
     long sum = 0;
     for (String table : List.of("/proc/net/udp", "/proc/net/udp6")) {

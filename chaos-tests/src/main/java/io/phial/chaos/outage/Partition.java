@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -168,8 +169,11 @@ final class Partition {
       alive = alive(cluster, "n1", NEAR) + alive(cluster, cut, FAR);
     }
     sheet.note(
-        "clients ALIVE on their own side: %d, %d s into the partition"
-            .formatted(alive, (System.currentTimeMillis() - at) / 1000));
+        String.format(
+            Locale.ROOT,
+            "clients ALIVE on their own side: %d, %d s into the partition",
+            alive,
+            (System.currentTimeMillis() - at) / 1000));
     benches.forEach(b -> b.tell("abandon " + (CLIENTS - VICTIMS) + " " + CLIENTS));
     long deadline = System.nanoTime() + LIMIT.toNanos();
     long dead = 0;

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -80,8 +81,11 @@ final class BenchClaims implements ClaimGroup {
     ledger.measured(SHUFFLED_MILLION, faster(compared, MILLION, TOGETHER), took);
     for (int clients : new int[] {1, MANY, MILLION}) {
       ledger.note(
-          "%d clients of a shard, one beat at a time: %.1f times faster"
-              .formatted(clients, faster(compared, clients, ONE)));
+          String.format(
+              Locale.ROOT,
+              "%d clients of a shard, one beat at a time: %.1f times faster",
+              clients,
+              faster(compared, clients, ONE)));
     }
     ledger.measured(STATE, retained(compared), took);
   }

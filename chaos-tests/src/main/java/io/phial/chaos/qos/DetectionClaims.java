@@ -58,11 +58,18 @@ public final class DetectionClaims {
     String worst = "worst detection time relative to the mean after %s, at phi 3 and 4";
     worsts.put(
         TraceKind.BURSTS,
-        new Claim(area, worst.formatted("bursts of loss"), Bound.atMost(WORST_MAX), "times"));
+        new Claim(
+            area,
+            String.format(Locale.ROOT, worst, "bursts of loss"),
+            Bound.atMost(WORST_MAX),
+            "times"));
     worsts.put(
         TraceKind.PAUSES,
         new Claim(
-            area, worst.formatted("bursts of queued beats"), Bound.atMost(WORST_MAX), "times"));
+            area,
+            String.format(Locale.ROOT, worst, "bursts of queued beats"),
+            Bound.atMost(WORST_MAX),
+            "times"));
   }
 
   /** All claims, in display order. */

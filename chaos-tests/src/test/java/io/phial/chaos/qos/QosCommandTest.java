@@ -10,6 +10,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.Locale;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,7 +68,7 @@ class QosCommandTest {
     Path file = directory.resolve("wifi.csv");
     StringBuilder rows = new StringBuilder();
     for (int n = 1; n <= 300; n++) {
-      rows.append("phone,%d,%d,%d%n".formatted(n, n * 200, n * 200 + n % 17));
+      rows.append(String.format(Locale.ROOT, "phone,%d,%d,%d%n", n, n * 200, n * 200 + n % 17));
     }
     Files.writeString(file, rows);
     Path page = directory.resolve("page.html");

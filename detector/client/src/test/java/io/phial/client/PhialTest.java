@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -25,8 +26,10 @@ class PhialTest {
   @Test
   void shouldDocumentWhatCompiles() throws Exception {
     String source = "src/%s/java/io/phial/client/%s.java";
-    String examples = words(Files.readString(Path.of(source.formatted("test", "PhialExamples"))));
-    String page = Files.readString(Path.of(source.formatted("main", "Phial")));
+    String examples =
+        words(
+            Files.readString(Path.of(String.format(Locale.ROOT, source, "test", "PhialExamples"))));
+    String page = Files.readString(Path.of(String.format(Locale.ROOT, source, "main", "Phial")));
     Matcher example =
         Pattern.compile("\\{@code\n(.*?)\n \\* }</pre>", Pattern.DOTALL).matcher(page);
     int found = 0;

@@ -70,8 +70,8 @@ class KeepAliveOfProfilesTest {
 
         """
             .replace("\n", "\r\n");
-    assertProbed(WEBSOCKET, request.formatted("nobody-2"), 240, 300);
-    assertProbed(WEBSOCKET, request.formatted("pump-2"), 3_000, 3_600);
+    assertProbed(WEBSOCKET, String.format(Locale.ROOT, request, "nobody-2"), 240, 300);
+    assertProbed(WEBSOCKET, String.format(Locale.ROOT, request, "pump-2"), 3_000, 3_600);
   }
 
   @Test

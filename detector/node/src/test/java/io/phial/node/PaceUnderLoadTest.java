@@ -12,6 +12,7 @@ import io.phial.node.config.ConfigOverride;
 import io.phial.node.config.NodeConfig;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -61,14 +62,16 @@ class PaceUnderLoadTest {
         """
             .formatted(node.info().http());
     String mqtt =
-        """
+        String.format(
+            Locale.ROOT,
+            """
         import paho.mqtt.client as m
         from paho.mqtt.properties import Properties; from paho.mqtt.packettypes import PacketTypes
         c = m.Client("keeper", protocol=m.MQTTv5)
         p = Properties(PacketTypes.CONNECT); p.UserProperty = ("phial-profile", "service")
         c.connect("127.0.0.1", %d, keepalive=1, properties=p); c.loop_forever()
-        """
-            .formatted(node.ports().mqtt());
+        """,
+            node.ports().mqtt());
     try (Program follower = Program.start(List.of(Program.PYTHON, "-u", "-c", http));
         Program keeper = Program.start(List.of(Program.PYTHON, "-u", "-c", mqtt))) {
       untilLast(node, "follower", "ALIVE");

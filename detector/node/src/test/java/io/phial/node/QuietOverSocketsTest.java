@@ -25,6 +25,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -193,7 +194,8 @@ class QuietOverSocketsTest {
         c.publish("phial/quiet/sleeper", "4s", qos=2).wait_for_publish(); c.disconnect()
         """;
     Instant until = Instant.now().plus(SILENCE);
-    List<String> python = List.of(Program.PYTHON, "-u", "-c", body.formatted(node.ports().mqtt()));
+    List<String> python =
+        List.of(Program.PYTHON, "-u", "-c", String.format(Locale.ROOT, body, node.ports().mqtt()));
     try (Program client = Program.start(python)) {
       assertThat(client.exit()).as(client.output()).isZero();
     }

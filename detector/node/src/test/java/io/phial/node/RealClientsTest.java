@@ -38,6 +38,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -68,10 +69,16 @@ class RealClientsTest {
               "clients.grace-intervals",
               "2",
               "probe.targets",
-              "probed-tcp tcp://127.0.0.1:%d interval=200ms timeout=200ms,".formatted(TARGET_PORT)
-                  + "probed-http http://127.0.0.1:%d/livez interval=1s,".formatted(HTTP_PORT)
-                  + "probed-404 http://127.0.0.1:%d/no interval=1s,".formatted(HTTP_PORT)
-                  + "probed-grpc grpc://127.0.0.1:%d interval=1s".formatted(GRPC_PORT)));
+              String.format(
+                      Locale.ROOT,
+                      "probed-tcp tcp://127.0.0.1:%d interval=200ms timeout=200ms,",
+                      TARGET_PORT)
+                  + String.format(
+                      Locale.ROOT, "probed-http http://127.0.0.1:%d/livez interval=1s,", HTTP_PORT)
+                  + String.format(
+                      Locale.ROOT, "probed-404 http://127.0.0.1:%d/no interval=1s,", HTTP_PORT)
+                  + String.format(
+                      Locale.ROOT, "probed-grpc grpc://127.0.0.1:%d interval=1s", GRPC_PORT)));
   private static PhialNode node;
 
   @BeforeAll
@@ -213,7 +220,9 @@ class RealClientsTest {
         asyncio.run(main())
         """;
     try (Program client =
-        Program.start(List.of(Program.PYTHON, "-u", "-c", body.formatted(url + "python-ws")))) {
+        Program.start(
+            List.of(
+                Program.PYTHON, "-u", "-c", String.format(Locale.ROOT, body, url + "python-ws")))) {
       untilLast(node, "python-ws", "ALIVE");
       until("beats", () -> json(node, "/v1/clients/python-ws").path("beats").asLong() >= 4);
       assertThat(json(node, "/v1/clients/python-ws").path("protocol").asText())

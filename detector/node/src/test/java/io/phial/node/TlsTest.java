@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -121,14 +122,16 @@ class TlsTest {
   void shouldServeThePlainProgramInsideTls() throws Exception {
     try (Program client =
         python(
-            """
+            String.format(
+                Locale.ROOT,
+                """
             s = dial(%d)
             s.sendall(b"HEARTBEAT secret interval=10s\\n")
             print(s.recv(100))
             s.sendall(b"BYE\\n")
             print(s.recv(100))
-            """
-                .formatted(PORTS.get("tcp.tls-port")))) {
+            """,
+                PORTS.get("tcp.tls-port")))) {
       assertThat(say(client)).isEqualTo("b'ACK\\n'\nb''");
     }
     until("it has left", () -> told(node, "secret").contains("ALIVE LEFT"));
@@ -138,12 +141,14 @@ class TlsTest {
   void shouldServeHttpInsideTls() throws Exception {
     try (Program client =
         python(
-            """
+            String.format(
+                Locale.ROOT,
+                """
             s = dial(%d)
             s.sendall(b"GET /livez HTTP/1.0\\r\\n\\r\\n")
             print(s.recv(15))
-            """
-                .formatted(PORTS.get("http.tls-port")))) {
+            """,
+                PORTS.get("http.tls-port")))) {
       assertThat(say(client)).isEqualTo("b'HTTP/1.0 200 OK'");
     }
   }
@@ -152,14 +157,16 @@ class TlsTest {
   void shouldServeWebSocketInsideTls() throws Exception {
     try (Program client =
         python(
-            """
+            String.format(
+                Locale.ROOT,
+                """
             s = dial(%d)
             s.sendall(b"GET /v1/beat?id=page HTTP/1.1\\r\\nhost: x\\r\\nupgrade: websocket\\r\\n"
                 b"connection: upgrade\\r\\nsec-websocket-version: 13\\r\\n"
                 b"sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\\r\\n\\r\\n")
             print(s.recv(12))
-            """
-                .formatted(PORTS.get("websocket.tls-port")))) {
+            """,
+                PORTS.get("websocket.tls-port")))) {
       assertThat(say(client)).isEqualTo("b'HTTP/1.1 101'");
     }
   }
@@ -168,12 +175,14 @@ class TlsTest {
   void shouldServeMqttInsideTls() throws Exception {
     try (Program client =
         python(
-            """
+            String.format(
+                Locale.ROOT,
+                """
             s = dial(%d)
             s.sendall(bytes([16, 14, 0, 4]) + b"MQTT" + bytes([4, 2, 0, 60, 0, 2]) + b"mq")
             print(s.recv(4).hex())
-            """
-                .formatted(PORTS.get("mqtt.tls-port")))) {
+            """,
+                PORTS.get("mqtt.tls-port")))) {
       assertThat(say(client)).isEqualTo("20020000");
     }
   }
@@ -202,8 +211,10 @@ class TlsTest {
         List.of(
             "sh",
             "-c",
-            "openssl s_client -connect 127.0.0.1:%d </dev/null 2>/dev/null | grep subject"
-                .formatted(PORTS.get("tcp.tls-port")));
+            String.format(
+                Locale.ROOT,
+                "openssl s_client -connect 127.0.0.1:%d </dev/null 2>/dev/null | grep subject",
+                PORTS.get("tcp.tls-port")));
     try (Program openssl = Program.start(command)) {
       openssl.exit();
       return openssl.output();

@@ -408,8 +408,12 @@ final class ClusterScenarioTest {
         collect(other, since, MemberState.DEAD, killed);
       }
       System.out.printf(
+          Locale.ROOT,
           "n=%d: hung UNREACHABLE %s, DEAD %s; killed DEAD %s (min/median/max seconds)%n",
-          size, spread(unreachable), spread(dead), spread(killed));
+          size,
+          spread(unreachable),
+          spread(dead),
+          spread(killed));
       assertThat(killed).allMatch(seconds -> seconds < 0.5);
       if (size > 2) {
         assertThat(unreachable).allMatch(seconds -> seconds < 1.3);
@@ -445,8 +449,11 @@ final class ClusterScenarioTest {
       cluster.run(30);
       double perNode = cluster.bytes / 30.0 / size;
       System.out.printf(
+          Locale.ROOT,
           "n=%d: %.0f B/s and %.1f datagrams/s per node%n",
-          size, perNode, cluster.datagrams / 30.0 / size);
+          size,
+          perNode,
+          cluster.datagrams / 30.0 / size);
       assertThat(perNode).isLessThan(size <= 5 ? 640 : 1300);
     }
   }

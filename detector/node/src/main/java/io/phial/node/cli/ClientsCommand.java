@@ -7,6 +7,7 @@ import io.phial.node.api.ClientsQuery;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -112,11 +113,12 @@ final class ClientsCommand implements Callable<Integer> {
           client.path("reason").asText());
     }
     return table
-        + "%d of %d clients%s%n"
-            .formatted(
-                answer.path("clients").size(),
-                answer.path("total").asLong(),
-                answer.path("partial").asBoolean() ? "; some nodes did not answer" : "");
+        + String.format(
+            Locale.ROOT,
+            "%d of %d clients%s%n",
+            answer.path("clients").size(),
+            answer.path("total").asLong(),
+            answer.path("partial").asBoolean() ? "; some nodes did not answer" : "");
   }
 
   private static String explanation(JsonNode client) {

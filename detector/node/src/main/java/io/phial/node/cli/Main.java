@@ -8,6 +8,7 @@ import io.phial.node.config.Version;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.security.Security;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import picocli.CommandLine;
@@ -36,6 +37,8 @@ public final class Main {
 
   /** Runs a command with a custom node factory, then exits. */
   static void main(String[] args, Function<NodeConfig, NodeHandle> factory) {
+    // Libraries format their messages in the default locale.
+    Locale.setDefault(Locale.ROOT);
     widenCommonPool();
     forgetNamesSoon();
     lookAtSocketsOften();

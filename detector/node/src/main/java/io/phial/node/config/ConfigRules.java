@@ -13,6 +13,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -129,7 +130,10 @@ final class ConfigRules {
       if (view() == ViewStoreKind.HAZELCAST && (hazelcast < 1 || hazelcast > 65_535)) {
         String bound = "hosts with a Hazelcast port of 1 to 65535 (gossip port %+d)";
         problems.add(
-            new Violation(Settings.JOIN.name(), bound.formatted(distance), node.toString())
+            new Violation(
+                    Settings.JOIN.name(),
+                    String.format(Locale.ROOT, bound, distance),
+                    node.toString())
                 .message());
       }
     }

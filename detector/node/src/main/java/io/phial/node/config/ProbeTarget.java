@@ -3,6 +3,7 @@ package io.phial.node.config;
 import io.phial.core.wire.ClientIds;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,16 +118,17 @@ public record ProbeTarget(
   @Override
   public String toString() {
     String slash = kind == Kind.GRPC && !path.isEmpty() ? "/" : "";
-    return "%s %s://%s:%d%s%s interval=%s timeout=%s expect=%d"
-        .formatted(
-            id,
-            kind.name().toLowerCase(java.util.Locale.ROOT),
-            host,
-            port,
-            slash,
-            path,
-            Durations.format(interval),
-            Durations.format(timeout),
-            expect);
+    return String.format(
+        Locale.ROOT,
+        "%s %s://%s:%d%s%s interval=%s timeout=%s expect=%d",
+        id,
+        kind.name().toLowerCase(java.util.Locale.ROOT),
+        host,
+        port,
+        slash,
+        path,
+        Durations.format(interval),
+        Durations.format(timeout),
+        expect);
   }
 }

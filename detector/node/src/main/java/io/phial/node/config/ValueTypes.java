@@ -125,7 +125,7 @@ final class ValueTypes {
 
   /** A node, zone or cluster name. */
   static ValueType<String> label(int charactersMin, int charactersMax) {
-    String form = "[A-Za-z0-9._-]{%d,%d}".formatted(charactersMin, charactersMax);
+    String form = String.format(Locale.ROOT, "[A-Za-z0-9._-]{%d,%d}", charactersMin, charactersMax);
     String bound = charactersMin + " to " + charactersMax + " characters of A-Z a-z 0-9 . _ -";
     return text(bound, label -> label.matches(form));
   }
@@ -212,7 +212,8 @@ final class ValueTypes {
   /** Hexadecimal digits; empty when not given. */
   static ValueType<byte[]> hex() {
     return new ValueType<>(
-        "%d to %d hexadecimal digits".formatted(2 * SECRET_BYTES_MIN, 2 * SECRET_BYTES_MAX),
+        String.format(
+            Locale.ROOT, "%d to %d hexadecimal digits", 2 * SECRET_BYTES_MIN, 2 * SECRET_BYTES_MAX),
         text -> {
           byte[] value = HexFormat.of().parseHex(text);
           require(

@@ -7,6 +7,7 @@ import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.core.wire.UnknownSessions;
+import io.phial.node.sockets.ConnectFailures;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -15,7 +16,6 @@ import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
-import java.net.ConnectException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -149,13 +149,9 @@ final class GossipStreams {
             });
   }
 
-  // A refusal can come from the host or a firewall (ICMP "port unreachable" looks the same). Check
-  // the message, because Netty's timeout is also a ConnectException.
+  // A refusal can come from the host or a firewall (ICMP "port unreachable" looks the same).
   private static ProbeResult resultOf(Throwable cause) {
-    String text = String.valueOf(cause.getMessage());
-    return cause instanceof ConnectException && text.contains("refused")
-        ? ProbeResult.REFUSED
-        : ProbeResult.NO_ANSWER;
+    return ConnectFailures.isRefused(cause) ? ProbeResult.REFUSED : ProbeResult.NO_ANSWER;
   }
 
   /** Keeps a connection open to each of these nodes and to no others. */

@@ -12,6 +12,7 @@ import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,7 +35,7 @@ class ClientPagesTest {
   }
 
   private static String id(int number) {
-    return String.format("c%05d", number);
+    return String.format(Locale.ROOT, "c%05d", number);
   }
 
   private static ClientsQuery query(int limit, String after) {

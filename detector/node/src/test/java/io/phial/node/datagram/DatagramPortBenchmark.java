@@ -80,8 +80,11 @@ class DatagramPortBenchmark {
     Await.completed(channel.close());
     assertThat(receiver.failures).isZero();
     System.out.printf(
+        Locale.ROOT,
         "%s: NativeDatagramPort %s, NettyDatagramPort %s%n",
-        load, summary(kernelNanos), summary(channelNanos));
+        load,
+        summary(kernelNanos),
+        summary(channelNanos));
   }
 
   private static String summary(long[] nanos) {

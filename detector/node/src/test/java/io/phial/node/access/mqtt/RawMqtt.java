@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.Locale;
 
 /** An MQTT client that sends and reads packets as hexadecimal digits. */
 class RawMqtt {
@@ -25,9 +26,9 @@ class RawMqtt {
     String properties = level == 5 ? "00" : "";
     String rest =
         hex16("MQTT")
-            + "%02x".formatted(level)
+            + String.format(Locale.ROOT, "%02x", level)
             + flags
-            + "%04x".formatted(keepAlive)
+            + String.format(Locale.ROOT, "%04x", keepAlive)
             + properties
             + hex16(id)
             + will;
@@ -36,23 +37,23 @@ class RawMqtt {
 
   static String publish(String topic, int qos, String payload) {
     String rest = hex16(topic) + "0007" + hex(payload);
-    return "%02x".formatted(0x30 | (qos << 1)) + length(rest) + rest;
+    return String.format(Locale.ROOT, "%02x", 0x30 | (qos << 1)) + length(rest) + rest;
   }
 
   static String subscribe(String filter, int qos) {
-    String rest = "0009" + hex16(filter) + "%02x".formatted(qos);
+    String rest = "0009" + hex16(filter) + String.format(Locale.ROOT, "%02x", qos);
     return "82" + length(rest) + rest;
   }
 
   static String length(String rest) {
     int bytes = rest.length() / 2;
     return bytes < 128
-        ? "%02x".formatted(bytes)
-        : "%02x%02x".formatted((bytes % 128) | 128, bytes / 128);
+        ? String.format(Locale.ROOT, "%02x", bytes)
+        : String.format(Locale.ROOT, "%02x%02x", (bytes % 128) | 128, bytes / 128);
   }
 
   static String hex16(String text) {
-    return "%04x".formatted(text.length()) + hex(text);
+    return String.format(Locale.ROOT, "%04x", text.length()) + hex(text);
   }
 
   static String hex(String text) {
@@ -72,7 +73,7 @@ class RawMqtt {
     int type = in.readUnsignedByte();
     int first = in.readUnsignedByte();
     int length = first < 128 ? first : first - 128 + 128 * in.readUnsignedByte();
-    return "%02x".formatted(type) + length("00".repeat(length)) + read(length);
+    return String.format(Locale.ROOT, "%02x", type) + length("00".repeat(length)) + read(length);
   }
 
   /** Reads one PUBLISH and returns it as text. */

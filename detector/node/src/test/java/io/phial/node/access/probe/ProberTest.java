@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -75,7 +76,7 @@ class ProberTest {
 
   /** Counts unanswered connection attempts to a port (state 02 in proc(5)). */
   private static long connecting(int port) throws IOException {
-    String to = ":%04X 02 ".formatted(port);
+    String to = String.format(Locale.ROOT, ":%04X 02 ", port);
     long count = 0;
     for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
       if (Files.isReadable(Path.of(table))) {
