@@ -40,7 +40,7 @@ final class BeatHandler {
   }
 
   /**
-   * Records a beat. Returns false if it is a duplicate or the client has left.
+   * Records a beat. Returns false if it is a duplicate or may predate a goodbye.
    *
    * @throws IllegalArgumentException when the row is not in use; nothing changed
    */
@@ -124,7 +124,7 @@ final class BeatHandler {
       learn(row, model, beats, true);
       return true;
     }
-    if (RowFlags.verdict(flags) == Verdict.LEFT && !isBack(flags, sequence)) {
+    if (RowFlags.verdict(flags) == Verdict.LEFT && sequence >= 0 && !isOrdered(row)) {
       return false;
     }
     page[at + RowStorage.COUNTERS] = counted(counters, sequence);
@@ -133,11 +133,11 @@ final class BeatHandler {
   }
 
   /**
-   * True for a LEFT client's first beat in a new session. Beats from its old session may just be
-   * delayed.
+   * Whether a sequence number shows that a beat was sent after the goodbye. After a takeover it
+   * does not, because the number of the goodbye is unknown.
    */
-  private static boolean isBack(int flags, int sequence) {
-    return sequence >= 0 && (flags & RowFlags.SEQUENCED) == 0;
+  private boolean isOrdered(int row) {
+    return !clients.is(row, RowFlags.SEQUENCED) || records.sequence(row) != UNKNOWN;
   }
 
   /** Updates the estimate and reschedules the deadline if the interval got shorter. */
@@ -152,10 +152,22 @@ final class BeatHandler {
   }
 
   /** Detects and counts a sequence number that is not newer than the client's last one. */
-  boolean isRepeat(int row, int sequence) {
+  private boolean isRepeat(int row, int sequence) {
     boolean repeat = ahead(records.page(row)[records.at(row) + RowStorage.COUNTERS], sequence) < 0;
     repeated += repeat ? 1 : 0;
     return repeat;
+  }
+
+  /** Uses up a goodbye's sequence number, which makes earlier beats stale. False for a replay. */
+  boolean acceptGoodbye(int row, int sequence) {
+    if (isRepeat(row, sequence)) {
+      return false;
+    }
+    if (sequence >= 0) {
+      records.sequence(row, sequence & SEQUENCE_MASK);
+      clients.set(row, RowFlags.SEQUENCED, true);
+    }
+    return true;
   }
 
   /** Returns how many beats, goodbyes and announcements had a stale sequence number. */
@@ -165,11 +177,10 @@ final class BeatHandler {
 
   /** Implements {@link Shard#isLost}. */
   boolean isLost(int row, int sequence) {
-    if (sequence + NEAR > records.sequence(row)) {
-      return false;
-    }
     Verdict verdict = judge.verdict(row);
-    return verdict != Verdict.ALIVE && verdict != Verdict.LEFT;
+    return verdict == Verdict.LEFT
+        ? !isOrdered(row)
+        : verdict != Verdict.ALIVE && sequence + NEAR <= records.sequence(row);
   }
 
   /** Returns how far the sequence number advanced: 0 if unknown, -1 if duplicate or older. */
@@ -284,7 +295,7 @@ final class BeatHandler {
     int at = records.at(row);
     long counters = page[at + RowStorage.COUNTERS];
     boolean left = judge.verdict(row) == Verdict.LEFT;
-    if (isRepeat(row, sequence) || (left && !isBack(records.flags(row), sequence))) {
+    if (isRepeat(row, sequence) || (left && (sequence < 0 || !isOrdered(row)))) {
       return false;
     }
     ClientReasonText.Numbers before = judge.numbers(row, clock.localNanos());

@@ -69,11 +69,11 @@ final class RegistrationHandler {
         && spec.incarnation() <= clients.incarnation(row);
   }
 
-  // A client with a new session has proven that it is alive. Its lower incarnation means that its
-  // clock went backwards.
+  // Only a datagram for the current session can be a delayed copy. A client with a new session, a
+  // connection or a request is alive. Its lower incarnation means that its clock went backwards.
   private boolean isOutdated(int row, ClientSpec spec) {
-    boolean ownSession = spec.session() != 0 && spec.session() != records.session(row);
-    return spec.incarnation() != 0 && spec.incarnation() < clients.incarnation(row) && !ownSession;
+    boolean sameSession = spec.session() != 0 && spec.session() == records.session(row);
+    return sameSession && spec.incarnation() != 0 && spec.incarnation() < clients.incarnation(row);
   }
 
   private int add(ClientSpec spec) {

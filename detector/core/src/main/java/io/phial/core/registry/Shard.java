@@ -64,8 +64,8 @@ public final class Shard {
   /**
    * Registers or re-registers a client, which counts as a beat. Returns its row, or {@link #NONE}
    * if the shard is full. A new session resets the sequence number, and any other client with that
-   * session loses it. A higher incarnation resets the estimate. A lower one comes from an old
-   * process and is ignored, unless it has a new session.
+   * session loses it. Another incarnation resets the estimate. A lower one in the current datagram
+   * session is a delayed copy and is ignored.
    *
    * <p>A LEFT client that registers with its old session stays LEFT, unless its incarnation is
    * higher or 0. The registration could be a delayed copy from before the goodbye. The client
@@ -128,7 +128,7 @@ public final class Shard {
   /**
    * Returns whether a client that is neither ALIVE nor LEFT sent a sequence number far behind its
    * last one. Either the beat is a replay or the number wrapped unnoticed. The client must register
-   * again.
+   * again. So must a LEFT client that beats after a takeover.
    */
   public boolean isLost(int row, int sequence) {
     return beats.isLost(row, sequence);
@@ -140,7 +140,7 @@ public final class Shard {
   }
 
   /**
-   * Records a beat. Ignores beats from a LEFT client until it uses a new {@link #session}.
+   * Records a beat. A beat that was sent after a goodbye makes the client ALIVE again.
    *
    * @param sequence the low 16 bits of the sequence number, or -1 if the client sends none
    * @return false if the beat was ignored
@@ -231,12 +231,12 @@ public final class Shard {
    */
   public void onGoodbye(int row, int sequence, long nowNanos) {
     records.check(row);
-    if (!beats.isRepeat(row, sequence)) {
+    if (beats.acceptGoodbye(row, sequence)) {
       onGoodbye(row, nowNanos);
     }
   }
 
-  /** Handles a goodbye received over a connection. */
+  /** Handles a goodbye without a sequence number. Any later beat refutes it. */
   public void onGoodbye(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
@@ -249,8 +249,6 @@ public final class Shard {
           clock.localNanos(),
           nowNanos);
     }
-    // A goodbye uses up the session, even if the client never sent a beat.
-    clients.set(row, RowFlags.SEQUENCED, true);
   }
 
   /**

@@ -154,7 +154,7 @@ class ShardTest {
   @Test
   void shouldLetGoWhoSaysGoodbye() {
     int row = udp();
-    f.shard.onGoodbye(row, f.now);
+    f.shard.onGoodbye(row, 10, f.now);
     f.shard.onGoodbye(row, f.now);
     assertThat(f.last().to()).isEqualTo(LEFT);
     assertThat(f.shard.onBeat(row, 9, f.now)).isFalse();

@@ -4,6 +4,7 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.IntervalAdjuster;
 import io.phial.core.registry.Shard;
+import io.phial.core.registry.Verdict;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.BeatSink.Registration.Refused;
 import io.vertx.core.Future;
@@ -107,8 +108,10 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
   public void silent(int millis) {
     offer(
         (clients, nowNanos) -> {
-          if (clients.connections().get(spec.id()) == null) {
-            // The client was dropped in the meantime. Register it again, as a beat would.
+          int known = clients.shard().rowOf(spec.id());
+          if (clients.connections().get(spec.id()) == null
+              || (known != Shard.NONE && clients.shard().verdict(known) == Verdict.LEFT)) {
+            // The client was dropped or declared LEFT in the meantime. A beat brings it back.
             run(clients, nowNanos);
           }
           int row = clients.shard().rowOf(spec.id());

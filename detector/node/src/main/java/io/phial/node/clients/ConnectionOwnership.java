@@ -221,8 +221,8 @@ final class ConnectionOwnership {
 
   /**
    * Handles another node's verdict. If the client is connected here and ALIVE, this node refutes
-   * SUSPECT or DEAD and asks that node to drop the client. If it is not connected here, this node
-   * avoids publishing the same DEAD or LEFT again.
+   * SUSPECT or DEAD and asks that node to drop the client. It refutes LEFT if the client beats
+   * again. If it is not connected here, this node avoids publishing the same DEAD or LEFT again.
    *
    * @param refute publishes the better verdict
    */
@@ -238,26 +238,54 @@ final class ConnectionOwnership {
               if (endedElsewhere(shard, doubt, now)) {
                 forget(shard, doubt.id());
               }
-              int row = shard.shard().rowOf(doubt.id());
-              if (!doubted
-                  || row == Shard.NONE
-                  || shard.connection(doubt.id()) == null
-                  || shard.shard().verdict(row) != Verdict.ALIVE) {
+              if (!isAliveHere(shard, doubt.id())) {
                 return;
               }
-              tellMoved(node, doubt.id());
-              save(shard, doubt.id(), now);
-              refute.accept(
-                  new VerdictEvent(
-                      System.currentTimeMillis(),
-                      VerdictEvent.Kind.CLIENT,
-                      doubt.id(),
-                      doubt.to(),
-                      Verdict.ALIVE.name(),
-                      "still sending beats over a connection to " + slotOwners.selfId(),
-                      0,
-                      shard.shard().spec(row).incarnation()));
+              ClientShard.Task objection =
+                  (asked, at) -> refute.accept(reclaim(asked, node, doubt, at));
+              if (doubted) {
+                objection.run(shard, now);
+              } else {
+                ifStillBeating(shard, doubt.id(), now, objection);
+              }
             });
+  }
+
+  private static boolean isAliveHere(ClientShard shard, String id) {
+    int row = shard.shard().rowOf(id);
+    return row != Shard.NONE
+        && shard.connection(id) != null
+        && shard.shard().verdict(row) == Verdict.ALIVE;
+  }
+
+  // An open connection alone does not refute a goodbye, because it may be half-open.
+  private static void ifStillBeating(
+      ClientShard shard, String id, long sinceNanos, ClientShard.Task task) {
+    Shard rows = shard.shard();
+    long intervalMillis = rows.spec(rows.rowOf(id)).intervalNanos() / 1_000_000;
+    shard.later(
+        intervalMillis * 3 / 2,
+        (asked, now) -> {
+          if (isAliveHere(asked, id)
+              && rows.snapshot(rows.rowOf(id), now).silenceNanos() < now - sinceNanos) {
+            task.run(asked, now);
+          }
+        });
+  }
+
+  /** Takes a client back from the node that misjudged it, and returns the correcting event. */
+  private VerdictEvent reclaim(ClientShard shard, String node, VerdictEvent doubt, long nowNanos) {
+    tellMoved(node, doubt.id());
+    save(shard, doubt.id(), nowNanos);
+    return new VerdictEvent(
+        System.currentTimeMillis(),
+        VerdictEvent.Kind.CLIENT,
+        doubt.id(),
+        doubt.to(),
+        Verdict.ALIVE.name(),
+        "still sending beats over a connection to " + slotOwners.selfId(),
+        0,
+        shard.shard().spec(shard.shard().rowOf(doubt.id())).incarnation());
   }
 
   // A client that is redirected before its claim completes leaves a row behind. Both nodes would

@@ -1,0 +1,119 @@
+package io.phial.node.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import io.phial.node.access.BeatSink;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.events.VerdictEvent;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests clients that beat although a goodbye was received for their id. */
+class RefutedGoodbyeTest {
+  private static final String ID = "pump";
+  private final RecordingStore store = new RecordingStore();
+  private final ShardsFixture node = new ShardsFixture("n1", store);
+  private final SessionlessBeats http =
+      new SessionlessBeats(node.clients, node.slotOwners, node.clientRouter);
+
+  @BeforeEach
+  void start() {
+    node.adopt(ShardsFixture.view("n1"));
+  }
+
+  private static ClientSpec life(Transport transport, long incarnation) {
+    return new ClientSpec(ID, 0, incarnation, transport, 1_000_000_000L, false);
+  }
+
+  private BeatSink.Connected connect(long incarnation) {
+    BeatSink.Connected connection =
+        node.clientRouter.connect(life(Transport.TCP, incarnation), (spec, refusal) -> {});
+    node.turn();
+    return connection;
+  }
+
+  private void expect(Verdict verdict) {
+    node.turn();
+    assertThat(node.verdict(ID)).isEqualTo(verdict);
+  }
+
+  private void expectRefutedBy(Runnable beat) {
+    http.goodbye(ID);
+    expect(Verdict.LEFT);
+    beat.run();
+    expect(Verdict.ALIVE);
+    node.pass(Duration.ofSeconds(40));
+    expect(Verdict.DEAD);
+  }
+
+  @Test
+  void shouldWatchAConnectedClientWhoseClockWentBack() {
+    connect(900).goodbye();
+    BeatSink.Connected rebooted = connect(5);
+    expect(Verdict.ALIVE);
+    rebooted.gone("");
+    expect(Verdict.DEAD);
+    connect(4);
+    expect(Verdict.ALIVE);
+  }
+
+  @Test
+  void shouldWatchAnHttpClientWhoseClockWentBack() {
+    http.beat(life(Transport.UDP, 900), "http", new byte[0]);
+    expectRefutedBy(() -> http.beat(life(Transport.UDP, 5), "http", new byte[0]));
+  }
+
+  @Test
+  void shouldBelieveTheNextBeatOfAConnection() {
+    BeatSink.Connected connection = connect(1);
+    expectRefutedBy(connection::beat);
+    expectRefutedBy(() -> connection.silent(1000));
+  }
+
+  @Test
+  void shouldBelieveTheNextDatagram() {
+    int session = node.register(life(Transport.UDP, 1));
+    expectRefutedBy(() -> node.datagramBeat(session, 1));
+    expectRefutedBy(() -> node.datagramWord(session, 2, "ok"));
+    expectRefutedBy(() -> node.datagramSilence(session, 3, 1000));
+  }
+
+  @Test
+  void shouldAskForANewSessionWhenABeatAfterATakeoverMayBeAReplay() {
+    int session = node.register(life(Transport.UDP, 1));
+    http.goodbye(ID);
+    node.turn();
+    ShardsFixture next = new ShardsFixture("n2", store);
+    next.adopt(ShardsFixture.view("n2"));
+    next.datagramBeat(session, 1);
+    next.turn();
+    assertThat(next.verdict(ID)).isEqualTo(Verdict.LEFT);
+    assertThat(next.datagramBeat(session, 2)).isFalse();
+    next.datagramBeat(next.register(life(Transport.UDP, 1)), 1);
+    next.turn();
+    assertThat(next.verdict(ID)).isEqualTo(Verdict.ALIVE);
+  }
+
+  @Test
+  void shouldRefuteAGoodbyeAtAnotherNodeOnlyAfterABeat() {
+    BeatSink.Connected connection = connect(2);
+    List<VerdictEvent> refuted = new ArrayList<>();
+    VerdictEvent left =
+        new VerdictEvent(1, VerdictEvent.Kind.CLIENT, ID, "ALIVE", "LEFT", "said goodbye", 0, 1);
+    node.clientRouter.claims().onDoubt("n2", left, refuted::add);
+    node.pass(Duration.ofSeconds(1));
+    connection.beat();
+    node.pass(Duration.ofSeconds(1));
+    assertThat(refuted).extracting(VerdictEvent::to).containsExactly("ALIVE");
+    connection.beat();
+    node.clientRouter.claims().onDoubt("n2", left, refuted::add);
+    node.pass(Duration.ofSeconds(2));
+    assertThat(refuted).hasSize(1);
+  }
+}
