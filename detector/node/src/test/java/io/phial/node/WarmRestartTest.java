@@ -52,6 +52,7 @@ class WarmRestartTest {
     dead.abandon();
     untilLast(first, "left", "LEFT");
     untilLast(first, "dead", "DEAD");
+    JsonNode history = json(first, "/v1/clients/dead").path("history");
     alive.abandon();
     long incarnation = json(first, "/v1/nodes").at("/nodes/0/incarnation").asLong();
     await(first.stop());
@@ -63,6 +64,7 @@ class WarmRestartTest {
     until("named is back", () -> verdict(second, "named").equals("UNKNOWN"));
     assertThat(verdict(second, "left")).isEqualTo("LEFT");
     assertThat(verdict(second, "dead")).isEqualTo("DEAD");
+    assertThat(json(second, "/v1/clients/dead").path("history")).isNotEmpty().isEqualTo(history);
     JsonNode nodes = json(second, "/v1/nodes");
     assertThat(nodes.at("/nodes/0/incarnation").asLong()).isGreaterThan(incarnation);
     Phial again = connect("alive", Transport.UDP, INTERVAL, second);

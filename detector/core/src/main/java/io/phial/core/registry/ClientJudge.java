@@ -229,11 +229,18 @@ final class ClientJudge {
 
   /** True if a partition or takeover could explain the client's silence. */
   boolean isOutOfSight(int row) {
+    if (isReported(row)) {
+      return false;
+    }
     return clients.is(row, RowFlags.UNHEARD) || sight.isOutOfSight(lastArrivalNanos(row));
   }
 
+  private boolean isReported(int row) {
+    return RowFlags.evidence(records.flags(row)) == Evidence.REPORTED;
+  }
+
   private String sightReason(int row) {
-    return isOutOfSight(row) ? ClientReasonText.outOfSight() : "";
+    return isOutOfSight(row) ? ClientReasonText.outOfSight(clients.is(row, RowFlags.UNHEARD)) : "";
   }
 
   private void worsen(int row, Verdict verdict, boolean closed, long localNanos, long nowNanos) {
@@ -368,7 +375,7 @@ final class ClientJudge {
 
   private static boolean isLegal(Verdict from, Verdict to) {
     return switch (from) {
-      case UNKNOWN -> to == Verdict.ALIVE || to == Verdict.SUSPECT || to == Verdict.LEFT;
+      case UNKNOWN -> to != Verdict.UNKNOWN;
       case ALIVE -> to != Verdict.ALIVE;
       case SUSPECT -> to != Verdict.SUSPECT;
       case DEAD -> to == Verdict.ALIVE || to == Verdict.LEFT;
@@ -411,7 +418,10 @@ final class ClientJudge {
               : ClientReasonText.alive(numbers);
       case LEFT -> ClientReasonText.goodbye();
       case SUSPECT -> sinceSuspected(flags, numbers) + sightReason(row) + commonCauseReason(row);
-      case DEAD -> sinceSuspected(flags, numbers) + sightReason(row);
+      case DEAD ->
+          isReported(row)
+              ? ClientReasonText.gone("")
+              : sinceSuspected(flags, numbers) + sightReason(row);
     };
   }
 

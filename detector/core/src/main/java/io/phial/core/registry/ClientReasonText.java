@@ -113,8 +113,9 @@ final class ClientReasonText {
     return "its agent reports that the process is gone" + (how.isEmpty() ? "" : ": " + how);
   }
 
-  static String outOfSight() {
-    return "; possible partition: no beat received since a node became unreachable";
+  // A node cannot tell a peer's crash from a partition, so the text claims neither.
+  static String outOfSight(boolean takenOver) {
+    return "; no beat received since " + (takenOver ? "the takeover" : "a node became unreachable");
   }
 
   static String takeover(String home, Verdict verdict) {

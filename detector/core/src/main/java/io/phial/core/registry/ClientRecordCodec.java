@@ -4,6 +4,7 @@ import io.phial.core.phi.ArrivalModel;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /**
  * Encodes and decodes a {@link ClientRecord}.
@@ -12,7 +13,7 @@ import java.nio.charset.StandardCharsets;
  * interval preferences), transport (1), verdict (1), profile (1), session (4), incarnation (8),
  * interval (8), last seen (8), quiet until (8). The optional interval preferences follow: flags
  * (1), declared interval in ms (4), NAT timeout in s (2). Id, home, zone and estimator come last,
- * each prefixed with its length (1).
+ * each prefixed with its length (1). With flag 8, the history follows them.
  *
  * <p>Enums use fixed codes, so their constants can be reordered. The decoder rejects unknown
  * versions.
@@ -26,13 +27,15 @@ public final class ClientRecordCodec {
           + ColdFieldArena.ID_CHARS_MAX
           + 64
           + ClientSpec.ZONE_CHARS_MAX
-          + ArrivalModel.EXPORT_BYTES_MAX;
+          + ArrivalModel.EXPORT_BYTES_MAX
+          + HistoryCodec.BYTES_MAX;
 
   private static final byte VERSION = 2;
   private static final int FIXED_BYTES = 41;
   private static final int TERMS_BYTES = 7;
   private static final int ANONYMOUS = 1;
   private static final int TERMS = 2;
+  private static final int HISTORY = 8;
   private static final int HOME_CHARS_MAX = 64;
 
   private ClientRecordCodec() {}
@@ -49,6 +52,7 @@ public final class ClientRecordCodec {
     byte[] home = record.home().getBytes(StandardCharsets.UTF_8);
     byte[] zone = spec.zone().getBytes(StandardCharsets.US_ASCII);
     byte[] estimator = record.estimator();
+    byte[] history = HistoryCodec.encode(record.history());
     bound("home", home.length, HOME_CHARS_MAX);
     bound("estimator", estimator.length, ArrivalModel.EXPORT_BYTES_MAX);
     boolean hasTerms = !spec.terms().equals(IntervalPreferences.NONE);
@@ -60,8 +64,14 @@ public final class ClientRecordCodec {
                 + id.length
                 + home.length
                 + zone.length
-                + estimator.length);
-    out.put(VERSION).put((byte) ((spec.anonymous() ? ANONYMOUS : 0) | (hasTerms ? TERMS : 0)));
+                + estimator.length
+                + history.length);
+    out.put(VERSION)
+        .put(
+            (byte)
+                ((spec.anonymous() ? ANONYMOUS : 0)
+                    | (hasTerms ? TERMS : 0)
+                    | (history.length > 0 ? HISTORY : 0)));
     out.put((byte) code(spec.transport())).put((byte) EnumCodes.of(record.verdict()));
     out.put((byte) spec.profile());
     out.putInt(spec.session()).putLong(spec.incarnation()).putLong(spec.intervalNanos());
@@ -73,7 +83,7 @@ public final class ClientRecordCodec {
     for (byte[] part : new byte[][] {id, home, zone, estimator}) {
       out.put((byte) part.length).put(part);
     }
-    return out.array();
+    return out.put(history).array();
   }
 
   private static void bound(String part, int bytes, int bytesMax) {
@@ -104,8 +114,8 @@ public final class ClientRecordCodec {
       throw malformed("version must be " + VERSION + ", was " + version);
     }
     byte flags = in.get();
-    if (flags < 0 || flags > (ANONYMOUS | TERMS)) {
-      throw malformed("flags must be 0 to 3, was " + flags);
+    if ((flags & ~(ANONYMOUS | TERMS | HISTORY)) != 0) {
+      throw malformed("unknown flags in " + flags);
     }
     Transport transport = transport(in.get());
     Verdict verdict = verdict(in.get());
@@ -120,6 +130,7 @@ public final class ClientRecordCodec {
     String home = new String(part(in, HOME_CHARS_MAX), StandardCharsets.UTF_8);
     String zone = new String(part(in, ClientSpec.ZONE_CHARS_MAX), StandardCharsets.ISO_8859_1);
     byte[] estimator = part(in, ArrivalModel.EXPORT_BYTES_MAX);
+    List<PastVerdict> history = (flags & HISTORY) != 0 ? HistoryCodec.read(in) : List.of();
     if (in.hasRemaining()) {
       throw malformed(in.remaining() + " trailing bytes");
     }
@@ -136,7 +147,7 @@ public final class ClientRecordCodec {
             terms);
     ClientTable.check(spec);
     return new ClientRecord(
-        spec, home, verdict, lastSeenEpochMillis, estimator, quietUntilEpochMillis);
+        spec, home, verdict, lastSeenEpochMillis, estimator, quietUntilEpochMillis, history);
   }
 
   private static IntervalPreferences terms(ByteBuffer in) throws MalformedRecordException {

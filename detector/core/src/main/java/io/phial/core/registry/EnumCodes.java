@@ -22,6 +22,7 @@ final class EnumCodes {
   };
 
   static final int VERDICT_COUNT = VERDICTS.length;
+  static final int EVIDENCE_COUNT = EVIDENCE.length;
 
   private EnumCodes() {}
 

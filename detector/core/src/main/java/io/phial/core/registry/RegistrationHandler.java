@@ -166,6 +166,11 @@ final class RegistrationHandler {
     Verdict verdict = record.verdict();
     // A published suspicion survives the takeover, so its end must be published too.
     Evidence evidence = verdict == Verdict.ALIVE ? Evidence.TAKEOVER : Evidence.SILENCE;
+    for (PastVerdict past : record.history()) {
+      if (verdict == Verdict.DEAD && past.verdict() == Verdict.DEAD) {
+        evidence = past.evidence();
+      }
+    }
     judge.restored(row, verdict, evidence, clock.localNanos());
     if (verdict == Verdict.ALIVE || verdict == Verdict.SUSPECT) {
       change(row, Verdict.UNKNOWN, evidence, ClientReasonText.takeover(record.home(), verdict));

@@ -133,7 +133,7 @@ class AnnouncementTest {
   @Test
   void shouldIgnoreAnnouncementsOfWhoLeftAndRefuseBadOnes() {
     registered();
-    f.shard.onGoodbye(row, f.now);
+    f.shard.onGoodbye(row, sequence + 1, f.now);
     assertThat(f.shard.onQuiet(row, sequence++, f.now + SECOND, f.now)).isFalse();
     assertThat(f.verdicts("a")).containsExactly(ALIVE, LEFT);
     assertThatThrownBy(() -> f.shard.onInterval(row, sequence, 0, f.now))

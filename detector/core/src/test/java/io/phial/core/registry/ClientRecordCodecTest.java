@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.core.phi.ArrivalModel;
 import java.util.Arrays;
+import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.AlphaChars;
@@ -52,6 +53,24 @@ class ClientRecordCodecTest {
         ClientRecordCodec.encode(new ClientRecord(spec, "n1", Verdict.ALIVE, 5, new byte[25]));
     bytes[at] = value;
     refuse(bytes);
+  }
+
+  @Property(tries = 200)
+  void shouldReadBackAHistoryAndSurviveDamageToIt(
+      @ForAll Verdict verdict,
+      @ForAll Evidence evidence,
+      @ForAll @IntRange(max = 500) int chars,
+      @ForAll byte damage)
+      throws MalformedRecordException {
+    PastVerdict past = new PastVerdict(7, verdict, evidence, "€".repeat(chars));
+    ClientRecord plain = new ClientRecord(ShardFixture.udp("a", 4), "n1", verdict, 5, new byte[0]);
+    byte[] bytes = ClientRecordCodec.encode(plain.withHistory(List.of(past, past)));
+    assertThat(ClientRecordCodec.decode(bytes).history()).containsExactly(past, past);
+    for (int at = 0; at < Math.min(bytes.length, 80); at++) {
+      byte[] damaged = bytes.clone();
+      damaged[at] = damage;
+      refuse(damaged);
+    }
   }
 
   private static void refuse(byte[] bytes) {

@@ -27,9 +27,9 @@ class PartitionVisibilityTest {
     f.shard.onCut(f.now + SECOND / 2);
     f.pass(60 * SECOND);
     assertThat(f.last().to()).isEqualTo(DEAD);
-    assertThat(f.last().reason()).contains("possible partition");
+    assertThat(f.last().reason()).contains("no beat received since");
     assertThat(f.shard.isOutOfSight(row)).isTrue();
-    assertThat(f.shard.snapshot(row, f.now).reason()).contains("possible partition");
+    assertThat(f.shard.snapshot(row, f.now).reason()).contains("no beat received since");
   }
 
   @Test
@@ -42,7 +42,7 @@ class PartitionVisibilityTest {
     f.pass(20 * SECOND);
     assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT, DEAD);
     assertThat(f.last().atNanos() - last).isLessThan(10 * SECOND);
-    assertThat(f.last().reason()).doesNotContain("possible partition");
+    assertThat(f.last().reason()).doesNotContain("no beat received since");
   }
 
   @Test
@@ -69,7 +69,7 @@ class PartitionVisibilityTest {
     assertThat(f.last().to()).isEqualTo(DEAD);
     assertThat(f.last().atNanos() - mended).isBetween(SETTLE + 4 * SECOND, SETTLE + 15 * SECOND);
     assertThat(f.shard.isOutOfSight(row)).isFalse();
-    assertThat(f.last().reason()).doesNotContain("possible partition");
+    assertThat(f.last().reason()).doesNotContain("no beat received since");
   }
 
   @Test

@@ -2,8 +2,10 @@ package io.phial.node.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.phial.core.registry.ClientSnapshot;
+import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -25,12 +27,13 @@ import org.jspecify.annotations.Nullable;
  *     deferred; null in lists and for DEAD or LEFT clients
  * @param deadInMs time until DEAD, with the same special values
  * @param partial true if an unreachable node may have newer information; null in lists
- * @param protocol the protocol of its beats; null in lists and if unknown
+ * @param protocol the protocol of its beats; null if unknown
  * @param profile the name of its profile; null in lists and when it has none
  * @param intervalReason one sentence that explains the interval; null in lists
  * @param payload the latest payload, or null; binary data is Base64 with the prefix <code>base64:
  *     </code>
  * @param payloadAgeMs the payload's age; null in lists and without a payload
+ * @param history its last verdicts, oldest first; null in lists
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ClientRow(
@@ -52,7 +55,8 @@ public record ClientRow(
     @Nullable String profile,
     @Nullable String intervalReason,
     @Nullable String payload,
-    @Nullable Long payloadAgeMs) {
+    @Nullable Long payloadAgeMs,
+    @Nullable List<HistoryRow> history) {
   /** Checks the required fields, since a row may come from another node. */
   public ClientRow {
     Objects.requireNonNull(id, "id");
@@ -61,6 +65,13 @@ public record ClientRow(
 
   /** Creates a detailed row from a snapshot. */
   public static ClientRow of(ClientSnapshot client, String home, int slot) {
+    return of(client, home, slot, List.of());
+  }
+
+  /** Creates a detailed row. A DEAD or LEFT client keeps the reason that decided its verdict. */
+  public static ClientRow of(
+      ClientSnapshot client, String home, int slot, List<PastVerdict> history) {
+    PastVerdict last = history.isEmpty() ? null : history.get(history.size() - 1);
     boolean over = client.verdict() == Verdict.DEAD || client.verdict() == Verdict.LEFT;
     return new ClientRow(
         client.spec().id(),
@@ -73,7 +84,9 @@ public record ClientRow(
         NumberRounding.rounded(client.lossRate()),
         home,
         slot,
-        client.reason(),
+        over && last != null && last.verdict() == client.verdict()
+            ? last.reason()
+            : client.reason(),
         over ? null : (Long) NumberRounding.millis(client.suspectInNanos()),
         over ? null : (Long) NumberRounding.millis(client.deadInNanos()),
         null,
@@ -81,7 +94,8 @@ public record ClientRow(
         null,
         client.intervalReason(),
         null,
-        null);
+        null,
+        history.stream().map(HistoryRow::of).toList());
   }
 
   /** Returns a copy with the given partial flag. */
@@ -105,7 +119,8 @@ public record ClientRow(
         profile,
         intervalReason,
         payload,
-        payloadAgeMs);
+        payloadAgeMs,
+        history);
   }
 
   /** Returns a copy with protocol, profile and payload. Any non-null protocol implies TCP. */
@@ -133,7 +148,8 @@ public record ClientRow(
         newProfile,
         intervalReason,
         newPayload,
-        newPayloadAgeMs);
+        newPayloadAgeMs,
+        history);
   }
 
   /** Returns a copy without the details that lists omit. */
@@ -153,10 +169,11 @@ public record ClientRow(
         null,
         null,
         null,
-        null,
+        protocol,
         null,
         null,
         payload,
+        null,
         null);
   }
 }

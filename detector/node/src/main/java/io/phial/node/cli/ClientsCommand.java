@@ -7,6 +7,7 @@ import io.phial.node.api.ClientsQuery;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -105,7 +106,10 @@ final class ClientsCommand implements Callable<Integer> {
           client.path("id").asText(),
           client.path("verdict").asText(),
           MembersCommand.phi(client),
-          client.path("transport").asText(),
+          client
+              .path(client.has("protocol") ? "protocol" : "transport")
+              .asText()
+              .toUpperCase(Locale.ROOT),
           MembersCommand.millis(client.path("intervalMs").asLong()),
           MembersCommand.millis(client.path("silenceMs").asLong(-1)),
           client.path("beats").asText(),
@@ -124,9 +128,19 @@ final class ClientsCommand implements Callable<Integer> {
   private static String explanation(JsonNode client) {
     TextTable table = new TextTable("WHAT", "VALUE");
     for (Map.Entry<String, JsonNode> field : client.properties()) {
-      table.row(field.getKey(), field.getValue().asText());
+      if (!field.getKey().equals("history")) {
+        table.row(field.getKey(), field.getValue().asText());
+      }
     }
-    return table.toString();
+    TextTable history = new TextTable("TIME", "VERDICT", "EVIDENCE", "REASON");
+    for (JsonNode past : client.path("history")) {
+      history.row(
+          Instant.ofEpochMilli(past.path("at").asLong()).toString(),
+          past.path("verdict").asText(),
+          past.path("evidence").asText(),
+          past.path("reason").asText());
+    }
+    return table + (client.path("history").isEmpty() ? "" : "\n" + history);
   }
 
   private static String encoded(String text) {

@@ -178,11 +178,15 @@ final class ClientPages {
     ConnectedClient connection = shard.connection(id);
     LatestPayloads.Word word = shard.words().of(id);
     String protocol = connection == null ? null : connection.protocol();
-    if (protocol == null && word != null && !word.protocol().isEmpty()) {
+    // A client with a session has switched to datagrams since its last request.
+    if (protocol == null
+        && client.spec().session() == 0
+        && word != null
+        && !word.protocol().isEmpty()) {
       protocol = word.protocol();
     }
     boolean said = word != null && word.payload().length > 0;
-    return ClientRow.of(client, selfId, Slots.slotOf(id))
+    return ClientRow.of(client, selfId, Slots.slotOf(id), shard.histories().of(id))
         .with(
             protocol,
             profileOf(client.spec()),

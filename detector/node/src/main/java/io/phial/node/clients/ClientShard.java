@@ -86,6 +86,7 @@ final class ClientShard extends VerticleBase {
   private final Map<String, PendingVerdict> asking = new HashMap<>();
   private final Map<String, Future<?>> claiming = new HashMap<>();
   private final LatestPayloads words;
+  private final VerdictHistories histories;
   private final EarlyBeats earlyBeats;
   private final ShardBeatBatch beats = new ShardBeatBatch();
   private final ArrayDeque<VerdictChange> changes = new ArrayDeque<>();
@@ -121,11 +122,13 @@ final class ClientShard extends VerticleBase {
       ShardOptions options,
       SharedCapacity capacity,
       int payloadsMax,
+      long historyBytesMax,
       int queueMax,
       Sinks sinks,
       MeterRegistry meters) {
     this.options = options;
     this.words = new LatestPayloads(payloadsMax, meters);
+    this.histories = new VerdictHistories(historyBytesMax, meters);
     this.earlyBeats = new EarlyBeats(meters);
     this.inbox = new MpscArrayQueue<>(queueMax);
     this.sinks = sinks;
@@ -173,6 +176,11 @@ final class ClientShard extends VerticleBase {
   /** Returns the clients' latest payloads. Shard thread only. */
   LatestPayloads words() {
     return words;
+  }
+
+  /** Returns the clients' last verdicts. Shard thread only. */
+  VerdictHistories histories() {
+    return histories;
   }
 
   /** Returns the reusable batch, which is empty between tasks. Shard thread only. */
@@ -254,7 +262,13 @@ final class ClientShard extends VerticleBase {
   /** Builds a client's record, or returns null if the client is unknown. Shard thread only. */
   @Nullable ClientRecord record(String id, String home, long nowNanos) {
     int row = shard.rowOf(id);
-    return row == Shard.NONE ? null : shard.record(row, home, nowNanos, System.currentTimeMillis());
+    return row == Shard.NONE ? null : record(row, home, nowNanos);
+  }
+
+  /** Builds the record of a row, with its history. Shard thread only. */
+  ClientRecord record(int row, String home, long nowNanos) {
+    ClientRecord record = shard.record(row, home, nowNanos, System.currentTimeMillis());
+    return record.withHistory(histories.of(record.spec().id()));
   }
 
   /**
@@ -480,6 +494,7 @@ final class ClientShard extends VerticleBase {
     if (nowNanos - sweptNanos > SWEEP_NANOS) {
       sweptNanos = nowNanos;
       words.sweep(id -> shard.rowOf(id) != Shard.NONE);
+      histories.sweep(id -> shard.rowOf(id) != Shard.NONE);
       lookAtLoad(nowNanos);
     }
   }

@@ -36,7 +36,8 @@ final class ClientShards {
     SharedCapacity places = new Places(options.clientsMax());
     for (int i = 0; i < count; i++) {
       int share = Math.max(1, payloadsMax / count);
-      shards.add(new ClientShard(options, places, share, queueMax, sinks, meters));
+      long historyBytes = Runtime.getRuntime().maxMemory() / VerdictHistories.HEAP_DIVISOR / count;
+      shards.add(new ClientShard(options, places, share, historyBytes, queueMax, sinks, meters));
     }
   }
 

@@ -112,6 +112,9 @@ final class ConnectionOwnership {
       shard.claiming().remove(id, claim);
       return;
     }
+    if (claim.succeeded()) {
+      claim.result().ifPresent(stored -> shard.histories().merge(stored, shard.shard()));
+    }
     boolean over = isOver(shard, id, row);
     boolean lives = shard.connection(id) != null || isSilent(shard, id, nowNanos);
     if ((over || lives) && claim.succeeded()) {

@@ -104,7 +104,7 @@ final class RecordCheckpointer {
 
   // A disconnected client may have moved. Its record belongs to the node that holds the connection.
   private void add(List<ClientRecord> records, ClientShard asked, int row, long nowNanos) {
-    ClientRecord record = asked.shard().record(row, selfId, nowNanos, System.currentTimeMillis());
+    ClientRecord record = asked.record(row, selfId, nowNanos);
     ClientSpec spec = record.spec();
     boolean over = record.verdict() == Verdict.DEAD || record.verdict() == Verdict.LEFT;
     boolean elsewhere = spec.transport() == Transport.TCP && asked.connection(spec.id()) == null;

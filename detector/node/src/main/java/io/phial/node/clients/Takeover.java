@@ -195,7 +195,8 @@ final class Takeover {
           record.verdict(),
           record.lastSeenEpochMillis(),
           record.estimator(),
-          record.quietUntilEpochMillis());
+          record.quietUntilEpochMillis(),
+          record.history());
     }
   }
 
@@ -292,11 +293,15 @@ final class Takeover {
 
   private void restore(ClientShard shard, ClientRecord record, long nowNanos) {
     String id = record.spec().id();
-    if (shard.shard().rowOf(id) != Shard.NONE
-        || shard.shard().restore(record, spreadNanos, nowNanos, System.currentTimeMillis())
-            == Shard.NONE) {
+    if (shard.shard().rowOf(id) != Shard.NONE) {
+      shard.histories().merge(record, shard.shard());
       return;
     }
+    if (shard.shard().restore(record, spreadNanos, nowNanos, System.currentTimeMillis())
+        == Shard.NONE) {
+      return;
+    }
+    shard.histories().put(id, record.history());
     if (isOver(record)) {
       ClientRecord own = shard.record(id, slotOwners.selfId(), nowNanos);
       store.retireRecords(own == null ? List.of() : List.of(own));

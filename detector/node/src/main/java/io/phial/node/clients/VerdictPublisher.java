@@ -5,9 +5,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
-import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Evidence;
+import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
@@ -80,7 +80,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
   public void onVerdict(ClientShard shard, VerdictChange change, long nowNanos) {
     int row = shard.shard().rowOf(change.id());
     if (row == Shard.NONE) {
-      publish(change, 0, false, nowNanos);
+      publish(shard, change, 0, false, nowNanos);
       return;
     }
     ClientSpec spec = shard.shard().spec(row);
@@ -88,6 +88,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
     if (spec.transport() == Transport.UDP && !slotOwners.isMine(Slots.slotOf(spec.id()))) {
       forget(shard, spec.id());
     } else if (open != null) {
+      open.supersede(change);
       if (open.published() == change.to()) {
         // The client recovered before the verdict was published.
         shard.asking().remove(change.id());
@@ -97,7 +98,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
       shard.asking().put(change.id(), doubt);
       publishUnlessMoved(doubt, shard, nowNanos);
     } else {
-      publish(change, spec.incarnation(), isGuess(shard, row, change.to()), nowNanos);
+      publish(shard, change, spec.incarnation(), isGuess(shard, row, change.to()), nowNanos);
       if (!isRecorded(spec, change)) {
         save(shard, spec, nowNanos);
       }
@@ -246,19 +247,19 @@ final class VerdictPublisher implements ClientShard.Sinks {
     VerdictChange due = change;
     Verdict current = shard.shard().verdict(row);
     if (current != change.to()) {
-      ClientSnapshot now = shard.shard().snapshot(row, nowNanos);
+      VerdictChange latest = doubt.latest();
       due =
           new VerdictChange(
               change.id(),
               doubt.published(),
               current,
-              change.evidence(),
+              latest.evidence(),
               change.before(),
-              now.phi(),
-              now.reason(),
+              latest.phi(),
+              latest.reason(),
               nowNanos);
     }
-    publish(due, spec.incarnation(), isGuess(shard, row, due.to()), nowNanos);
+    publish(shard, due, spec.incarnation(), isGuess(shard, row, due.to()), nowNanos);
     save(shard, spec, nowNanos);
   }
 
@@ -291,6 +292,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
       // The new home has already logged the registration.
       Evidence before = published == Verdict.UNKNOWN ? Evidence.TAKEOVER : Evidence.SILENCE;
       publish(
+          shard,
           new VerdictChange(
               id, published, Verdict.ALIVE, Evidence.BEAT, before, 0, reason, nowNanos),
           0,
@@ -328,11 +330,16 @@ final class VerdictPublisher implements ClientShard.Sinks {
     return verdict == Verdict.DEAD || verdict == Verdict.LEFT;
   }
 
-  private void publish(VerdictChange change, long incarnation, boolean partial, long nowNanos) {
+  private void publish(
+      ClientShard shard, VerdictChange change, long incarnation, boolean partial, long nowNanos) {
     if (!change.isHandover()) {
       Objects.requireNonNull(told.get(change.to())).increment();
     }
     long at = System.currentTimeMillis() - (nowNanos - change.atNanos()) / 1_000_000;
+    if (!change.isHandover() && shard.shard().rowOf(change.id()) != Shard.NONE) {
+      PastVerdict past = new PastVerdict(at, change.to(), change.evidence(), change.reason());
+      shard.histories().add(change.id(), past);
+    }
     events.say(VerdictEvent.of(change, at, incarnation), partial, change.isHandover());
   }
 }

@@ -26,6 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -190,7 +191,20 @@ final class WarmRestart {
                     ? Future.succeededFuture(false)
                     : store
                         .readRecords(all, List.of())
+                        .andThen(read -> mergeHistories(records))
                         .compose(held -> put(lacking(records, held), 0)));
+  }
+
+  // The ports open first, so some clients have reconnected and written new records by now.
+  private void mergeHistories(List<ClientRecord> saved) {
+    saved.stream()
+        .filter(record -> !record.history().isEmpty())
+        .collect(Collectors.groupingBy(record -> clients.ofId(record.spec().id())))
+        .forEach(
+            (shard, own) ->
+                shard.command(
+                    (asked, now) ->
+                        own.forEach(record -> asked.histories().merge(record, asked.shard()))));
   }
 
   private static List<ClientRecord> lacking(List<ClientRecord> records, List<ClientRecord> held) {
@@ -281,13 +295,12 @@ final class WarmRestart {
   /** The records of a slice of the rows, or of all when the number is negative. */
   private List<byte[]> encoded(ClientShard shard, int number, long nowNanos) {
     List<byte[]> records = new ArrayList<>();
-    long millis = System.currentTimeMillis();
     shard
         .shard()
         .forEachRow(
             row -> {
               if (number < 0 || row % SLICES == number) {
-                ClientRecord record = shard.shard().record(row, selfId, nowNanos, millis);
+                ClientRecord record = shard.record(row, selfId, nowNanos);
                 if (!record.spec().anonymous()) {
                   records.add(ClientRecordCodec.encode(record));
                 }

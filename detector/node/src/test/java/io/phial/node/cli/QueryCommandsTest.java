@@ -38,6 +38,12 @@ class QueryCommandsTest {
       "beats":3,"lossRate":0.0,"home":"n1","slot":3,"reason":"beat 12 ms ago"}
       """;
 
+  private static final String JOB =
+      """
+      {"id":"job","transport":"TCP","protocol":"http",
+      "history":[{"at":1500,"verdict":"LEFT","evidence":"GOODBYE","reason":"said goodbye"}]}
+      """;
+
   private final CommandLineFixture phial = new CommandLineFixture();
   private final List<String> asked = new CopyOnWriteArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -66,6 +72,10 @@ class QueryCommandsTest {
     asked.add(path);
     if (path.equals("/v1/nodes")) {
       send(exchange, 200, NODES);
+    } else if (path.equals("/v1/clients/job")) {
+      send(exchange, 200, JOB);
+    } else if (path.contains("verdict=left")) {
+      send(exchange, 200, "{\"clients\":[" + JOB + "]}");
     } else if (path.equals("/v1/clients/a%2F1")) {
       send(exchange, 200, CLIENT.formatted("a/1"));
     } else if (path.startsWith("/v1/clients?limit=10000&local=false")) {
@@ -146,6 +156,15 @@ class QueryCommandsTest {
         .contains("c1  ALIVE    0.10  UDP  1000 ms   12 ms    3      n1    beat 12 ms ago\n")
         .endsWith("2 of 10005 clients; some nodes did not answer\n");
     assertThat(asked).containsExactly("/v1/clients?limit=1000&local=true");
+  }
+
+  @Test
+  void shouldShowTheProtocolAndTheHistory() {
+    assertThat(phial.run("clients", api(), "--verdict", "left")).isZero();
+    assertThat(phial.out.toString()).contains(" HTTP ");
+    assertThat(phial.run("clients", api(), "job")).isZero();
+    assertThat(phial.out.toString())
+        .endsWith("1970-01-01T00:00:01.500Z  LEFT     GOODBYE   said goodbye\n");
   }
 
   @Test

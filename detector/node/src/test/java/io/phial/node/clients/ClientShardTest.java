@@ -98,6 +98,7 @@ class ClientShardTest {
             ShardOptions.defaults(),
             SharedCapacity.OWN,
             1,
+            4_096,
             1_024,
             (clients, change, now) -> {},
             new SimpleMeterRegistry());

@@ -1,0 +1,18 @@
+package io.phial.node.api;
+
+import io.phial.core.registry.PastVerdict;
+
+/**
+ * One of a client's last verdicts as the API reports it.
+ *
+ * @param at Unix time in milliseconds, as in the verdict's event
+ * @param verdict the verdict
+ * @param evidence the kind of evidence that decided it
+ * @param reason its explanation at that time
+ */
+public record HistoryRow(long at, String verdict, String evidence, String reason) {
+  static HistoryRow of(PastVerdict past) {
+    return new HistoryRow(
+        past.atEpochMillis(), past.verdict().name(), past.evidence().name(), past.reason());
+  }
+}

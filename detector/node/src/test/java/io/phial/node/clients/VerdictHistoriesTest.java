@@ -1,0 +1,140 @@
+package io.phial.node.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.placement.View;
+import io.phial.core.registry.Evidence;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.Verdict;
+import io.phial.node.access.BeatSink;
+import io.phial.node.api.ClientRow;
+import io.phial.node.api.HistoryRow;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.events.VerdictEvent;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class VerdictHistoriesTest {
+  private static final String ID = "pump";
+  private final RecordingStore store = new RecordingStore();
+  private final ShardsFixture first = new ShardsFixture("n1", store);
+  private final ShardsFixture second = new ShardsFixture("n2", store);
+  private final View view = ShardsFixture.view("n1");
+
+  @BeforeEach
+  void start() {
+    first.adopt(view);
+  }
+
+  private static BeatSink.Connected connect(ShardsFixture node) {
+    BeatSink.Connected connection =
+        node.clientRouter.connect(ShardsFixture.tcp(ID), (spec, refusal) -> {});
+    node.turn();
+    return connection;
+  }
+
+  private static ClientRow row(ShardsFixture node) {
+    ClientShard shard = node.clients.ofId(ID);
+    return new ClientPages(node.clients, node.id)
+        .rowOf(shard, shard.shard().rowOf(ID), node.nowNanos);
+  }
+
+  private void takeOver() {
+    second.adopt(view);
+    second.adopt(ShardsFixture.after(view, "n2"));
+  }
+
+  private static PastVerdict past(long at, Verdict verdict) {
+    return new PastVerdict(
+        at, verdict, verdict == Verdict.ALIVE ? Evidence.REGISTERED : Evidence.SILENCE, "why");
+  }
+
+  @Test
+  void shouldKeepTheTimeAndCauseOfADeathAcrossATakeover() {
+    connect(first).gone("signal 9");
+    first.pass(Duration.ofSeconds(3));
+    takeOver();
+    VerdictEvent death = first.events.get(1);
+    for (ShardsFixture node : List.of(first, second)) {
+      assertThat(row(node).inList().reason()).endsWith("signal 9");
+      assertThat(row(node).history())
+          .hasSize(2)
+          .endsWith(new HistoryRow(death.atEpochMillis(), "DEAD", "REPORTED", death.reason()));
+    }
+  }
+
+  @Test
+  void shouldKeepTheLastFiveAndNotCountAHandover() {
+    int session = first.register(ShardsFixture.udp(ID));
+    for (int beat = 1; beat <= 2; beat++) {
+      first.pass(Duration.ofSeconds(90));
+      first.datagramBeat(session, beat);
+      first.turn();
+    }
+    new RecordCheckpointer(first.clients, store, "n1").writeAll();
+    first.turn();
+    takeOver();
+    second.datagramBeat(session, 3);
+    second.turn();
+    assertThat(row(second).history())
+        .isEqualTo(row(first).history())
+        .extracting(HistoryRow::verdict)
+        .containsExactly("DEAD", "ALIVE", "SUSPECT", "DEAD", "ALIVE");
+  }
+
+  @Test
+  void shouldFollowAClientToAnotherNode() {
+    connect(first).goodbye();
+    first.turn();
+    second.adopt(view);
+    // Another interval tells the two registrations apart, even within one millisecond.
+    second.clientRouter.connect(ShardsFixture.tcp(ID).withSession(0, 0), (spec, refusal) -> {});
+    second.turn();
+    assertThat(row(second).history())
+        .extracting(HistoryRow::verdict)
+        .containsExactly("ALIVE", "LEFT", "ALIVE");
+    assertThat(row(second).inList().protocol()).isNotNull();
+  }
+
+  @Test
+  void shouldAcceptAReportedDeathRightAfterATakeover() {
+    connect(first);
+    takeOver();
+    Shard shard = second.clients.ofId(ID).shard();
+    shard.onGone(shard.rowOf(ID), "", second.nowNanos);
+    assertThat(shard.snapshot(shard.rowOf(ID), second.nowNanos).reason()).endsWith("is gone");
+    assertThat(shard.isOutOfSight(shard.rowOf(ID))).isFalse();
+  }
+
+  @Test
+  void shouldKeepNothingForMostOfALargeHealthyFleet() {
+    VerdictHistories table = new VerdictHistories(Long.MAX_VALUE, first.meters);
+    for (int i = 0; i < VerdictHistories.REGISTRATIONS_MAX; i++) {
+      table.add("c" + i, past(i, Verdict.ALIVE));
+    }
+    table.add(ID, past(1, Verdict.ALIVE));
+    assertThat(table.of(ID)).isEmpty();
+    table.merge(ID, List.of(past(Long.MAX_VALUE, Verdict.DEAD)), Verdict.ALIVE);
+    assertThat(table.of(ID))
+        .extracting(PastVerdict::verdict)
+        .containsExactly(Verdict.DEAD, Verdict.ALIVE);
+  }
+
+  @Test
+  void shouldPreferDeathsWhenFullAndFreeTheRoomOfForgottenClients() {
+    VerdictHistories table = new VerdictHistories(300, first.meters);
+    table.add("a", past(1, Verdict.SUSPECT));
+    table.add("b", past(2, Verdict.SUSPECT));
+    assertThat(table.of("b")).isEmpty();
+    table.add("b", past(3, Verdict.DEAD));
+    assertThat(table.of("a")).isEmpty();
+    assertThat(table.of("b")).hasSize(1);
+    table.sweep(id -> false);
+    table.add("c", past(4, Verdict.SUSPECT));
+    assertThat(table.of("c")).hasSize(1);
+    assertThat(first.count("phial.histories.forgotten")).isEqualTo(2);
+  }
+}
