@@ -277,7 +277,7 @@ final class ViewScript {
     while (same < first.length() && first.charAt(same) == last.charAt(same)) {
       same++;
     }
-    return first.substring(0, same);
+    return first.substring(0, same) + "*";
   }
 
   private void falseDead(Sheet sheet, long position) {

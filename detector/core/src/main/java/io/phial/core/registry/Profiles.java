@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.core.wire.ClientIds;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +65,7 @@ public final class Profiles {
     int length = 0;
     for (int i = 1; i < profiles.size(); i++) {
       for (String prefix : profiles.get(i).idPrefixes()) {
-        if (prefix.length() > length && id.startsWith(prefix)) {
+        if (prefix.length() > length && ClientIds.hasPrefix(id, prefix)) {
           best = i;
           length = prefix.length();
         }

@@ -55,6 +55,21 @@ public final class ClientIds {
         : "must be 1 to " + LENGTH_MAX + " bytes, was " + bytes;
   }
 
+  /**
+   * True if the prefix selects the id. A prefix matches whole path segments: {@code shop/web}
+   * selects itself and {@code shop/web/0}, but not {@code shop/webhooks}. Any text may follow a
+   * prefix that is empty or ends in one of {@code / - _ . :}, and a final {@code *} stands for any
+   * text.
+   */
+  public static boolean hasPrefix(String id, String prefix) {
+    int end = prefix.length();
+    if (prefix.endsWith("*")) {
+      return id.regionMatches(0, prefix, 0, end - 1);
+    }
+    boolean openEnded = end == 0 || "/-_.:".indexOf(prefix.charAt(end - 1)) >= 0;
+    return id.startsWith(prefix) && (openEnded || id.length() == end || id.charAt(end) == '/');
+  }
+
   /** Makes any text safe to quote in a message. Shortens it and replaces what is not printable. */
   public static String printable(String text) {
     StringBuilder shown = new StringBuilder();

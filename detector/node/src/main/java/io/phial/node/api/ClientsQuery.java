@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param limit at most this many, {@value #LIMIT_MIN} to {@value #LIMIT_MAX}
  * @param after only ids that sort after this one; empty for the first page
  * @param local only clients that the queried node monitors
- * @param prefix only ids that begin with this; empty for all
+ * @param prefix only ids that match, see {@link io.phial.core.wire.ClientIds#hasPrefix}; empty for
+ *     all
  */
 public record ClientsQuery(
     @Nullable Verdict verdict, int limit, String after, boolean local, String prefix) {

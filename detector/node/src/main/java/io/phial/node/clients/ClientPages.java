@@ -5,6 +5,7 @@ import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
+import io.phial.core.wire.ClientIds;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
@@ -131,7 +132,7 @@ final class ClientPages {
         return;
       }
       String id = rows.id(row);
-      if (!id.startsWith(query.prefix())) {
+      if (!ClientIds.hasPrefix(id, query.prefix())) {
         return;
       }
       total++;

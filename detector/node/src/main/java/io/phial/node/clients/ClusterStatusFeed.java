@@ -73,6 +73,11 @@ final class ClusterStatusFeed implements StatusFeed {
                     : Future.succeededFuture(heard));
   }
 
+  @Override
+  public Future<Present> first(String prefix) {
+    return present(new ClientsQuery(null, 1, "", false, prefix));
+  }
+
   private Future<Present> present(ClientsQuery query) {
     return queries
         .clients(query)

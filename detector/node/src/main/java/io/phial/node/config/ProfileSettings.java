@@ -99,7 +99,7 @@ final class ProfileSettings {
           "ids",
           ValueTypes.prefixes(IDS_MAX),
           List.of("", "", "", ""),
-          "Clients that name no profile get this one if their id has one of these " + "prefixes.");
+          "Clients that name no profile get this one if their id has one of these prefixes, such as shop/web, pump- or ESP*.");
 
   private ProfileSettings() {}
 

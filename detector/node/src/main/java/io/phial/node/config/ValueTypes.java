@@ -1,6 +1,7 @@
 package io.phial.node.config;
 
 import io.netty.util.NetUtil;
+import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import java.net.URI;
@@ -188,8 +189,8 @@ final class ValueTypes {
   static ValueType<List<String>> prefixes(int max) {
     return list(
         max,
-        "id prefixes of 1 to 128 printable characters without spaces",
-        all -> all.stream().allMatch(word -> word.matches("[!-~]{1,128}")));
+        "id prefixes of 1 to 128 bytes of printable UTF-8",
+        all -> all.stream().allMatch(word -> ClientIds.textProblem(word) == null));
   }
 
   private static List<String> words(String text, int max) {

@@ -68,6 +68,9 @@ public interface StatusFeed {
   /** Finds the first ALIVE client with this id prefix, or else the first UNKNOWN one, if any. */
   Future<Present> alive(String prefix);
 
+  /** Finds the first client with this id prefix, whatever its verdict. */
+  Future<Present> first(String prefix);
+
   /** Looks up one client. The result is empty if no responding node knows it. */
   Future<Present> one(String id);
 

@@ -1,5 +1,6 @@
 package io.phial.node.access;
 
+import io.phial.core.wire.ClientIds;
 import io.phial.node.events.StatusFeed;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -82,7 +83,9 @@ public final class FakeFeed implements StatusFeed {
   public synchronized Future<Present> alive(String prefix) {
     return answer(
         present.values().stream()
-            .filter(status -> status.id().startsWith(prefix) && status.verdict().equals("ALIVE"))
+            .filter(
+                status ->
+                    ClientIds.hasPrefix(status.id(), prefix) && status.verdict().equals("ALIVE"))
             .limit(1));
   }
 
@@ -94,5 +97,13 @@ public final class FakeFeed implements StatusFeed {
   @Override
   public Future<Boolean> ready() {
     return Future.succeededFuture(isReady);
+  }
+
+  @Override
+  public synchronized Future<Present> first(String prefix) {
+    return answer(
+        present.values().stream()
+            .filter(status -> ClientIds.hasPrefix(status.id(), prefix))
+            .limit(1));
   }
 }

@@ -103,10 +103,27 @@ class ClientPagesTest {
     connections.get(3).goodbye();
     Future<ClientsAnswer> all = pages.page(query(0, ""));
     Future<ClientsAnswer> left = pages.page(new ClientsQuery(Verdict.LEFT, 0, "", true, ""));
-    Future<ClientsAnswer> some = pages.page(new ClientsQuery(null, 0, "", true, "c0000"));
+    Future<ClientsAnswer> some = pages.page(new ClientsQuery(null, 0, "", true, "c0000*"));
     parts.turn();
     assertThat(all.result()).isEqualTo(new ClientsAnswer(CLIENTS, false, List.of()));
     assertThat(left.result()).isEqualTo(new ClientsAnswer(1, false, List.of()));
     assertThat(answer(some)).isEqualTo(new ClientsAnswer(10, false, List.of()));
+  }
+
+  @Test
+  void shouldMatchWholeSegmentsUnlessThePrefixIsOpenEnded() {
+    for (String id : List.of("eu/db", "eu/db/0", "eu/db-old/0", "eu/dbadmin/0")) {
+      parts.register(ShardsFixture.udp(id));
+    }
+    assertThat(idsWith("eu/db")).containsExactly("eu/db", "eu/db/0");
+    assertThat(idsWith("eu/db/")).containsExactly("eu/db/0");
+    assertThat(idsWith("eu/db-")).containsExactly("eu/db-old/0");
+    assertThat(idsWith("eu/db*")).hasSize(4);
+  }
+
+  private List<String> idsWith(String prefix) {
+    return answer(pages.page(new ClientsQuery(null, 9, "", true, prefix))).clients().stream()
+        .map(ClientRow::id)
+        .toList();
   }
 }

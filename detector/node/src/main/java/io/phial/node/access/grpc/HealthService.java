@@ -1,5 +1,6 @@
 package io.phial.node.access.grpc;
 
+import io.phial.core.wire.ClientIds;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.events.StatusFeed.Present;
 import io.phial.node.events.StatusFeed.Status;
@@ -23,7 +24,6 @@ final class HealthService {
   static final int LIST_MAX = 1000;
 
   private static final String SILENT = "a node did not respond";
-  private static final char BEYOND_ASCII = '\u007f';
 
   private final StatusFeed feed;
 
@@ -85,25 +85,17 @@ final class HealthService {
   }
 
   private Future<Answer> silentGroup(String prefix) {
-    return feed.page(before(prefix), 1)
+    return feed.first(prefix)
         .compose(
-            any -> begins(any, prefix) ? Answer.sure(ServingStatus.NOT_SERVING) : unknown(any));
-  }
-
-  private static boolean begins(Present page, String prefix) {
-    return !page.statuses().isEmpty() && page.statuses().get(0).id().startsWith(prefix);
-  }
-
-  // Ids are ASCII, so no id sorts between the result and the prefix.
-  private static String before(String prefix) {
-    int last = prefix.length() - 1;
-    return prefix.substring(0, last) + (char) (prefix.charAt(last) - 1) + BEYOND_ASCII;
+            any ->
+                any.statuses().isEmpty() ? unknown(any) : Answer.sure(ServingStatus.NOT_SERVING));
   }
 
   /** Returns true if the change can affect the service's status. */
   static boolean concerns(String service, Status change) {
     return (service.startsWith(CLIENT) && change.id().equals(service.substring(CLIENT.length())))
-        || (service.startsWith(GROUP) && change.id().startsWith(service.substring(GROUP.length())));
+        || (service.startsWith(GROUP)
+            && ClientIds.hasPrefix(change.id(), service.substring(GROUP.length())));
   }
 
   /**

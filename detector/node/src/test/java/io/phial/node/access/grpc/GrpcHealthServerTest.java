@@ -225,4 +225,13 @@ class GrpcHealthServerTest {
       assertThat(watch.next().getStatus()).as("nobody cut it").isEqualTo(ServingStatus.SERVING);
     }
   }
+
+  @Test
+  void shouldNotCountAGroupWhoseNameOnlyBeginsTheSame() {
+    feed.set("eu/db-old/0", "ALIVE");
+    Iterator<HealthCheckResponse> group = client().watch(request("group/eu/db"));
+    assertThat(group.next().getStatus()).isEqualTo(ServingStatus.SERVICE_UNKNOWN);
+    feed.set("eu/db/0", "LEFT");
+    assertThat(group.next().getStatus()).isEqualTo(ServingStatus.NOT_SERVING);
+  }
 }
