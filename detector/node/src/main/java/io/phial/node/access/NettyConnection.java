@@ -9,6 +9,7 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.socket.ChannelOutputShutdownEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.sockets.ConnectionCloser;
@@ -52,6 +53,9 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
    */
   public final void takeOver(ChannelHandler... codecs) {
     channel.config().setRecvByteBufAllocator(FixedReadBufferAllocator.INSTANCE);
+    // A write fails once the client has reset the connection, but its goodbye may still be unread.
+    // Netty then shuts down only the output, and closes when it reaches the end of the input.
+    channel.config().setAutoClose(false);
     ChannelPipeline pipeline = channel.pipeline();
     if (pipeline.get(SOCKET) != null) {
       pipeline.remove(SOCKET);
@@ -105,6 +109,15 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
+  /** Limits how long a connection stays open after a failed write. */
+  @Override
+  public final void userEventTriggered(ChannelHandlerContext inner, Object event) {
+    if (event instanceof ChannelOutputShutdownEvent) {
+      closeSoon();
+    }
+    inner.fireUserEventTriggered(event);
+  }
+
   /** Closes the connection after an error, such as a reset or invalid TLS data. */
   @Override
   public final void exceptionCaught(ChannelHandlerContext inner, Throwable cause) {
@@ -156,8 +169,10 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
 
   /** Returns false while the client is too far behind in reading. */
   protected final boolean isWritable() {
-    // A closed channel is not writable either, but that does not indicate a slow reader.
-    return channel.isWritable() || !channel.isActive();
+    // Netty reports the maximum once the output is shut down. That is not a slow reader.
+    return channel.isWritable()
+        || !channel.isActive()
+        || channel.bytesBeforeWritable() == Long.MAX_VALUE;
   }
 
   private void check(boolean sent) {

@@ -5,6 +5,9 @@ import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.wire.ClientTraits;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.Socket;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +28,9 @@ public final class RecordingSink implements BeatSink {
   public volatile boolean failing;
   public volatile boolean forgetful;
   public volatile long registerNanos;
+
+  /** Runs on the event loop during each plain beat of a connection. */
+  public volatile Runnable onBeat = () -> {};
 
   /** The interval that the owner of a datagram client chose, or 0. */
   public volatile int acceptedMillis;
@@ -69,6 +75,7 @@ public final class RecordingSink implements BeatSink {
     return new Connected() {
       @Override
       public void beat() {
+        onBeat.run();
         beats.incrementAndGet();
       }
 
@@ -172,5 +179,31 @@ public final class RecordingSink implements BeatSink {
   @Override
   public int intervalMillis(long declaredNanos) {
     return declaredNanos == 0 ? 30_000 : (int) (declaredNanos / 1_000_000);
+  }
+
+  /** Sends a beat. Before the node can reply, sends more beats and the goodbye, then resets. */
+  public void resetBeforeReply(Socket client, byte[] beat, byte[] goodbye) throws IOException {
+    onBeat =
+        () -> {
+          onBeat = () -> {};
+          try (client) {
+            // More than one read, so that the node replies again before it finds the goodbye.
+            byte[] rest = new byte[600 * beat.length];
+            for (int i = 0; i < rest.length; i++) {
+              rest[i] = beat[i % beat.length];
+            }
+            synchronized (this) {
+              client.getOutputStream().write(rest);
+            }
+            client.getOutputStream().write(goodbye);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        };
+    client.setTcpNoDelay(true);
+    client.setSoLinger(true, 0);
+    synchronized (this) {
+      client.getOutputStream().write(beat);
+    }
   }
 }

@@ -469,4 +469,13 @@ class MqttIngressTest {
       clients.add(this);
     }
   }
+
+  @Test
+  void shouldReadAGoodbyeThatPrecedesAReset() throws Exception {
+    Client client = new Client();
+    client.send(connect("hasty", 4, 60, ""));
+    client.read(4);
+    sink.resetBeforeReply(client.socket, new byte[] {(byte) 0xC0, 0}, new byte[] {(byte) 0xE0, 0});
+    Await.until(() -> sink.calls, List.of("connect hasty", "goodbye hasty"));
+  }
 }

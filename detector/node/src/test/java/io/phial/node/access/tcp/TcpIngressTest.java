@@ -484,4 +484,17 @@ class TcpIngressTest {
       socket.close();
     }
   }
+
+  @Test
+  void shouldReadAGoodbyeThatPrecedesAReset() throws Exception {
+    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 60_000, 8, 0));
+    Client client = client();
+    client.send("HEARTBEAT hasty\n");
+    client.read(4);
+    sink.resetBeforeReply(
+        client.socket,
+        "HEARTBEAT\n".getBytes(StandardCharsets.US_ASCII),
+        "BYE\n".getBytes(StandardCharsets.US_ASCII));
+    Await.until(() -> sink.calls, List.of("connect hasty", "goodbye hasty"));
+  }
 }

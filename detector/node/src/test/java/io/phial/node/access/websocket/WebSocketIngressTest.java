@@ -21,6 +21,7 @@ import java.net.http.WebSocketHandshakeException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -314,6 +315,21 @@ class WebSocketIngressTest {
     public CompletionStage<?> onClose(WebSocket from, int code, String reason) {
       heard.add(code + " " + reason);
       return null;
+    }
+  }
+
+  @Test
+  void shouldReadAGoodbyeThatPrecedesAReset() throws Exception {
+    try (Socket client = new Socket(InetAddress.getLoopbackAddress(), ingress.port())) {
+      String upgrade =
+          "GET /v1/beat?id=hasty HTTP/1.1\r\nhost: a\r\nupgrade: websocket\r\n"
+              + "connection: upgrade\r\nsec-websocket-version: 13\r\nsec-websocket-key: a\r\n\r\n";
+      client.getOutputStream().write(upgrade.getBytes(StandardCharsets.US_ASCII));
+      Await.until(() -> sink.calls, List.of("connect hasty"));
+      byte[] ping = HexFormat.of().parseHex("898000000000");
+      byte[] close = HexFormat.of().parseHex("888000000000");
+      sink.resetBeforeReply(client, ping, close);
+      Await.until(() -> sink.calls, List.of("connect hasty", "goodbye hasty"));
     }
   }
 }
