@@ -103,6 +103,8 @@ public record BeatLine(
   /** The parsed arguments or an error message. */
   record Parsed(@Nullable BeatLine line, String error) {}
 
+  static final String BAD_ID = ClientIds.ASCII_WORD_RULE + ", and come first";
+
   private static final Pattern BLANKS = Pattern.compile(" +");
   private static final Parsed BAD_INTERVAL =
       bad("interval must be 10ms to 24h, as in 500ms, 30s, 5m or 1h");
@@ -128,7 +130,7 @@ public record BeatLine(
       int equals = word.indexOf('=');
       if (equals < 0) {
         if (i > 0 || !ClientIds.isAsciiWord(word)) {
-          return bad("id must be one word of 1 to 128 printable characters, first, not tcp:");
+          return bad(BAD_ID);
         }
         id = word;
       } else if (word.startsWith("interval=")) {

@@ -8,6 +8,10 @@ public final class ClientIds {
   /** Longest id, in bytes of UTF-8: {@value}. */
   public static final int LENGTH_MAX = 128;
 
+  /** States the rule of {@link #isAsciiWord} for error messages. */
+  public static final String ASCII_WORD_RULE =
+      "id must be one word of 1 to 128 printable ASCII characters, not starting with tcp:";
+
   /** Prefix reserved for the ids that nodes give to anonymous connections. */
   public static final String ANONYMOUS_PREFIX = "tcp:";
 

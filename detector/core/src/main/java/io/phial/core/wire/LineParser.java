@@ -197,6 +197,11 @@ public final class LineParser {
       greeted = true;
       sink.onBeatLine(parsed.line(), wasAcked);
     } else {
+      if (parsed.error().equals(BeatLine.BAD_ID)) {
+        byte[] words =
+            arguments.replaceAll("(^| )[^ =]*=[^ ]*", "").getBytes(StandardCharsets.ISO_8859_1);
+        sink.onInvalidId(new String(words, StandardCharsets.UTF_8), parsed.error());
+      }
       fail(parsed.error(), false, sink);
     }
   }

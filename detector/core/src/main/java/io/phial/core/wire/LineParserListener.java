@@ -41,4 +41,7 @@ public interface LineParserListener {
    * @param oversized true if the line was too long
    */
   void onError(String reason, boolean oversized);
+
+  /** Reports the id, which may be any text, that causes the following {@link #onError}. */
+  default void onInvalidId(String id, String reason) {}
 }

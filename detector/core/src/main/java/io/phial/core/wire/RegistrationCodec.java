@@ -47,6 +47,17 @@ final class RegistrationCodec {
     };
   }
 
+  static @Nullable String invalidId(byte[] data, int length) {
+    if (length < RegistrationMessage.HELLO_BYTES_MIN
+        || ByteArrayNumbers.get(data, 4, 2) != MAGIC
+        || data[7] != 1) {
+      return null;
+    }
+    String id =
+        new String(data, 37, Math.min(data[36] & 0xff, length - 37), StandardCharsets.UTF_8);
+    return ClientIds.isAsciiWord(id) ? null : id;
+  }
+
   private static @Nullable Hello hello(long nonce, byte[] data, int length) {
     if (length < RegistrationMessage.HELLO_BYTES_MIN
         || length > RegistrationMessage.HELLO_BYTES_MAX) {

@@ -129,4 +129,9 @@ public sealed interface RegistrationMessage {
   static @Nullable RegistrationMessage decode(byte[] data, int length) {
     return RegistrationCodec.decode(data, length);
   }
+
+  /** Returns the id of a hello if that id is invalid, otherwise null. */
+  static @Nullable String invalidId(byte[] data, int length) {
+    return RegistrationCodec.invalidId(data, length);
+  }
 }

@@ -139,6 +139,10 @@ public final class BeatUrlParameters {
   }
 
   private static String decoded(String encoded) throws Unreadable {
+    // Raw bytes arrive as Latin-1 and would register a garbled id.
+    if (encoded.chars().anyMatch(c -> c >= 0x80)) {
+      throw new Unreadable("text must be percent-encoded UTF-8");
+    }
     try {
       return URLDecoder.decode(encoded, StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {

@@ -2,6 +2,8 @@ package io.phial.node.access;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.wire.ClientIds;
+import io.phial.node.logging.RateLimitedLog;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,6 +53,7 @@ public final class IngressCounters {
 
   private final String transport;
   private final Counter errors;
+  private final RateLimitedLog refusals = new RateLimitedLog(LOG);
   private final AtomicInteger defects = new AtomicInteger();
 
   /** Connections accepted. */
@@ -100,6 +103,15 @@ public final class IngressCounters {
     if (defects.incrementAndGet() <= DEFECTS_LOGGED_MAX) {
       LOG.error("unexpected error on the {} port; the port stays open", transport, e);
     }
+  }
+
+  /** Logs which client was refused for what it sent, at a bounded rate. The id may be any text. */
+  public void logRefused(String id, String address, String reason) {
+    String shown = ClientIds.printable(id);
+    refusals.warn(
+        shown,
+        "refused " + transport + " client \"" + shown + "\" from " + address + ": " + reason,
+        System.nanoTime());
   }
 
   private static Counter counter(MeterRegistry meters, String name, String transport) {

@@ -11,6 +11,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.ChannelOutputShutdownEvent;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.NetUtil;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.ServerSocketSetup;
@@ -141,6 +142,13 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
 
   protected final boolean isSsl() {
     return channel.pipeline().get(SslHandler.class) != null;
+  }
+
+  /** Returns the client's address as host:port, or an empty string if unknown. Thread-safe. */
+  public final String address() {
+    return channel.remoteAddress() instanceof InetSocketAddress remote
+        ? NetUtil.toSocketAddressString(remote)
+        : "";
   }
 
   /** Returns an id for an anonymous client, derived from its remote address. */

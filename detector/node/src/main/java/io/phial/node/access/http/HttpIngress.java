@@ -83,6 +83,8 @@ public final class HttpIngress {
       take(request, BeatUrlParameters.id(id));
     } catch (Unreadable e) {
       counters.malformed.increment();
+      counters.logRefused(
+          id, String.valueOf(request.remoteAddress()), String.valueOf(e.getMessage()));
       answer(request, 400, error(e.getMessage()));
     }
     return true;

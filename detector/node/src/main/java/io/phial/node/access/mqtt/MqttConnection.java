@@ -18,6 +18,7 @@ import io.netty.handler.codec.mqtt.MqttUnacceptableProtocolVersionException;
 import io.netty.handler.codec.mqtt.MqttUnsubscribeMessage;
 import io.netty.util.ReferenceCountUtil;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.wire.ClientIds;
 import io.phial.node.access.AnsweringConnection;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.BeatSink.Connected;
@@ -123,6 +124,10 @@ final class MqttConnection extends AnsweringConnection
   private void onMalformed(Throwable cause) {
     boolean tooLong = cause instanceof TooLongFrameException;
     (tooLong ? shared.counters().oversized : shared.counters().malformed).increment();
+    if (terms == null) {
+      String why = ClientIds.printable(String.valueOf(cause.getMessage()));
+      shared.counters().logRefused("", address(), "unreadable CONNECT: " + why);
+    }
     if (terms == null && cause instanceof MqttUnacceptableProtocolVersionException) {
       // Use the 3.1.1 code, since the client does not support 5 (MQTT 5, section 3.1.2.2).
       send(
@@ -143,6 +148,11 @@ final class MqttConnection extends AnsweringConnection
         ConnectOutcome.of(connect, shared.options(), shared.sink(), shared.leavingFor(isSsl()));
     ConnectOutcome accepted = outcome.negotiation();
     if (accepted == null) {
+      String id = connect.payload().clientIdentifier();
+      String problem = ClientIds.problem(id);
+      if (problem != null) {
+        shared.counters().logRefused(id, address(), "id " + problem);
+      }
       shared.counters().refused.increment();
       send(OutgoingPackets.connAck(outcome.code(), outcome.properties()));
       close();

@@ -410,6 +410,11 @@ final class TcpConnection extends ClientConnection
   }
 
   @Override
+  public void onInvalidId(String id, String reason) {
+    counters().logRefused(id, address(), reason);
+  }
+
+  @Override
   public void onError(String reason, boolean oversized) {
     (oversized ? counters().oversized : counters().malformed).increment();
     say("ERR " + reason + "\n");

@@ -1,5 +1,6 @@
 package io.phial.node.access.udp;
 
+import io.netty.util.NetUtil;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.ClientIds;
@@ -62,6 +63,10 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
   void onDatagram(byte[] data, int length, InetSocketAddress sender) {
     if (!(RegistrationMessage.decode(data, length) instanceof Hello hello)) {
       counters.malformed.increment();
+      String id = RegistrationMessage.invalidId(data, length);
+      if (id != null) {
+        counters.logRefused(id, NetUtil.toSocketAddressString(sender), ClientIds.ASCII_WORD_RULE);
+      }
       return;
     }
     String address = sender.getAddress().getHostAddress() + " " + sender.getPort();

@@ -24,6 +24,8 @@ import io.netty.util.ReferenceCountUtil;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.access.NettyConnection;
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Handles a connection before the WebSocket upgrade. It serves one request, either for the example
@@ -34,6 +36,7 @@ final class UpgradeHandler extends NettyConnection {
   private static final int HEADERS_BYTES_MAX = 8_192;
   private static final int CONTENT_BYTES_MAX = 1_024;
   private static final String VERSION = "13";
+  private static final Pattern ID = Pattern.compile("[?&]id=([^&]*)");
 
   private final WebSocketIngress ingress;
   private final long openedNanos;
@@ -119,6 +122,10 @@ final class UpgradeHandler extends NettyConnection {
       String query = uri.length() > path.length() ? uri.substring(path.length() + 1) : null;
       upgrade(request, ingress.claim(path, query, anonymousId()));
     } catch (Unreadable | WebSocketHandshakeException e) {
+      Matcher id = ID.matcher(request.uri());
+      if (id.find()) {
+        ingress.counters().logRefused(id.group(1), address(), String.valueOf(e.getMessage()));
+      }
       ingress.counters().malformed.increment();
       refuse(HttpResponseStatus.BAD_REQUEST, String.valueOf(e.getMessage()));
     }
