@@ -149,4 +149,27 @@ class ClientIdsOverSocketsTest {
     log.warn("id0", "flood", 60_000_000_000L);
     assertThat(logged("flood")).hasSize(11).endsWith("flood (similar warnings skipped: 81)");
   }
+
+  @Test
+  void shouldWarnOnceAboutDuplicatesOnEveryProtocol() throws Exception {
+    Socket older = send(node.info().tcp().port(), "HEARTBEAT two-tcp\n");
+    Socket newer = send(node.info().tcp().port(), "HEARTBEAT two-tcp\n");
+    until(
+        "a conflict over TCP",
+        () -> {
+          older.getOutputStream().write('.');
+          return !logged("duplicate id \"two-tcp").isEmpty();
+        });
+    assertThat(logged("duplicate id \"two-tcp").get(0))
+        .contains(":" + older.getLocalPort(), ":" + newer.getLocalPort());
+    for (int i = 0; i < 12; i++) {
+      mqtt("two-mqtt");
+      webSocket("two-ws");
+      put("two-http/beat?incarnation=" + (1 + i % 2));
+    }
+    for (String id : List.of("two-tcp", "two-mqtt", "two-ws", "two-http")) {
+      until(id, () -> json(node, "/v1/clients/" + id).path("duplicateAddresses").size() == 2);
+      assertThat(logged("duplicate id \"" + id)).hasSize(1);
+    }
+  }
 }

@@ -138,6 +138,11 @@ public interface BeatSink {
      */
     default void interval(ClientSpec client, int millis) {}
 
+    /** Returns the client's address as host:port, or an empty string if unknown. */
+    default String address() {
+      return "";
+    }
+
     /** Returns the protocol name, one lower-case word. */
     default String protocol() {
       return "tcp";
@@ -155,6 +160,11 @@ public interface BeatSink {
 
   /** Registers a UDP client with the owner of its slot, which may be another node. */
   Future<Registration> register(ClientSpec spec);
+
+  /** Like {@link #register(ClientSpec)}, with the sender's host:port to report duplicate ids. */
+  default Future<Registration> register(ClientSpec spec, String address) {
+    return register(spec);
+  }
 
   /** Batches the beats and goodbyes of one event loop. Not thread-safe. */
   interface Datagrams {

@@ -60,4 +60,7 @@ public interface SessionlessBeatSink {
 
   /** Records a goodbye of a client that this node owns. Completes with false if it is unknown. */
   Future<Boolean> goodbye(String id);
+
+  /** Notes the host:port of a beat's sender, to report duplicate ids. Call it before the beat. */
+  default void sentFrom(ClientSpec spec, String address) {}
 }

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  *     </code>
  * @param payloadAgeMs the payload's age; null in lists and without a payload
  * @param history its last verdicts, oldest first; null in lists
+ * @param duplicateAddresses the addresses of two senders that both use this id, or null
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ClientRow(
@@ -56,7 +57,8 @@ public record ClientRow(
     @Nullable String intervalReason,
     @Nullable String payload,
     @Nullable Long payloadAgeMs,
-    @Nullable List<HistoryRow> history) {
+    @Nullable List<HistoryRow> history,
+    @Nullable List<String> duplicateAddresses) {
   /** Checks the required fields, since a row may come from another node. */
   public ClientRow {
     Objects.requireNonNull(id, "id");
@@ -95,7 +97,8 @@ public record ClientRow(
         client.intervalReason(),
         null,
         null,
-        history.stream().map(HistoryRow::of).toList());
+        history.stream().map(HistoryRow::of).toList(),
+        null);
   }
 
   /** Returns a copy with the given partial flag. */
@@ -120,15 +123,20 @@ public record ClientRow(
         intervalReason,
         payload,
         payloadAgeMs,
-        history);
+        history,
+        duplicateAddresses);
   }
 
-  /** Returns a copy with protocol, profile and payload. Any non-null protocol implies TCP. */
+  /**
+   * Returns a copy with protocol, profile, payload and duplicates. Any non-null protocol implies
+   * TCP.
+   */
   public ClientRow with(
       @Nullable String newProtocol,
       @Nullable String newProfile,
       @Nullable String newPayload,
-      @Nullable Long newPayloadAgeMs) {
+      @Nullable Long newPayloadAgeMs,
+      @Nullable List<String> newDuplicateAddresses) {
     return new ClientRow(
         id,
         verdict,
@@ -149,7 +157,8 @@ public record ClientRow(
         intervalReason,
         newPayload,
         newPayloadAgeMs,
-        history);
+        history,
+        newDuplicateAddresses);
   }
 
   /** Returns a copy without the details that lists omit. */
@@ -174,6 +183,7 @@ public record ClientRow(
         null,
         payload,
         null,
-        null);
+        null,
+        duplicateAddresses);
   }
 }

@@ -129,7 +129,8 @@ final class ClientsCommand implements Callable<Integer> {
     TextTable table = new TextTable("WHAT", "VALUE");
     for (Map.Entry<String, JsonNode> field : client.properties()) {
       if (!field.getKey().equals("history")) {
-        table.row(field.getKey(), field.getValue().asText());
+        JsonNode value = field.getValue();
+        table.row(field.getKey(), value.isArray() ? value.toString() : value.asText());
       }
     }
     TextTable history = new TextTable("TIME", "VERDICT", "EVIDENCE", "REASON");

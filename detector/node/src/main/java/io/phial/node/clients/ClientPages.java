@@ -192,7 +192,8 @@ final class ClientPages {
             protocol,
             profileOf(client.spec()),
             said ? PayloadText.of(word.payload()) : null,
-            said ? Math.max(0, (nowNanos - word.atNanos()) / 1_000_000) : null);
+            said ? Math.max(0, (nowNanos - word.atNanos()) / 1_000_000) : null,
+            shard.duplicates().addresses(id, nowNanos));
   }
 
   private @Nullable String profileOf(ClientSpec spec) {

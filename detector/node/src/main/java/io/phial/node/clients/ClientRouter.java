@@ -114,6 +114,11 @@ final class ClientRouter implements BeatSink {
 
   @Override
   public Future<Registration> register(ClientSpec spec) {
+    return register(spec, "");
+  }
+
+  @Override
+  public Future<Registration> register(ClientSpec spec, String address) {
     Registration.Refused later = refuseNewcomer(spec.id());
     if (later != null) {
       return Future.succeededFuture(later);
@@ -124,8 +129,8 @@ final class ClientRouter implements BeatSink {
     }
     Future<Registration> answer =
         owner.id().equals(slotOwners.selfId())
-            ? registerHere(spec)
-            : remote.register(owner.id(), spec);
+            ? registerHere(spec, address)
+            : remote.register(owner.id(), spec, address);
     return answer
         .onSuccess(
             registration -> {
@@ -137,15 +142,15 @@ final class ClientRouter implements BeatSink {
         .otherwise(new Registration.Refused("overloaded", RETRY_MILLIS));
   }
 
-  private Future<Registration> registerForOther(ClientSpec spec) {
+  private Future<Registration> registerForOther(ClientSpec spec, String address) {
     if (!slotOwners.isMine(Slots.slotOf(spec.id())) || slotOwners.isOutdated()) {
       return Future.succeededFuture(new Registration.Refused("owner changing", RETRY_MILLIS));
     }
-    return registerHere(spec);
+    return registerHere(spec, address);
   }
 
-  private Future<Registration> registerHere(ClientSpec spec) {
-    return clients.ofId(spec.id()).ask((shard, now) -> registerOn(shard, spec, now));
+  private Future<Registration> registerHere(ClientSpec spec, String address) {
+    return clients.ofId(spec.id()).ask((shard, now) -> registerOn(shard, spec, address, now));
   }
 
   @Override
@@ -172,7 +177,9 @@ final class ClientRouter implements BeatSink {
     }
   }
 
-  private Registration registerOn(ClientShard shard, ClientSpec declared, long nowNanos) {
+  private Registration registerOn(
+      ClientShard shard, ClientSpec declared, String address, long nowNanos) {
+    shard.duplicates().onConnectionless(shard.shard(), declared, address, nowNanos);
     ClientSpec spec = shard.shard().pacing().underLoad(declared);
     SessionAllocator.Given given = sessions.give(shard.shard(), spec);
     int session = given.session();
@@ -186,7 +193,11 @@ final class ClientRouter implements BeatSink {
       return new Registration.Refused("node full", 10 * RETRY_MILLIS);
     }
     unknown.remove(session);
-    shard.connections().remove(spec.id());
+    ConnectedClient before = shard.connections().remove(spec.id());
+    if (before != null) {
+      DuplicateIds.Sender after = new DuplicateIds.Sender(address, spec.incarnation());
+      shard.duplicates().onReplaced(spec.id(), before.sender(), after, nowNanos);
+    }
     if (shard.shard().verdict(row) != Verdict.LEFT) {
       claims.save(shard, spec.id(), nowNanos);
     }

@@ -88,6 +88,7 @@ final class ClientShard extends VerticleBase {
   private final LatestPayloads words;
   private final VerdictHistories histories;
   private final EarlyBeats earlyBeats;
+  private final DuplicateIds duplicates;
   private final ShardBeatBatch beats = new ShardBeatBatch();
   private final ArrayDeque<VerdictChange> changes = new ArrayDeque<>();
   private final MpscArrayQueue<Task> inbox;
@@ -130,6 +131,7 @@ final class ClientShard extends VerticleBase {
     this.words = new LatestPayloads(payloadsMax, meters);
     this.histories = new VerdictHistories(historyBytesMax, meters);
     this.earlyBeats = new EarlyBeats(meters);
+    this.duplicates = new DuplicateIds(meters);
     this.inbox = new MpscArrayQueue<>(queueMax);
     this.sinks = sinks;
     this.shard =
@@ -181,6 +183,10 @@ final class ClientShard extends VerticleBase {
   /** Returns the clients' last verdicts. Shard thread only. */
   VerdictHistories histories() {
     return histories;
+  }
+
+  DuplicateIds duplicates() {
+    return duplicates;
   }
 
   /** Returns the reusable batch, which is empty between tasks. Shard thread only. */

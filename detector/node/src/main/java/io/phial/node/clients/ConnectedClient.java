@@ -79,6 +79,10 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
     listener.takenOver();
   }
 
+  DuplicateIds.Sender sender() {
+    return new DuplicateIds.Sender(listener.address(), spec.incarnation());
+  }
+
   /** Returns the protocol name, one lower-case word. */
   String protocol() {
     return listener.protocol();
@@ -220,6 +224,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
       }
     }
     if (before != null && before.listener != listener) {
+      clients.duplicates().onReplaced(spec.id(), before.sender(), sender(), nowNanos);
       before.listener.takenOver();
     }
   }
@@ -228,7 +233,11 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
   @Override
   public void run(ClientShard clients, long nowNanos) {
     ConnectedClient speaker = clients.connections().get(spec.id());
-    if (hasEnded() || (speaker != null && speaker != this)) {
+    if (hasEnded()) {
+      return;
+    }
+    if (speaker != null && speaker != this) {
+      clients.duplicates().onIgnoredBeat(spec, sender(), speaker.sender(), nowNanos);
       return;
     }
     int row = clients.shard().rowOf(spec.id());
@@ -236,6 +245,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
       // The client was dropped (its slot moved away and back, or it was long dead), but it is
       // beating here.
       register(clients, nowNanos, true);
+      clients.duplicates().onTakenBack(spec, nowNanos);
     } else {
       if (listener.isKeepAlive()) {
         clients.shard().onKeepAlive(row, nowNanos);

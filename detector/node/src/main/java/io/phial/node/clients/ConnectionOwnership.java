@@ -26,7 +26,10 @@ import java.util.function.Consumer;
  * Notifies the previous home and answers other nodes' queries. Thread-safe.
  */
 final class ConnectionOwnership {
-  /** Bus operation: a client of the receiving node has connected elsewhere. */
+  /**
+   * Bus operation: a client of the receiving node has connected elsewhere. The reply is the {@link
+   * DuplicateIds.Sender} of the connection that lost the id, or empty.
+   */
   static final String MOVED = "moved";
 
   /**
@@ -100,7 +103,25 @@ final class ConnectionOwnership {
 
   private void tellMoved(String home, String id) {
     // Ignore failures: that node is dead, or will ask its peers before it publishes a verdict.
-    bus.request(home, MOVED, Buffer.buffer(id), BUS_TIMEOUT).otherwiseEmpty();
+    bus.request(home, MOVED, Buffer.buffer(id), BUS_TIMEOUT)
+        .onSuccess(
+            reply -> {
+              if (reply.length() > 0) {
+                onReplaced(id, DuplicateIds.Sender.decode(reply));
+              }
+            });
+  }
+
+  private void onReplaced(String id, DuplicateIds.Sender before) {
+    clients
+        .ofId(id)
+        .offer(
+            (shard, now) -> {
+              ConnectedClient after = shard.connection(id);
+              if (after != null) {
+                shard.duplicates().onReplaced(id, before, after.sender(), now);
+              }
+            });
   }
 
   // If the connection has ended, give up the claim, because the client may have moved. If the
@@ -199,17 +220,22 @@ final class ConnectionOwnership {
 
   private Future<Buffer> onMoved(Buffer request) {
     String id = request.toString(StandardCharsets.UTF_8);
-    clients
+    return clients
         .ofId(id)
-        .offer(
+        .ask(
             (shard, now) -> {
+              if (isAliveHere(shard, id)) {
+                shard.duplicates().onMovedAway(shard.shard().spec(shard.shard().rowOf(id)), now);
+              }
               ConnectedClient before = shard.connections().remove(id);
               forget(shard, id);
-              if (before != null) {
-                before.takenOver();
+              if (before == null) {
+                return Buffer.buffer();
               }
+              Buffer sender = before.sender().encode();
+              before.takenOver();
+              return sender;
             });
-    return Future.succeededFuture(Buffer.buffer());
   }
 
   /** Drops a client without an event. Another node has reported on it and has the newer record. */
@@ -238,6 +264,7 @@ final class ConnectionOwnership {
         .ofId(doubt.id())
         .offer(
             (shard, now) -> {
+              shard.duplicates().onVerdict(doubt.id(), now);
               if (endedElsewhere(shard, doubt, now)) {
                 forget(shard, doubt.id());
               }

@@ -15,7 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /**
  * Forwards registrations of datagram clients to their slots' owners. A registration is sent
@@ -37,15 +37,15 @@ final class RemoteRegistrations {
   private final ConcurrentHashMap<String, Owner> owners = new ConcurrentHashMap<>();
 
   /** A client waiting for its reply. */
-  private record Waiting(ClientSpec spec, Promise<Registration> answer) {}
+  private record Waiting(ClientSpec spec, String address, Promise<Registration> answer) {}
 
   RemoteRegistrations(NodeBus bus) {
     this.bus = bus;
   }
 
   /** Asks the owner; never fails. */
-  Future<Registration> register(String owner, ClientSpec spec) {
-    Waiting client = new Waiting(spec, Promise.promise());
+  Future<Registration> register(String owner, ClientSpec spec, String address) {
+    Waiting client = new Waiting(spec, address, Promise.promise());
     if (!owners.computeIfAbsent(owner, Owner::new).add(client)) {
       return Future.succeededFuture(new Registration.Refused("owner busy", RETRY_MILLIS));
     }
@@ -78,7 +78,7 @@ final class RemoteRegistrations {
       if (batch.isEmpty()) {
         return;
       }
-      bus.request(id, REGISTER, encode(id, batch), TIMEOUT)
+      bus.request(id, REGISTER, encode(batch), TIMEOUT)
           .map(answer -> decodeAnswers(answer, batch.size()))
           .onComplete(
               answers -> {
@@ -120,10 +120,12 @@ final class RemoteRegistrations {
     }
   }
 
-  private static Buffer encode(String owner, List<Waiting> batch) {
+  // A registration has no home yet, so that field of the record carries the sender's address.
+  private static Buffer encode(List<Waiting> batch) {
     Buffer body = Buffer.buffer();
     for (Waiting client : batch) {
-      ClientRecord record = new ClientRecord(client.spec(), owner, Verdict.UNKNOWN, 0, new byte[0]);
+      ClientRecord record =
+          new ClientRecord(client.spec(), client.address(), Verdict.UNKNOWN, 0, new byte[0]);
       append(body, Buffer.buffer(ClientRecordCodec.encode(record)));
     }
     return body;
@@ -163,14 +165,14 @@ final class RemoteRegistrations {
 
   /** Handles a batch on the owner and replies in request order. */
   static Future<Buffer> answer(
-      Buffer request, Function<ClientSpec, Future<Registration>> register) {
+      Buffer request, BiFunction<ClientSpec, String, Future<Registration>> register) {
     List<Future<Registration>> answers =
         parts(request).stream()
-            .map(part -> SharedValueDecoder.decode(part.getBytes()).spec())
+            .map(part -> SharedValueDecoder.decode(part.getBytes()))
             .map(
-                spec ->
+                record ->
                     register
-                        .apply(spec)
+                        .apply(record.spec(), record.home())
                         .otherwise(new Registration.Refused("overloaded", RETRY_MILLIS)))
             .toList();
     return Future.join(answers)

@@ -40,6 +40,18 @@ final class SessionlessBeats implements SessionlessBeatSink {
   }
 
   @Override
+  public void sentFrom(ClientSpec spec, String address) {
+    // The address alone proves nothing, because one client's requests may pass several proxies.
+    if (spec.incarnation() != 0) {
+      clients
+          .ofId(spec.id())
+          .offer(
+              (shard, now) ->
+                  shard.duplicates().onConnectionless(shard.shard(), spec, address, now));
+    }
+  }
+
+  @Override
   public Owner ownerOf(String id) {
     NodeInfo owner = slotOwners.ownerOf(Slots.slotOf(id));
     if (owner == null) {

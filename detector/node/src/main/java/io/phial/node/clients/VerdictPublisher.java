@@ -84,6 +84,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
       return;
     }
     ClientSpec spec = shard.shard().spec(row);
+    boolean knownAlive = shard.duplicates().onVerdict(change.id(), nowNanos);
     PendingVerdict open = shard.asking().get(change.id());
     if (spec.transport() == Transport.UDP && !slotOwners.isMine(Slots.slotOf(spec.id()))) {
       forget(shard, spec.id());
@@ -93,6 +94,8 @@ final class VerdictPublisher implements ClientShard.Sinks {
         // The client recovered before the verdict was published.
         shard.asking().remove(change.id());
       }
+    } else if (knownAlive && change.to() == Verdict.ALIVE) {
+      save(shard, spec, nowNanos);
     } else if (mayHaveMoved(spec, change)) {
       PendingVerdict doubt = new PendingVerdict(change, nowNanos);
       shard.asking().put(change.id(), doubt);

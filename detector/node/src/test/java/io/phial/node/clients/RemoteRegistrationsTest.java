@@ -34,7 +34,7 @@ class RemoteRegistrationsTest {
   private List<Future<Registration>> register(int count) {
     List<Future<Registration>> all = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      all.add(remote.register("n2", udp("c" + i)));
+      all.add(remote.register("n2", udp("c" + i), ""));
     }
     return all;
   }
@@ -43,7 +43,7 @@ class RemoteRegistrationsTest {
   private void answer(int request) {
     RemoteRegistrations.answer(
             requests.get(request),
-            spec -> {
+            (spec, address) -> {
               int number = Integer.parseInt(spec.id().substring(1));
               return Future.succeededFuture(
                   number % 10 == 3
@@ -94,7 +94,8 @@ class RemoteRegistrationsTest {
   void shouldRefuseAMalformedRequest() {
     Buffer broken = Buffer.buffer().appendUnsignedShort(9).appendByte((byte) 1);
     assertThatThrownBy(
-            () -> RemoteRegistrations.answer(broken, spec -> Future.failedFuture("never")))
+            () ->
+                RemoteRegistrations.answer(broken, (spec, address) -> Future.failedFuture("never")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("batch is truncated");
   }

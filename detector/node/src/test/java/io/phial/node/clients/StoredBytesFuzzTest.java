@@ -127,7 +127,8 @@ class StoredBytesFuzzTest {
         body ->
             RemoteRegistrations.answer(
                 Buffer.buffer(body),
-                spec -> Future.succeededFuture(new Registration.Accepted(spec.session()))),
+                (spec, address) ->
+                    Future.succeededFuture(new Registration.Accepted(spec.session()))),
         IllegalArgumentException.class);
     Fuzz.check(
         bytes,

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Connections, pending requests and time are bounded. Excess requests fail immediately.
  */
 final class HttpBeatForwarder {
-  /** Marks a request that was already forwarded. */
+  /** Marks a request that was already forwarded. Its value is the client's address. */
   static final String HEADER = "x-phial-hop";
 
   private static final int CONNECTIONS_PER_NODE_MAX = 8;
@@ -57,7 +57,7 @@ final class HttpBeatForwarder {
                 .setMaxWaitQueueSize(waitingMax));
   }
 
-  Future<Answer> pass(Endpoint to, HttpMethod method, String uri, Buffer body) {
+  Future<Answer> pass(Endpoint to, HttpMethod method, String uri, Buffer body, String from) {
     if (pending.incrementAndGet() > waitingMax) {
       pending.decrementAndGet();
       return Future.failedFuture("too many forwarded beats are pending");
@@ -69,7 +69,7 @@ final class HttpBeatForwarder {
             .setPort(to.port())
             .setURI(uri)
             .setTimeout(TIMEOUT_MILLIS)
-            .putHeader(HEADER, "1");
+            .putHeader(HEADER, from);
     return client
         .request(options)
         .compose(request -> request.send(body))

@@ -3,6 +3,7 @@ package io.phial.node.access.http;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
+import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.access.BeatUrlParameters;
@@ -83,8 +84,7 @@ public final class HttpIngress {
       take(request, BeatUrlParameters.id(id));
     } catch (Unreadable e) {
       counters.malformed.increment();
-      counters.logRefused(
-          id, String.valueOf(request.remoteAddress()), String.valueOf(e.getMessage()));
+      counters.logRefused(id, address(request), String.valueOf(e.getMessage()));
       answer(request, 400, error(e.getMessage()));
     }
     return true;
@@ -196,6 +196,7 @@ public final class HttpIngress {
       answer(request, 413, error(bound + " for this profile"));
       return;
     }
+    sink.sentFrom(spec, address(request));
     sink.beat(spec, "http", payload.getBytes())
         .compose(taken -> silent(spec.id(), taken, silenceMillis))
         .onSuccess(taken -> own.runOnContext(nothing -> taken(request, spec, taken)))
@@ -237,7 +238,7 @@ public final class HttpIngress {
       return;
     }
     Future<HttpBeatForwarder.Answer> answer =
-        hop.pass(there.http(), request.method(), request.uri(), payload);
+        hop.pass(there.http(), request.method(), request.uri(), payload, address(request));
     answer
         .onSuccess(passed -> passed(request, passed))
         .onFailure(e -> refuse(request, "owner not reached", RETRY_MILLIS));
@@ -255,6 +256,13 @@ public final class HttpIngress {
     long seconds = Math.max(1, (retryAfterMillis + 999) / 1000);
     request.response().putHeader(HttpHeaders.RETRY_AFTER, Long.toString(seconds));
     answer(request, 503, error(reason + ", try again"));
+  }
+
+  private static String address(HttpServerRequest request) {
+    String forwarded = request.getHeader(HttpBeatForwarder.HEADER);
+    return forwarded == null
+        ? String.valueOf(request.remoteAddress())
+        : ClientIds.printable(forwarded);
   }
 
   private static JsonObject error(String message) {

@@ -117,7 +117,8 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
     // A client that declares traits also understands intervals in acknowledgements.
     ClientSpec spec =
         hello.usage().isSaid() ? profiled.withTerms(profiled.terms().following()) : profiled;
-    Future<BeatSink.Registration> decision = sink.register(spec);
+    Future<BeatSink.Registration> decision =
+        sink.register(spec, NetUtil.toSocketAddressString(sender));
     if (decision.succeeded() && decision.result() instanceof BeatSink.Registration.Refused no) {
       // This rejection was cheap. Refund it, so that one tenant's burst cannot starve the others.
       rate.giveBack();
