@@ -218,6 +218,9 @@ final class BeatHandler {
     }
     if (before != null) {
       heard(row, Evidence.BEAT, before);
+    } else if (judge.isJob(row)) {
+      countForJob(row);
+      judge.arm(row);
     }
   }
 
@@ -232,7 +235,9 @@ final class BeatHandler {
     ArrivalModel model = judge.model(row);
     long localNanos = clock.localNanos();
     long gap = localNanos - model.lastArrivalNanos(page, at);
-    if (clock.isSettling() || clients.is(row, RowFlags.CLOSED)) {
+    if (clock.isSettling()
+        || clients.is(row, RowFlags.CLOSED)
+        || clients.jobs().intervalNanos(row) > 0) {
       model.onQueued(page, at, localNanos, beats);
     } else if (pacing.isTelling(row)) {
       pacing.onBeat(row, beats, gap);
@@ -267,11 +272,18 @@ final class BeatHandler {
     }
   }
 
+  /** Restarts a job's schedule now, or at the end of the silence that it just announced. */
+  void countForJob(int row) {
+    long quietNanos = Math.max(0, judge.lastArrivalNanos(row) - clock.localNanos());
+    clients.jobs().beat(row, clock.nowNanos() + quietNanos);
+  }
+
   /** Marks the client ALIVE after any sign of life. */
   void heard(int row, Evidence evidence, ClientReasonText.Numbers before) {
     Verdict verdict = judge.verdict(row);
     clients.set(row, RowFlags.CLOSED, false);
     clients.set(row, RowFlags.UNHEARD, false);
+    countForJob(row);
     if (verdict == Verdict.ALIVE) {
       judge.arm(row);
       return;
@@ -300,7 +312,10 @@ final class BeatHandler {
     }
     ClientReasonText.Numbers before = judge.numbers(row, clock.localNanos());
     page[at + RowStorage.COUNTERS] = counted(counters, sequence);
-    if (intervalNanos > 0) {
+    Job job = clients.jobs().of(row);
+    if (intervalNanos > 0 && job != null) {
+      job.intervalNanos = intervalNanos;
+    } else if (intervalNanos > 0) {
       clients.set(row, RowFlags.DECLARED, true);
       records.flags(row, RowFlags.withCadence(records.flags(row), 0));
     }

@@ -73,7 +73,8 @@ final class ClientJudge {
   }
 
   long intervalNanos(int row) {
-    return model(row).intervalNanos(records.page(row), records.at(row));
+    long ofJob = clients.jobs().intervalNanos(row);
+    return ofJob > 0 ? ofJob : model(row).intervalNanos(records.page(row), records.at(row));
   }
 
   /** Expects beats at this interval from now on, and moves the deadline of an ALIVE client. */
@@ -83,6 +84,10 @@ final class ClientJudge {
     if (verdict(row) == Verdict.ALIVE) {
       arm(row);
     }
+  }
+
+  boolean isJob(int row) {
+    return clients.jobs().contains(row);
   }
 
   Verdict verdict(int row) {
@@ -111,11 +116,14 @@ final class ClientJudge {
     int flags = records.flags(row);
     Verdict verdict = RowFlags.verdict(flags);
     counts[EnumCodes.of(verdict)] += change;
-    commonCause.count(RowFlags.cohort(flags), clients.zone(row), verdict, change);
+    if (!isJob(row)) {
+      commonCause.count(RowFlags.cohort(flags), clients.zone(row), verdict, change);
+    }
   }
 
   private void become(int row, Verdict verdict, Evidence evidence) {
     boolean before = isRetired(verdict(row));
+    clients.jobs().changed(row);
     count(row, -1);
     records.flags(row, RowFlags.with(records.flags(row), verdict, evidence));
     count(row, 1);
@@ -165,7 +173,11 @@ final class ClientJudge {
   }
 
   private void retire(int row, long localNanos) {
-    records.deadline(row, localNanos + options.deadRetentionNanos());
+    long nanos = options.deadRetentionNanos();
+    if (isJob(row)) {
+      nanos = clients.spec(row, intervalNanos(row)).retentionNanos(verdict(row), nanos);
+    }
+    records.deadline(row, localNanos + nanos);
     wheel.schedule(row);
   }
 
@@ -200,12 +212,12 @@ final class ClientJudge {
   private long unsettledNanos(int row, long localNanos) {
     long last = lastArrivalNanos(row);
     boolean unseen = clients.is(row, RowFlags.UNHEARD) || sight.isUnseen(last);
-    return unseen ? sight.countsFrom(localNanos) - localNanos : 0;
+    return unseen && !isJob(row) ? sight.countsFrom(localNanos) - localNanos : 0;
   }
 
   /** How long DEAD has to wait because many others are silent too. */
   private long commonCauseNanos(int row, Verdict verdict) {
-    if (verdict != Verdict.SUSPECT) {
+    if (verdict != Verdict.SUSPECT || isJob(row)) {
       return 0;
     }
     int flags = records.flags(row);
@@ -223,14 +235,19 @@ final class ClientJudge {
 
   private String commonCauseReason(int row) {
     int zone = clients.zone(row);
-    return commonCause.reason(
-        RowFlags.cohort(records.flags(row)), zone, clients.zones().name(zone));
+    return isJob(row)
+        ? ""
+        : commonCause.reason(RowFlags.cohort(records.flags(row)), zone, clients.zones().name(zone));
   }
 
   /** True if a partition or takeover could explain the client's silence. */
   boolean isOutOfSight(int row) {
     if (isReported(row)) {
       return false;
+    }
+    Job job = clients.jobs().of(row);
+    if (job != null) {
+      return sight.isOutOfSight(job.lastNanos - clock.stalledNanos());
     }
     return clients.is(row, RowFlags.UNHEARD) || sight.isOutOfSight(lastArrivalNanos(row));
   }
@@ -263,8 +280,8 @@ final class ClientJudge {
     }
     boolean anonymous = clients.is(row, RowFlags.ANONYMOUS);
     long last = lastArrivalNanos(row);
-    if (!anonymous && verdict == Verdict.ALIVE && last - localNanos > 0) {
-      // A client may disconnect during a silence that it announced.
+    if (!anonymous && (isJob(row) || (verdict == Verdict.ALIVE && last - localNanos > 0))) {
+      // A client may disconnect during a silence that it announced, and a job at any time.
       return;
     }
     clients.set(row, RowFlags.CLOSED, true);
@@ -289,6 +306,10 @@ final class ClientJudge {
 
   /** When the next verdict of a silent client is due. */
   long dueNanos(int row, Verdict verdict) {
+    Job job = clients.jobs().of(row);
+    if (job != null) {
+      return job.dueNanos(verdict, intervalNanos(row)) - clock.stalledNanos();
+    }
     long[] page = records.page(row);
     int at = records.at(row);
     ArrivalModel model = model(row);
@@ -359,7 +380,10 @@ final class ClientJudge {
       throw new IllegalStateException("id=" + clients.id(row) + " from=" + from + " to=" + to);
     }
     ArrivalModel model = model(row);
-    double phi = model.phi(records.page(row), records.at(row), localNanos);
+    double phi =
+        isJob(row)
+            ? numbers(row, localNanos).phi()
+            : model.phi(records.page(row), records.at(row), localNanos);
     become(row, to, evidence);
     if (isRetired(to)) {
       retire(row, localNanos);
@@ -384,6 +408,11 @@ final class ClientJudge {
   }
 
   ClientReasonText.Numbers numbers(int row, long localNanos) {
+    Job job = clients.jobs().of(row);
+    if (job != null) {
+      return job.numbers(
+          intervalNanos(row), origin(records.flags(row)), profile(row).deadPhi(), clock.nowNanos());
+    }
     long[] page = records.page(row);
     int at = records.at(row);
     ArrivalModel model = model(row);
@@ -395,7 +424,8 @@ final class ClientJudge {
         origin(records.flags(row)),
         (long) model.beatsMissed(page, at, localNanos),
         model.lossRate(page, at),
-        model.phi(page, at, localNanos));
+        model.phi(page, at, localNanos),
+        0);
   }
 
   private static ClientReasonText.Origin origin(int flags) {

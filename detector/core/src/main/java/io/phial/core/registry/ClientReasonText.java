@@ -16,6 +16,7 @@ final class ClientReasonText {
    * @param beatsMissed beats that were due but did not arrive
    * @param lossRate share of lost beats
    * @param phi suspicion
+   * @param graceNanos the grace of a job, otherwise 0
    */
   record Numbers(
       long silenceNanos,
@@ -24,7 +25,8 @@ final class ClientReasonText {
       Origin origin,
       long beatsMissed,
       double lossRate,
-      double phi) {}
+      double phi,
+      long graceNanos) {}
 
   /** Where an interval comes from. */
   enum Origin {
@@ -127,6 +129,9 @@ final class ClientReasonText {
   }
 
   private static String tail(Numbers n) {
+    if (n.graceNanos > 0) {
+      return article(n) + " interval with a grace of " + number(n.graceNanos / SECOND) + " s";
+    }
     return article(n)
         + " interval: "
         + n.beatsMissed

@@ -3,8 +3,8 @@ package io.phial.core.registry;
 import java.util.List;
 
 /**
- * The stored state that lets another node take over a client. Written on state changes, never per
- * beat.
+ * The stored state that lets another node take over a client. Written on state changes, and per
+ * beat only for jobs.
  *
  * @param spec what the client declared
  * @param home the id of the node that judges it
@@ -43,5 +43,17 @@ public record ClientRecord(
   public ClientRecord withHistory(List<PastVerdict> value) {
     return new ClientRecord(
         spec, home, verdict, lastSeenEpochMillis, estimator, quietUntilEpochMillis, value);
+  }
+
+  /** Returns whether this record of a job has a later beat than the other, or the job's end. */
+  public boolean supersedes(ClientRecord other) {
+    // Two records of the same beat differ by rounding and by the clocks of their nodes.
+    long laterSeconds = (lastSeenEpochMillis - other.lastSeenEpochMillis) / 1000;
+    return spec.isJob() && (laterSeconds > 0 || (laterSeconds == 0 && isOver() && !other.isOver()));
+  }
+
+  /** Returns whether the client is DEAD or LEFT. */
+  public boolean isOver() {
+    return verdict == Verdict.DEAD || verdict == Verdict.LEFT;
   }
 }

@@ -12,8 +12,9 @@ import java.util.List;
  * <p>Layout, big-endian, sizes in bytes: version (1), flags (1; value 1 = anonymous, 2 = has
  * interval preferences), transport (1), verdict (1), profile (1), session (4), incarnation (8),
  * interval (8), last seen (8), quiet until (8). The optional interval preferences follow: flags
- * (1), declared interval in ms (4), NAT timeout in s (2). Id, home, zone and estimator come last,
- * each prefixed with its length (1). With flag 8, the history follows them.
+ * (1), declared interval in ms (4), NAT timeout in s (2). With flag 4, the grace of a job in ns (8)
+ * follows. Id, home, zone and estimator come last, each prefixed with its length (1). With flag 8,
+ * the history follows them.
  *
  * <p>Enums use fixed codes, so their constants can be reordered. The decoder rejects unknown
  * versions.
@@ -23,6 +24,7 @@ public final class ClientRecordCodec {
   public static final int BYTES_MAX =
       41
           + 7
+          + Long.BYTES
           + 4
           + ColdFieldArena.ID_CHARS_MAX
           + 64
@@ -35,6 +37,7 @@ public final class ClientRecordCodec {
   private static final int TERMS_BYTES = 7;
   private static final int ANONYMOUS = 1;
   private static final int TERMS = 2;
+  private static final int GRACE = 4;
   private static final int HISTORY = 8;
   private static final int HOME_CHARS_MAX = 64;
 
@@ -60,6 +63,7 @@ public final class ClientRecordCodec {
         ByteBuffer.allocate(
             FIXED_BYTES
                 + (hasTerms ? TERMS_BYTES : 0)
+                + (spec.isJob() ? Long.BYTES : 0)
                 + 4
                 + id.length
                 + home.length
@@ -71,6 +75,7 @@ public final class ClientRecordCodec {
             (byte)
                 ((spec.anonymous() ? ANONYMOUS : 0)
                     | (hasTerms ? TERMS : 0)
+                    | (spec.isJob() ? GRACE : 0)
                     | (history.length > 0 ? HISTORY : 0)));
     out.put((byte) code(spec.transport())).put((byte) EnumCodes.of(record.verdict()));
     out.put((byte) spec.profile());
@@ -79,6 +84,9 @@ public final class ClientRecordCodec {
     if (hasTerms) {
       out.put((byte) spec.terms().marks()).putInt(spec.terms().declaredMillis());
       out.putShort((short) spec.terms().natLimitSeconds());
+    }
+    if (spec.isJob()) {
+      out.putLong(spec.graceNanos());
     }
     for (byte[] part : new byte[][] {id, home, zone, estimator}) {
       out.put((byte) part.length).put(part);
@@ -114,7 +122,7 @@ public final class ClientRecordCodec {
       throw malformed("version must be " + VERSION + ", was " + version);
     }
     byte flags = in.get();
-    if ((flags & ~(ANONYMOUS | TERMS | HISTORY)) != 0) {
+    if ((flags & ~(ANONYMOUS | TERMS | GRACE | HISTORY)) != 0) {
       throw malformed("unknown flags in " + flags);
     }
     Transport transport = transport(in.get());
@@ -126,6 +134,7 @@ public final class ClientRecordCodec {
     long lastSeenEpochMillis = in.getLong();
     long quietUntilEpochMillis = in.getLong();
     IntervalPreferences terms = (flags & TERMS) != 0 ? terms(in) : IntervalPreferences.NONE;
+    long graceNanos = (flags & GRACE) != 0 ? in.getLong() : 0;
     String id = new String(part(in, ColdFieldArena.ID_CHARS_MAX), StandardCharsets.UTF_8);
     String home = new String(part(in, HOME_CHARS_MAX), StandardCharsets.UTF_8);
     String zone = new String(part(in, ClientSpec.ZONE_CHARS_MAX), StandardCharsets.ISO_8859_1);
@@ -144,7 +153,8 @@ public final class ClientRecordCodec {
             (flags & ANONYMOUS) != 0,
             profile,
             zone,
-            terms);
+            terms,
+            graceNanos);
     ClientTable.check(spec);
     return new ClientRecord(
         spec, home, verdict, lastSeenEpochMillis, estimator, quietUntilEpochMillis, history);

@@ -15,6 +15,8 @@ package io.phial.core.registry;
  * @param zone its failure domain, up to {@value #ZONE_CHARS_MAX} printable ASCII characters without
  *     spaces; empty for none
  * @param terms the preferences used to choose its interval
+ * @param graceNanos above 0 for a job, which is DEAD once it has been silent for its interval plus
+ *     this time; 0 for a client that phi judges
  */
 public record ClientSpec(
     String id,
@@ -25,12 +27,30 @@ public record ClientSpec(
     boolean anonymous,
     int profile,
     String zone,
-    IntervalPreferences terms) {
+    IntervalPreferences terms,
+    long graceNanos) {
   /** The highest profile number. */
   public static final int PROFILE_MAX = 15;
 
   /** Maximum length of a zone name. */
   public static final int ZONE_CHARS_MAX = 64;
+
+  /** The longest interval and the longest grace of a job: 31 days. */
+  public static final long JOB_NANOS_MAX = 31 * 86_400_000_000_000L;
+
+  /** A client that is not a job. */
+  public ClientSpec(
+      String id,
+      int session,
+      long incarnation,
+      Transport transport,
+      long intervalNanos,
+      boolean anonymous,
+      int profile,
+      String zone,
+      IntervalPreferences terms) {
+    this(id, session, incarnation, transport, intervalNanos, anonymous, profile, zone, terms, 0);
+  }
 
   /** A client of profile 0 without a zone. */
   public ClientSpec(
@@ -68,29 +88,87 @@ public record ClientSpec(
   /** Returns a copy with the given interval preferences. */
   public ClientSpec withTerms(IntervalPreferences value) {
     return new ClientSpec(
-        id, session, incarnation, transport, intervalNanos, anonymous, profile, zone, value);
+        id,
+        session,
+        incarnation,
+        transport,
+        intervalNanos,
+        anonymous,
+        profile,
+        zone,
+        value,
+        graceNanos);
   }
 
   /** Returns a copy with the given zone. */
   public ClientSpec withZone(String value) {
     return new ClientSpec(
-        id, session, incarnation, transport, intervalNanos, anonymous, profile, value, terms);
+        id,
+        session,
+        incarnation,
+        transport,
+        intervalNanos,
+        anonymous,
+        profile,
+        value,
+        terms,
+        graceNanos);
   }
 
   ClientSpec withIncarnation(long value) {
     return new ClientSpec(
-        id, session, value, transport, intervalNanos, anonymous, profile, zone, terms);
+        id, session, value, transport, intervalNanos, anonymous, profile, zone, terms, graceNanos);
   }
 
   /** Returns a copy with the given profile and interval. */
   public ClientSpec withProfile(int newProfile, long newIntervalNanos) {
     return new ClientSpec(
-        id, session, incarnation, transport, newIntervalNanos, anonymous, newProfile, zone, terms);
+        id,
+        session,
+        incarnation,
+        transport,
+        newIntervalNanos,
+        anonymous,
+        newProfile,
+        zone,
+        terms,
+        graceNanos);
   }
 
   /** Returns a copy with the given session and interval. */
   public ClientSpec withSession(int newSession, long newIntervalNanos) {
     return new ClientSpec(
-        id, newSession, incarnation, transport, newIntervalNanos, anonymous, profile, zone, terms);
+        id,
+        newSession,
+        incarnation,
+        transport,
+        newIntervalNanos,
+        anonymous,
+        profile,
+        zone,
+        terms,
+        graceNanos);
+  }
+
+  /** Returns a copy with the given grace, 0 to {@link #JOB_NANOS_MAX}. */
+  public ClientSpec withGrace(long nanos) {
+    return new ClientSpec(
+        id, session, incarnation, transport, intervalNanos, anonymous, profile, zone, terms, nanos);
+  }
+
+  /** Returns whether a grace replaces phi for this client. */
+  public boolean isJob() {
+    return graceNanos > 0;
+  }
+
+  /** Returns the grace of a job that declares none: half its interval, and at least a second. */
+  public static long defaultGraceNanos(long intervalNanos) {
+    return Math.max(1_000_000_000L, intervalNanos / 2);
+  }
+
+  /** Returns how long this client stays listed. A DEAD job stays for at least two more runs. */
+  public long retentionNanos(Verdict verdict, long usualNanos) {
+    boolean stays = isJob() && !anonymous && verdict == Verdict.DEAD;
+    return stays ? Math.max(usualNanos, 2 * (intervalNanos + graceNanos)) : usualNanos;
   }
 }

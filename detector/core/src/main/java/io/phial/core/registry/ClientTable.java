@@ -14,6 +14,7 @@ final class ClientTable {
   private final RowStorage records;
   private final ColdFieldArena ids = new ColdFieldArena();
   private final ZoneNumbers zones = new ZoneNumbers();
+  private final JobTable jobs = new JobTable();
   private final int seed;
   private final RowIndex byId;
   private final RowIndex bySession;
@@ -55,6 +56,10 @@ final class ClientTable {
     public int hashOf(int row) {
       return RowIndex.mix(records.session(row));
     }
+  }
+
+  JobTable jobs() {
+    return jobs;
   }
 
   RowStorage records() {
@@ -111,7 +116,8 @@ final class ClientTable {
     int flags = RowFlags.withProfile(records.flags(row), spec.profile());
     flags = RowFlags.set(flags, RowFlags.TCP, spec.transport() == Transport.TCP);
     flags = RowFlags.set(flags, RowFlags.ANONYMOUS, spec.anonymous());
-    flags = RowFlags.set(flags, RowFlags.DECLARED, spec.intervalNanos() > 0);
+    flags = RowFlags.set(flags, RowFlags.DECLARED, spec.intervalNanos() > 0 && !spec.isJob());
+    jobs.declare(row, spec);
     records.flags(row, flags);
     int reference = records.idReference(row);
     ids.incarnation(reference, spec.incarnation());
@@ -146,6 +152,7 @@ final class ClientTable {
   /** Removes a client. Remove it from the timing wheel and the {@link DeadRowQueue} first. */
   void remove(int row) {
     changeSession(row, 0);
+    jobs.remove(row);
     int reference = records.idReference(row);
     byId.remove(ids.hash(reference, seed), row);
     zones.leave(ids.zone(reference));
@@ -158,6 +165,7 @@ final class ClientTable {
   private int move(int from) {
     int to = records.allocate();
     records.copy(from, to);
+    jobs.moved(from, to);
     byId.moved(ids.hash(records.idReference(from), seed), from, to);
     int session = records.session(from);
     if (session != 0) {
@@ -254,7 +262,8 @@ final class ClientTable {
         is(row, RowFlags.ANONYMOUS),
         RowFlags.profile(records.flags(row)),
         zones.name(zone(row)),
-        terms(row));
+        terms(row),
+        jobs.graceNanos(row));
   }
 
   static void check(ClientSpec spec) {
@@ -267,7 +276,11 @@ final class ClientTable {
       throw new IllegalArgumentException(
           "profile must be 0 to " + ClientSpec.PROFILE_MAX + ", was " + spec.profile());
     }
-    checkInterval(spec.intervalNanos());
+    checkNanos("graceNanos", spec.graceNanos(), ClientSpec.JOB_NANOS_MAX);
+    checkNanos(
+        "intervalNanos",
+        spec.intervalNanos(),
+        spec.isJob() ? ClientSpec.JOB_NANOS_MAX : ArrivalModel.INTERVAL_NANOS_MAX);
   }
 
   private static void checkZone(String text) {
@@ -285,12 +298,12 @@ final class ClientTable {
   }
 
   static void checkInterval(long intervalNanos) {
-    if (intervalNanos < 0 || intervalNanos > ArrivalModel.INTERVAL_NANOS_MAX) {
-      throw new IllegalArgumentException(
-          "intervalNanos must be 0 to "
-              + ArrivalModel.INTERVAL_NANOS_MAX
-              + ", was "
-              + intervalNanos);
+    checkNanos("intervalNanos", intervalNanos, ArrivalModel.INTERVAL_NANOS_MAX);
+  }
+
+  private static void checkNanos(String name, long nanos, long nanosMax) {
+    if (nanos < 0 || nanos > nanosMax) {
+      throw new IllegalArgumentException(name + " must be 0 to " + nanosMax + ", was " + nanos);
     }
   }
 }

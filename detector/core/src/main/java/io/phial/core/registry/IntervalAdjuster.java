@@ -74,7 +74,7 @@ public final class IntervalAdjuster {
    */
   public ClientSpec underLoad(ClientSpec spec) {
     IntervalPreferences terms = spec.terms();
-    if (loadSteps == 0 || !terms.follows() || !terms.chosen()) {
+    if (loadSteps == 0 || spec.isJob() || !terms.follows() || !terms.chosen()) {
       return spec;
     }
     Profile profile = judge.profiles().of(spec.profile());
@@ -189,7 +189,7 @@ public final class IntervalAdjuster {
   /** Returns the reason for a client's interval. */
   String explain(int row, double lossRate) {
     IntervalPreferences terms = clients.terms(row);
-    if (!clients.is(row, RowFlags.DECLARED)) {
+    if (!clients.is(row, RowFlags.DECLARED) && clients.jobs().intervalNanos(row) == 0) {
       return RowFlags.cadence(records.flags(row)) >= IntervalLearner.KNOWN
           ? "learned from its beats"
           : "assumed until enough beats have arrived";

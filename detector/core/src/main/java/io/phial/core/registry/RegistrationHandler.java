@@ -1,6 +1,7 @@
 package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
+import java.util.Objects;
 
 /** Adds clients to a shard, on registration or on takeover from a dead node. */
 final class RegistrationHandler {
@@ -43,6 +44,7 @@ final class RegistrationHandler {
       row = add(spec);
       if (row != NONE) {
         start(row, spec);
+        beats.countForJob(row);
         String reason = ClientReasonText.registered(judge.numbers(row, clock.localNanos()));
         change(row, Verdict.ALIVE, Evidence.REGISTERED, reason);
       }
@@ -110,7 +112,8 @@ final class RegistrationHandler {
             || clients.is(row, RowFlags.TCP) != (spec.transport() == Transport.TCP);
     boolean wasDeclared = clients.is(row, RowFlags.DECLARED);
     judge.removed(row);
-    clients.declare(row, spec);
+    clients.declare(
+        row, judge.verdict(row) == Verdict.LEFT ? spec : clients.jobs().completed(row, spec));
     judge.added(row);
     if (fresh || wasDeclared != clients.is(row, RowFlags.DECLARED)) {
       start(row, spec);
@@ -138,9 +141,38 @@ final class RegistrationHandler {
       // The client has used its session, but this node does not know the last sequence number.
       records.sequence(row, BeatHandler.UNKNOWN);
       clients.set(row, RowFlags.SEQUENCED, true);
+      if (spec.isJob()) {
+        restoreSchedule(row, record, nowEpochMillis);
+      }
       restoreVerdict(row, record);
     }
     return row;
+  }
+
+  private void restoreSchedule(int row, ClientRecord record, long nowEpochMillis) {
+    Objects.requireNonNull(clients.jobs().of(row))
+        .restore(
+            record,
+            judge.intervalNanos(row),
+            options.reconnectGraceNanos(),
+            clock.nowNanos(),
+            nowEpochMillis);
+  }
+
+  /** Replaces a job's state with a newer record, and withdraws a verdict that it disproves. */
+  void catchUp(int row, ClientRecord record, long nowEpochMillis) {
+    declareAgain(row, record.spec());
+    restoreSchedule(row, record, nowEpochMillis);
+    Verdict to = record.verdict();
+    if (to != judge.verdict(row) && (to == Verdict.ALIVE || to == Verdict.LEFT)) {
+      change(
+          row,
+          to,
+          to == Verdict.LEFT ? Evidence.GOODBYE : Evidence.BEAT,
+          "node " + record.home() + " has a newer record of this job");
+    } else {
+      restoreVerdict(row, record);
+    }
   }
 
   private void restoreEstimate(int row, ClientRecord record, long laterNanos) {
@@ -172,7 +204,8 @@ final class RegistrationHandler {
       }
     }
     judge.restored(row, verdict, evidence, clock.localNanos());
-    if (verdict == Verdict.ALIVE || verdict == Verdict.SUSPECT) {
+    // The record of a job has its last beat, so its verdict still holds.
+    if (!judge.isJob(row) && (verdict == Verdict.ALIVE || verdict == Verdict.SUSPECT)) {
       change(row, Verdict.UNKNOWN, evidence, ClientReasonText.takeover(record.home(), verdict));
     }
   }

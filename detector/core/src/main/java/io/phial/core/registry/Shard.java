@@ -38,6 +38,7 @@ public final class Shard {
   private final ClientJudge judge;
   private final IntervalAdjuster pacing;
   private final BeatHandler beats;
+  private final JobStallCorrection jobStalls;
   private final RegistrationHandler registrations;
   private final TimingWheel.Due onDue = this::onDue;
   private final ClientTable.Moved onMoved;
@@ -59,6 +60,7 @@ public final class Shard {
     this.beats = new BeatHandler(clock, clients, judge, pacing);
     this.registrations = new RegistrationHandler(options, clock, clients, judge, pacing, beats);
     this.onMoved = judge::moved;
+    this.jobStalls = new JobStallCorrection(clients.jobs(), judge, clock);
   }
 
   /**
@@ -81,7 +83,8 @@ public final class Shard {
 
   /**
    * Takes over a client from a dead node. The client becomes UNKNOWN and gets a full grace period.
-   * DEAD and LEFT clients keep their verdict. A client already in this shard is unchanged.
+   * DEAD and LEFT clients keep their verdict. A client already in this shard is unchanged. A job
+   * keeps its verdict and deadline, and a newer record updates it.
    *
    * @param spreadNanos staggers the ends of grace periods over this time, by a hash of the id
    * @param nowEpochMillis wall-clock time, used to compute the remaining announced silence
@@ -91,6 +94,12 @@ public final class Shard {
   public int restore(ClientRecord record, long spreadNanos, long nowNanos, long nowEpochMillis) {
     ClientTable.check(record.spec());
     clock.input(nowNanos);
+    int row = record.spec().isJob() ? rowOf(record.spec().id()) : NONE;
+    if (row != NONE
+        && judge.isJob(row)
+        && record.supersedes(record(row, "", nowNanos, nowEpochMillis))) {
+      registrations.catchUp(row, record, nowEpochMillis);
+    }
     return registrations.restore(record, spreadNanos, nowEpochMillis);
   }
 
@@ -277,6 +286,7 @@ public final class Shard {
   /** Processes expired deadlines. Call every {@link ShardOptions#tickNanos}. */
   public void onTick(long nowNanos) {
     if (clock.tick(nowNanos)) {
+      jobStalls.onTick();
       wheel.advance(clock.localNanos(), DUE_PER_TICK, onDue);
     }
     clients.compact(onMoved);
@@ -344,6 +354,11 @@ public final class Shard {
         pacing.explain(row, numbers.lossRate()));
   }
 
+  /** Returns the clients that declared a grace. */
+  public JobTable jobs() {
+    return clients.jobs();
+  }
+
   /** Returns the interval adjuster. Use it only on the shard's thread. */
   public IntervalAdjuster pacing() {
     return pacing;
@@ -358,10 +373,14 @@ public final class Shard {
     ArrivalModel model = judge.model(row);
     boolean declared = clients.is(row, RowFlags.DECLARED);
     boolean known = declared || RowFlags.cadence(records.flags(row)) >= IntervalLearner.KNOWN;
-    long quiet = model.lastArrivalNanos(page, at) - clock.localNanos();
+    Job job = jobs().of(row);
+    long quiet =
+        job != null
+            ? job.lastNanos - nowNanos
+            : model.lastArrivalNanos(page, at) - clock.localNanos();
     long silence = Math.max(0, -quiet);
     return new ClientRecord(
-        clients.spec(row, declared ? model.intervalNanos(page, at) : 0),
+        clients.spec(row, declared ? model.intervalNanos(page, at) : jobs().intervalNanos(row)),
         home,
         judge.verdict(row),
         nowEpochMillis - silence / 1_000_000,

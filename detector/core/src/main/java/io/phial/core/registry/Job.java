@@ -1,0 +1,73 @@
+package io.phial.core.registry;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The schedule of a client that declared a grace. It is SUSPECT when half of the grace has passed
+ * and DEAD when all of it has. Times use the real monotonic clock, not the {@link PauseAwareClock},
+ * because a day of short stalls would add up.
+ */
+final class Job {
+  private static final long SECOND = 1_000_000_000L;
+
+  /** A shorter interval is likely to lose beats during any takeover. */
+  private static final long FREQUENT_NANOS = 10 * SECOND;
+
+  /** The longest interval that a new owner waits for if the job is already overdue. */
+  private static final long AWAITED_NANOS_MAX = 60 * SECOND;
+
+  /** The declared interval, or 0 if it is learned. */
+  long intervalNanos;
+
+  long graceNanos;
+
+  /** The last beat, or the end of an announced silence. */
+  long lastNanos;
+
+  /** No verdict comes before this time, because the cluster could not receive beats. */
+  private long heldUntilNanos;
+
+  void beat(long atNanos) {
+    lastNanos = atNanos;
+    heldUntilNanos = atNanos;
+  }
+
+  void holdUntil(long nanos) {
+    heldUntilNanos += Math.max(0, nanos - heldUntilNanos);
+  }
+
+  /** Continues from a record. A job that may have failed to deliver a beat gets time to retry. */
+  void restore(
+      ClientRecord record, long interval, long retryNanos, long nowNanos, long nowEpochMillis) {
+    long last =
+        Math.max(
+            Math.min(record.lastSeenEpochMillis(), nowEpochMillis), record.quietUntilEpochMillis());
+    long agoNanos = TimeUnit.MILLISECONDS.toNanos(nowEpochMillis - Math.max(0, last));
+    agoNanos = Math.max(-BeatHandler.QUIET_NANOS_MAX, agoNanos);
+    beat(nowNanos - agoNanos);
+    if (interval < FREQUENT_NANOS || agoNanos >= interval + graceNanos) {
+      holdUntil(nowNanos + retryNanos + (interval <= AWAITED_NANOS_MAX ? interval : 0));
+    }
+  }
+
+  /** Returns when the verdict after the given one is due. */
+  long dueNanos(Verdict verdict, long interval) {
+    long due = lastNanos + interval + (verdict == Verdict.SUSPECT ? graceNanos : graceNanos / 2);
+    return due + Math.max(0, heldUntilNanos - due);
+  }
+
+  /** The reported phi rises evenly during the grace, from 0 to the threshold of DEAD. */
+  ClientReasonText.Numbers numbers(
+      long interval, ClientReasonText.Origin origin, double deadPhi, long nowNanos) {
+    long silence = Math.max(0, nowNanos - lastNanos);
+    return new ClientReasonText.Numbers(
+        silence,
+        Math.max(0, lastNanos - nowNanos),
+        interval,
+        intervalNanos > 0 ? ClientReasonText.Origin.AGREED : origin,
+        silence / interval,
+        0,
+        deadPhi * Math.max(0, silence - interval) / graceNanos,
+        graceNanos);
+  }
+}
