@@ -60,7 +60,15 @@ record BeaterOptions(
     }
     check(!nodes.isEmpty() && nodes.size() <= NODES_MAX, "nodes", "1 to 64", nodes.size());
     check(!manual || transport == Transport.TCP, "transport", "TCP for manual beats", transport);
-    checkInterval("interval", intervalNanos);
+    if (transport == Transport.TCP && usage.graceMillis() > 0) {
+      check(
+          ClientIds.isJobTime(intervalNanos / MILLI),
+          "interval",
+          "10 ms to 31 days",
+          intervalNanos + " ns");
+    } else {
+      checkInterval("interval", intervalNanos);
+    }
     if (incarnation < 0 || incarnation > 999_999_999_999_999_999L) {
       throw new IllegalArgumentException(
           "incarnation must be 0 to 999999999999999999, was " + incarnation);
@@ -81,6 +89,16 @@ record BeaterOptions(
   /** Options with the defaults for everything else. */
   static BeaterOptions of(
       String id, List<Endpoint> nodes, Transport transport, long intervalNanos, long incarnation) {
+    return of(id, nodes, transport, intervalNanos, incarnation, ClientTraits.NONE);
+  }
+
+  static BeaterOptions of(
+      String id,
+      List<Endpoint> nodes,
+      Transport transport,
+      long intervalNanos,
+      long incarnation,
+      ClientTraits usage) {
     return new BeaterOptions(
         id,
         nodes,
@@ -89,7 +107,7 @@ record BeaterOptions(
         false,
         incarnation,
         false,
-        ClientTraits.NONE,
+        usage,
         240_000 * MILLI,
         1,
         "");
@@ -134,5 +152,9 @@ record BeaterOptions(
   /** Returns the interval to declare at registration, or 0 to let the node choose. */
   int declaredMillis() {
     return leavesInterval ? 0 : (int) (intervalNanos / MILLI);
+  }
+
+  boolean isJob() {
+    return usage.graceMillis() > 0;
   }
 }

@@ -47,7 +47,7 @@ final class ClientDeclaration {
     BeatLine line =
         new BeatLine(
             options.id(),
-            pace.isLeft() ? 0 : (int) (pace.intervalNanos() / MILLI),
+            pace.isLeft() ? 0 : pace.intervalNanos() / MILLI,
             options.incarnation(),
             payload,
             false,

@@ -24,9 +24,9 @@ final class IntervalPolicy {
     this.wishNanos = follows() && options.leavesInterval() ? 0 : options.intervalNanos();
   }
 
-  /** False for manual beats, whose timing only the program controls. */
+  /** False for manual beats, whose timing only the program controls, and for jobs. */
   boolean follows() {
-    return !options.manual();
+    return !options.manual() && !options.isJob();
   }
 
   long intervalNanos() {

@@ -3,6 +3,7 @@ package io.phial.client;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.BeatLine;
+import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.Endpoint;
 import java.time.Duration;
@@ -255,6 +256,7 @@ public final class Phial implements AutoCloseable {
     private String zone = "";
     private Duration backgroundInterval = Duration.ofMinutes(4);
     private int answerEvery = 1;
+    private long graceMillis;
 
     private Builder() {}
 
@@ -316,6 +318,22 @@ public final class Phial implements AutoCloseable {
         throw new IllegalArgumentException("zone must be 1 to 64 of A-Z, a-z, 0-9 and . _ -");
       }
       zone = value;
+      return this;
+    }
+
+    /**
+     * Makes the client a job: it is DEAD once it has been silent for its interval plus this time,
+     * even if it disconnects earlier. Over TCP, its interval may be up to 31 days. End a run with
+     * {@link Phial#abandon}, because a goodbye ends the schedule.
+     *
+     * @throws IllegalArgumentException when it is not 10 ms to 31 days
+     */
+    public Builder grace(Duration value) {
+      long millis = nanos(value) / 1_000_000;
+      if (!ClientIds.isJobTime(millis)) {
+        throw new IllegalArgumentException("grace must be 10 ms to 31 days, was " + value);
+      }
+      graceMillis = millis;
       return this;
     }
 
@@ -413,17 +431,20 @@ public final class Phial implements AutoCloseable {
 
     private BeaterOptions options() {
       ClientTraits usage =
-          new ClientTraits(profile, ClientTraits.Mode.UNSAID, ClientTraits.UNSAID, zone);
+          new ClientTraits(
+              profile, ClientTraits.Mode.UNSAID, ClientTraits.UNSAID, zone, graceMillis);
       Duration promised = interval == null ? Duration.ofSeconds(1) : interval;
       long life = incarnation == null ? Incarnations.next(id) : incarnation;
       BeaterOptions options =
-          BeaterOptions.of(id, nodes, transport, nanos(promised), life)
+          BeaterOptions.of(id, nodes, transport, nanos(promised), life, usage)
               .with(manual, usage, nanos(backgroundInterval), answerEvery);
-      return interval == null && !profile.isEmpty() ? options.leavingInterval() : options;
+      return interval == null && !profile.isEmpty() && graceMillis == 0
+          ? options.leavingInterval()
+          : options;
     }
 
     private static long nanos(Duration interval) {
-      return interval.compareTo(Duration.ofDays(2)) > 0 ? Long.MAX_VALUE : interval.toNanos();
+      return interval.compareTo(Duration.ofDays(32)) > 0 ? Long.MAX_VALUE : interval.toNanos();
     }
   }
 }

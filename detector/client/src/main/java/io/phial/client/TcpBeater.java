@@ -273,6 +273,7 @@ final class TcpBeater implements Beater {
     } else if (text.startsWith("ERR ")) {
       // If the node also closes the connection, wait the requested time before reconnecting.
       retryAfterNanos = Backoff.askedNanos(text);
+      wanted |= options.isJob();
       tally.refused(tally.node(), text.substring(4), retryAfterNanos);
     } else if (stranger.isEmpty() && !text.isBlank()) {
       stranger = "not a Phial node, it replied " + text.strip().replaceAll("[^ -~]", "?");
@@ -301,6 +302,8 @@ final class TcpBeater implements Beater {
       return;
     }
     known = true;
+    // Repeating a delivered beat on a later connection would move the deadline of a job.
+    wanted &= !(options.isJob() && waiting.isEmpty());
     patience.answered(roundTripNanos);
     if (!tally.isRegistered()) {
       attempts = 0;

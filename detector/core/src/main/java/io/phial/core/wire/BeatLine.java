@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record BeatLine(
     String id,
-    int intervalMillis,
+    long intervalMillis,
     long incarnation,
     String payload,
     boolean canPing,
@@ -37,7 +37,7 @@ public record BeatLine(
   public static final int PAYLOAD_CHARACTERS_MAX = 64;
 
   /** Creates a line with no payload, capabilities or traits. */
-  public BeatLine(String id, int intervalMillis, long incarnation) {
+  public BeatLine(String id, long intervalMillis, long incarnation) {
     this(id, intervalMillis, incarnation, "", false, false, false, ClientTraits.NONE, 0);
   }
 
@@ -85,6 +85,9 @@ public record BeatLine(
     if (!usage.zone().isEmpty()) {
       line.append(" zone=").append(usage.zone());
     }
+    if (usage.graceMillis() > 0) {
+      line.append(" grace=").append(usage.graceMillis()).append("ms");
+    }
     return line.toString();
   }
 
@@ -107,7 +110,7 @@ public record BeatLine(
 
   private static final Pattern BLANKS = Pattern.compile(" +");
   private static final Parsed BAD_INTERVAL =
-      bad("interval must be 10ms to 24h, as in 500ms, 30s, 5m or 1h");
+      bad("interval must be 10ms to 31d, as in 500ms, 30s, 5m or 1h");
 
   private static final Parsed BAD_SILENCE =
       bad("quiet must be 10ms to 24h, as in 500ms, 30s, 5m or 1h");
@@ -135,7 +138,7 @@ public record BeatLine(
         id = word;
       } else if (word.startsWith("interval=")) {
         intervalMillis = millis(word.substring(equals + 1));
-        if (intervalMillis <= 0 || !ClientIds.isInterval(intervalMillis)) {
+        if (!ClientIds.isJobTime(intervalMillis)) {
           return BAD_INTERVAL;
         }
       } else if (word.startsWith("quiet=")) {
@@ -169,7 +172,7 @@ public record BeatLine(
     BeatLine line =
         new BeatLine(
             id,
-            (int) intervalMillis,
+            intervalMillis,
             incarnation,
             payload,
             can.contains("ping"),
@@ -184,18 +187,19 @@ public record BeatLine(
     return new Parsed(null, error);
   }
 
-  /** Parses a duration with unit ms, s, m or h into milliseconds; negative if invalid. */
-  static long millis(String text) {
+  /** Parses a duration with unit ms, s, m, h or d into milliseconds; negative if invalid. */
+  public static long millis(String text) {
     int unitFrom = 0;
     while (unitFrom < text.length() && isDigit(text.charAt(unitFrom))) {
       unitFrom++;
     }
-    long count = digits(text.substring(0, unitFrom), 9);
+    long count = digits(text.substring(0, unitFrom), 10);
     return switch (text.substring(unitFrom)) {
       case "ms" -> count;
       case "s" -> count * 1_000;
       case "m" -> count * 60_000;
       case "h" -> count * 3_600_000;
+      case "d" -> count * 86_400_000;
       default -> -1;
     };
   }

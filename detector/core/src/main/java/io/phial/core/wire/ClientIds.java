@@ -21,6 +21,9 @@ public final class ClientIds {
   /** Longest interval that may be declared, in milliseconds (24 hours): {@value}. */
   public static final int INTERVAL_MILLIS_MAX = 86_400_000;
 
+  /** Longest interval and grace of a job, in milliseconds (31 days). Too large for an int. */
+  public static final long JOB_MILLIS_MAX = 31L * INTERVAL_MILLIS_MAX;
+
   private ClientIds() {}
 
   /**
@@ -96,5 +99,10 @@ public final class ClientIds {
   public static boolean isInterval(long intervalMillis) {
     return intervalMillis == 0
         || (intervalMillis >= INTERVAL_MILLIS_MIN && intervalMillis <= INTERVAL_MILLIS_MAX);
+  }
+
+  /** True if the time is valid as the interval or the grace of a job. */
+  public static boolean isJobTime(long millis) {
+    return millis >= INTERVAL_MILLIS_MIN && millis <= JOB_MILLIS_MAX;
   }
 }

@@ -11,8 +11,10 @@ package io.phial.core.wire;
  *     for no known limit, {@value #UNSAID} if unspecified
  * @param zone failure domain, up to {@value #ZONE_CHARS_MAX} characters from A-Z, a-z, 0-9 and . _
  *     -; empty if unspecified
+ * @param graceMillis how late a job may be, 10 ms to 31 days; 0 if unspecified
  */
-public record ClientTraits(String profile, Mode mode, int natLimitSeconds, String zone) {
+public record ClientTraits(
+    String profile, Mode mode, int natLimitSeconds, String zone, long graceMillis) {
   /** Maximum length of a profile name. */
   public static final int PROFILE_CHARS_MAX = 16;
 
@@ -40,6 +42,10 @@ public record ClientTraits(String profile, Mode mode, int natLimitSeconds, Strin
 
   /** Checks the bounds. */
   public ClientTraits {
+    if (graceMillis != 0 && !ClientIds.isJobTime(graceMillis)) {
+      throw new IllegalArgumentException(
+          "grace must be 10 ms to 31 days, was " + graceMillis + " ms");
+    }
     if (!profile.isEmpty() && !isProfile(profile)) {
       throw new IllegalArgumentException(
           "profile must be up to 16 of a-z, 0-9 and -, was " + profile);
@@ -54,6 +60,11 @@ public record ClientTraits(String profile, Mode mode, int natLimitSeconds, Strin
     }
   }
 
+  /** Creates traits without a grace. */
+  public ClientTraits(String profile, Mode mode, int natLimitSeconds, String zone) {
+    this(profile, mode, natLimitSeconds, zone, 0);
+  }
+
   /** Creates traits without a zone. */
   public ClientTraits(String profile, Mode mode, int natLimitSeconds) {
     this(profile, mode, natLimitSeconds, "");
@@ -61,7 +72,12 @@ public record ClientTraits(String profile, Mode mode, int natLimitSeconds, Strin
 
   /** Returns a copy with the given zone. */
   public ClientTraits withZone(String value) {
-    return new ClientTraits(profile, mode, natLimitSeconds, value);
+    return new ClientTraits(profile, mode, natLimitSeconds, value, graceMillis);
+  }
+
+  /** Returns a copy with the given grace. */
+  public ClientTraits withGrace(long millis) {
+    return new ClientTraits(profile, mode, natLimitSeconds, zone, millis);
   }
 
   /** True if any field is specified. */
@@ -78,7 +94,8 @@ public record ClientTraits(String profile, Mode mode, int natLimitSeconds, Strin
         profile.isEmpty() ? before.profile : profile,
         mode == Mode.UNSAID ? before.mode : mode,
         natLimitSeconds == UNSAID ? before.natLimitSeconds : natLimitSeconds,
-        zone.isEmpty() ? before.zone : zone);
+        zone.isEmpty() ? before.zone : zone,
+        graceMillis == 0 ? before.graceMillis : graceMillis);
   }
 
   /** True if the text is a valid zone name. */

@@ -3,20 +3,25 @@ package io.phial.core.wire;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses {@link ClientTraits} from the text keys {@code profile}, {@code mode}, {@code nat} and
- * {@code zone}.
+ * Parses {@link ClientTraits} from the text keys {@code profile}, {@code mode}, {@code nat}, {@code
+ * grace} and {@code zone}.
  */
 public final class ClientTraitsText {
   private static final String PROFILE = "profile";
   private static final String MODE = "mode";
   private static final String NAT = "nat";
   private static final String ZONE = "zone";
+  private static final String GRACE = "grace";
 
   private ClientTraitsText() {}
 
   /** True if the key names a trait. */
   public static boolean isKey(String key) {
-    return key.equals(PROFILE) || key.equals(MODE) || key.equals(NAT) || key.equals(ZONE);
+    return key.equals(PROFILE)
+        || key.equals(MODE)
+        || key.equals(NAT)
+        || key.equals(ZONE)
+        || key.equals(GRACE);
   }
 
   /** Returns the error message that describes a key's valid values. */
@@ -25,6 +30,7 @@ public final class ClientTraitsText {
       case PROFILE -> "profile must be 1 to 16 of a-z 0-9 -";
       case ZONE -> "zone must be 1 to 64 of A-Z a-z 0-9 . _ -";
       case MODE -> "mode must be foreground or background";
+      case GRACE -> "grace must be 10ms to 31d (digits and ms, s, m, h or d)";
       default -> "nat must be 0s to 18h (digits and s, m or h)";
     };
   }
@@ -38,6 +44,7 @@ public final class ClientTraitsText {
               : null;
       case MODE -> mode(value);
       case NAT -> nat(value);
+      case GRACE -> grace(BeatLine.millis(value));
       case ZONE -> ClientTraits.isZone(value) ? ClientTraits.NONE.withZone(value) : null;
       default -> null;
     };
@@ -56,5 +63,9 @@ public final class ClientTraitsText {
     boolean fits =
         millis >= 0 && millis % 1000 == 0 && millis / 1000 <= ClientTraits.NAT_SECONDS_MAX;
     return fits ? new ClientTraits("", ClientTraits.Mode.UNSAID, (int) (millis / 1000)) : null;
+  }
+
+  private static @Nullable ClientTraits grace(long millis) {
+    return ClientIds.isJobTime(millis) ? ClientTraits.NONE.withGrace(millis) : null;
   }
 }

@@ -15,6 +15,8 @@ final class RegistrationCodec {
   private static final int SAID = 0x80;
   private static final int LIMIT = 0x40;
   private static final int ZONE = 0x20;
+  private static final int GRACE = 0x10;
+  private static final int GRACE_BYTES = 4;
   // Indexed by wire code.
   private static final List<ClientTraits.Mode> MODES =
       List.of(ClientTraits.Mode.UNSAID, ClientTraits.Mode.FOREGROUND, ClientTraits.Mode.BACKGROUND);
@@ -91,12 +93,13 @@ final class RegistrationCodec {
   /** Encoded size of the traits at the end of a hello. */
   static int usageBytes(ClientTraits usage) {
     int zone = usage.zone().isEmpty() ? 0 : 1 + usage.zone().length();
-    return usage.isSaid() ? USAGE_BYTES + usage.profile().length() + zone : 0;
+    int grace = usage.graceMillis() == 0 ? 0 : GRACE_BYTES;
+    return usage.isSaid() ? USAGE_BYTES + usage.profile().length() + zone + grace : 0;
   }
 
   /**
-   * Writes flags and mode (1 byte), NAT timeout (2), profile length (1), profile, zone length (1)
-   * and zone.
+   * Writes flags and mode (1 byte), NAT timeout (2), profile length (1), profile, zone length (1),
+   * zone and grace in ms (4).
    */
   static void writeUsage(ClientTraits usage, byte[] data, int at) {
     if (usage.isSaid()) {
@@ -104,6 +107,11 @@ final class RegistrationCodec {
       int limit = usage.natLimitSeconds();
       byte[] zone = usage.zone().getBytes(StandardCharsets.US_ASCII);
       int marks = SAID | (limit == ClientTraits.UNSAID ? 0 : LIMIT) | (zone.length == 0 ? 0 : ZONE);
+      if (usage.graceMillis() > 0) {
+        marks |= GRACE;
+        ByteArrayNumbers.put(
+            data, at + usageBytes(usage) - GRACE_BYTES, usage.graceMillis(), GRACE_BYTES);
+      }
       data[at] = (byte) (marks | MODES.indexOf(usage.mode()));
       ByteArrayNumbers.put(data, at + 1, Math.max(0, limit), 2);
       data[at + 3] = (byte) profile.length;
@@ -121,7 +129,7 @@ final class RegistrationCodec {
     if (at >= length || data[at] == 0) {
       return ClientTraits.NONE;
     }
-    int mode = data[at] & 0xff & ~(SAID | LIMIT | ZONE);
+    int mode = data[at] & 0xff & ~(SAID | LIMIT | ZONE | GRACE);
     if (at + USAGE_BYTES > length || data[at] > 0 || mode >= MODES.size()) {
       return null;
     }
@@ -146,6 +154,12 @@ final class RegistrationCodec {
     }
     ClientTraits usage =
         new ClientTraits(profile, MODES.get(mode), limited ? limit : ClientTraits.UNSAID, zone);
+    if ((data[at] & GRACE) != 0) {
+      int graceAt = at + Math.max(USAGE_BYTES, usageBytes(usage));
+      long millis =
+          graceAt + GRACE_BYTES > length ? 0 : ByteArrayNumbers.get(data, graceAt, GRACE_BYTES);
+      return ClientIds.isJobTime(millis) ? usage.withGrace(millis) : null;
+    }
     return usage.isSaid() ? usage : null;
   }
 

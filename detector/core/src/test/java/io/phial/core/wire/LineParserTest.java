@@ -178,7 +178,7 @@ class LineParserTest {
             "HEARTBEAT a interval=30",
             "HEARTBEAT a interval=-1s",
             "HEARTBEAT a interval=0s",
-            "HEARTBEAT a interval=25h",
+            "HEARTBEAT a interval=32d",
             "HEARTBEAT a interval=999999999999s",
             "HEARTBEAT a incarnation=-1",
             "HEARTBEAT a incarnation=9999999999999999999",

@@ -2,6 +2,7 @@ package io.phial.node.access;
 
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
+import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.ClientTraitsText;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses the parameters that clients pass in a URL. */
 public final class BeatUrlParameters {
-  private static final int PARAMETERS_MAX = 8;
+  private static final int PARAMETERS_MAX = 9;
 
   private BeatUrlParameters() {}
 
@@ -78,7 +79,7 @@ public final class BeatUrlParameters {
         false);
   }
 
-  /** Parses the parameters profile, mode, nat and zone. */
+  /** Parses the parameters profile, mode, nat, grace and zone. */
   public static ClientTraits usage(Map<String, String> parameters) throws Unreadable {
     ClientTraits usage = ClientTraits.NONE;
     for (Map.Entry<String, String> entry : parameters.entrySet()) {
@@ -93,39 +94,25 @@ public final class BeatUrlParameters {
     return usage;
   }
 
-  /** Parses an interval: digits followed by ms, s, m or h. Returns 0 for null. */
+  /** Parses an interval: digits followed by ms, s, m, h or d. Returns 0 for null. */
   public static long intervalMillis(@Nullable String text) throws Unreadable {
-    return millis("interval", text);
+    return millis("interval", text, "31d");
   }
 
   /** Parses a quiet period, which has the format of an interval. Returns 0 for null. */
   public static int silenceMillis(@Nullable String text) throws Unreadable {
-    return (int) millis("quiet", text);
+    return (int) millis("quiet", text, "24h");
   }
 
-  private static long millis(String name, @Nullable String text) throws Unreadable {
+  private static long millis(String name, @Nullable String text, String longest) throws Unreadable {
     if (text == null) {
       return 0;
     }
-    int digits = 0;
-    while (digits < text.length() && Character.digit(text.charAt(digits), 10) >= 0) {
-      digits++;
+    long millis = BeatLine.millis(text);
+    if (millis < ClientIds.INTERVAL_MILLIS_MIN || millis > BeatLine.millis(longest)) {
+      throw new Unreadable(name + " must be 10ms to " + longest + " (digits and ms, s, m, h or d)");
     }
-    long unit =
-        switch (text.substring(digits)) {
-          case "ms" -> 1;
-          case "s" -> 1000;
-          case "m" -> 60_000;
-          case "h" -> 3_600_000;
-          default -> 0;
-        };
-    if (unit > 0 && digits > 0 && digits <= 9) {
-      long millis = Long.parseLong(text.substring(0, digits)) * unit;
-      if (millis > 0 && ClientIds.isInterval(millis)) {
-        return millis;
-      }
-    }
-    throw new Unreadable(name + " must be 10ms to 24h (digits and ms, s, m or h)");
+    return millis;
   }
 
   private static long incarnation(@Nullable String text) throws Unreadable {

@@ -98,6 +98,7 @@ public final class ClientMonitor {
     warm = new WarmRestart(vertx, config, shards, store, gossip::all, meters);
     queries = new ClusterQueries(vertx, slots, shards, cluster, gossip, warm::memory);
     shards.watchLoad(config.clients().busyMax());
+    shards.all().forEach(shard -> JobBeatWriter.attach(shard, store, id, warm::onJobChange));
     shards.meter(meters);
     clientRouter.meter(meters);
   }

@@ -160,10 +160,13 @@ final class ConnectionOwnership {
     return verdict == Verdict.LEFT || (verdict == Verdict.DEAD && !shard.asking().containsKey(id));
   }
 
-  /** Whether the client announced a silence. If so, its home stays here when it disconnects. */
+  /**
+   * Whether the client is a job or announced a silence. If so, its home stays here when it
+   * disconnects.
+   */
   private boolean isSilent(ClientShard shard, String id, long nowNanos) {
     ClientRecord record = shard.record(id, slotOwners.selfId(), nowNanos);
-    return record != null && record.quietUntilEpochMillis() > 0;
+    return record != null && (record.spec().isJob() || record.quietUntilEpochMillis() > 0);
   }
 
   /** Writes a connected client's record now, or when its pending claim ends. */
@@ -326,12 +329,16 @@ final class ConnectionOwnership {
     if (row == Shard.NONE
         || !ENDS.contains(doubt.to())
         || shard.connection(id) != null
-        || isSilent(shard, id, nowNanos)) {
+        || (isSilent(shard, id, nowNanos) && !isGoodbyeOfJob(shard, row, doubt))) {
       return false;
     }
     ClientSpec spec = shard.shard().spec(row);
     return spec.transport() == Transport.TCP
         && (doubt.incarnation() == 0 || spec.incarnation() <= doubt.incarnation())
         && !isOver(shard, id, row);
+  }
+
+  private static boolean isGoodbyeOfJob(ClientShard shard, int row, VerdictEvent event) {
+    return shard.shard().jobs().contains(row) && event.to().equals(Verdict.LEFT.name());
   }
 }

@@ -7,6 +7,7 @@ import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.IntervalRule;
 import io.phial.core.registry.Profile;
 import io.phial.core.registry.Profiles;
+import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.node.access.BeatSink;
 import io.phial.node.config.NodeConfig;
@@ -40,12 +41,17 @@ final class ProfileSelector {
   }
 
   /**
-   * Assigns a client its profile and its declared zone.
+   * Assigns a client its profile and its declared zone and grace.
    *
    * @see BeatSink#profiled
    */
   ClientSpec profiled(ClientSpec declared, ClientTraits usage, boolean mayChoose) {
     ClientSpec spec = usage.zone().isEmpty() ? declared : declared.withZone(usage.zone());
+    if (usage.graceMillis() > 0) {
+      spec = spec.withGrace(usage.graceMillis() * 1_000_000);
+    } else if (!spec.isJob() && spec.intervalNanos() / 1_000_000 > ClientIds.INTERVAL_MILLIS_MAX) {
+      spec = spec.withGrace(ClientSpec.defaultGraceNanos(spec.intervalNanos()));
+    }
     if (spec.anonymous() && usage.profile().isEmpty()) {
       return spec;
     }
@@ -55,7 +61,7 @@ final class ProfileSelector {
     int number = profiles.choose(usage.profile(), spec.id());
     Profile profile = profiles.of(number);
     int natLimitSeconds = Math.max(0, usage.natLimitSeconds());
-    if (!mayChoose || !profile.isAdaptive()) {
+    if (!mayChoose || spec.isJob() || !profile.isAdaptive()) {
       // Keep the NAT timeout: it explains the client's interval to operators.
       return spec.withProfile(number, spec.intervalNanos())
           .withTerms(

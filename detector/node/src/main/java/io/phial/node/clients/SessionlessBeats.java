@@ -124,7 +124,13 @@ final class SessionlessBeats implements SessionlessBeatSink {
                 || shard.shard().isFoundOut(row);
     boolean isAt = shard.connection(spec.id()) != null || known.transport() == Transport.UDP;
     boolean sameProfile = spec.profile() == known.profile();
-    return isAt && sameInterval && sameProfile && spec.incarnation() <= known.incarnation();
+    boolean sameGrace =
+        spec.graceNanos() == known.graceNanos() || (!spec.isJob() && spec.intervalNanos() == 0);
+    return isAt
+        && sameGrace
+        && sameInterval
+        && sameProfile
+        && spec.incarnation() <= known.incarnation();
   }
 
   private boolean register(ClientShard shard, ClientSpec spec, long nowNanos) {

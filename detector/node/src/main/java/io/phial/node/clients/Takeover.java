@@ -295,6 +295,10 @@ final class Takeover {
     String id = record.spec().id();
     if (shard.shard().rowOf(id) != Shard.NONE) {
       shard.histories().merge(record, shard.shard());
+      if (record.spec().isJob()) {
+        // After a partition or a restart, the record may have a later beat.
+        shard.shard().restore(record, 0, nowNanos, System.currentTimeMillis());
+      }
       return;
     }
     if (shard.shard().restore(record, spreadNanos, nowNanos, System.currentTimeMillis())
@@ -372,7 +376,8 @@ final class Takeover {
     if (row == Shard.NONE || shard.connection(id) != null) {
       return;
     }
-    boolean untold = shard.shard().verdict(row) == Verdict.UNKNOWN;
+    Verdict restored = shard.shard().jobs().contains(row) ? Verdict.ALIVE : Verdict.UNKNOWN;
+    boolean untold = shard.shard().verdict(row) == restored;
     if (home == null) {
       // The client has since become LEFT or DEAD. If that happened here, it stays listed.
       if (untold) {

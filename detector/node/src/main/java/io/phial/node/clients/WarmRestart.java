@@ -19,9 +19,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * older than {@value #AGE_DAYS_MAX} days are skipped.
  *
  * <p>The client file is rewritten every checkpoint period and at a graceful stop. Later changes are
- * lost if all nodes crash.
+ * lost if all nodes crash. Jobs have their own file, {@link JobSnapshots}, and no age limit.
  */
 final class WarmRestart {
   private static final Logger LOG = LoggerFactory.getLogger(WarmRestart.class);
@@ -63,12 +63,14 @@ final class WarmRestart {
   private final boolean enabled;
   private final SnapshotFile nodesFile;
   private final SnapshotFile clientsFile;
+  private final JobSnapshots jobs;
   private final AtomicBoolean writing = new AtomicBoolean();
   private final Counter failed;
   private volatile SavedNodeState memory = SavedNodeState.NONE;
   private volatile String era = "";
   private Round round = new Round();
   private int slice;
+  private volatile boolean started;
 
   /**
    * One pass over all clients. Only a complete pass is saved, because the next restart would lose
@@ -114,6 +116,16 @@ final class WarmRestart {
     this.clientsFile =
         new SnapshotFile(directory.resolve("clients.snapshot"), config.clients().max());
     this.failed = Counter.builder("phial.snapshots.failed").register(meters);
+    SnapshotFile jobsFile =
+        new SnapshotFile(directory.resolve("jobs.snapshot"), config.clients().max());
+    this.jobs = new JobSnapshots(vertx, clients, selfId, jobsFile, this::onFailure);
+  }
+
+  /** Saves the jobs soon. Does nothing until the file of the previous run has been read. */
+  void onJobChange() {
+    if (started) {
+      jobs.onChange();
+    }
   }
 
   /** Reads the saved nodes. Fails if the directory is unusable. */
@@ -208,9 +220,15 @@ final class WarmRestart {
   }
 
   private static List<ClientRecord> lacking(List<ClientRecord> records, List<ClientRecord> held) {
-    Set<String> known = new HashSet<>();
-    held.forEach(record -> known.add(record.spec().id()));
-    return records.stream().filter(record -> !known.contains(record.spec().id())).toList();
+    Map<String, ClientRecord> known = new HashMap<>();
+    held.forEach(record -> known.put(record.spec().id(), record));
+    return records.stream()
+        .filter(
+            record -> {
+              ClientRecord stored = known.get(record.spec().id());
+              return stored == null || record.supersedes(stored);
+            })
+        .toList();
   }
 
   /** Writes in chunks to avoid overflowing the store's write queue. */
@@ -235,20 +253,27 @@ final class WarmRestart {
   }
 
   private List<ClientRecord> readClients() {
-    if (!clientsFile.exists()) {
+    // Jobs come last, so that they replace older records with the same id.
+    List<ClientRecord> records = new ArrayList<>(read(clientsFile));
+    records.addAll(read(jobs.file()));
+    return records;
+  }
+
+  private static List<ClientRecord> read(SnapshotFile file) {
+    if (!file.exists()) {
       return List.of();
     }
     List<ClientRecord> records = new ArrayList<>();
     long oldest = System.currentTimeMillis() - TimeUnit.DAYS.toMillis(AGE_DAYS_MAX);
     try {
-      for (byte[] entry : clientsFile.read().entries()) {
+      for (byte[] entry : file.read().entries()) {
         ClientRecord record = SharedValueDecoder.decode(entry);
-        if (record.lastSeenEpochMillis() >= oldest) {
+        if (record.lastSeenEpochMillis() >= oldest || record.spec().isJob()) {
           records.add(record);
         }
       }
     } catch (IOException | IllegalArgumentException e) {
-      LOG.warn("ignoring the client snapshot: {}", e.toString());
+      LOG.warn("ignoring the client snapshot {}: {}", file.path(), e.toString());
       return List.of();
     }
     return records;
@@ -257,6 +282,7 @@ final class WarmRestart {
   /** Starts saving once per checkpoint period. */
   void start(long periodMillis) {
     if (enabled) {
+      started = true;
       vertx.setPeriodic(Math.max(10, periodMillis / SLICES), id -> step());
     }
   }
@@ -301,7 +327,7 @@ final class WarmRestart {
             row -> {
               if (number < 0 || row % SLICES == number) {
                 ClientRecord record = shard.record(row, selfId, nowNanos);
-                if (!record.spec().anonymous()) {
+                if (!record.spec().anonymous() && !record.spec().isJob()) {
                   records.add(ClientRecordCodec.encode(record));
                 }
               }
@@ -314,7 +340,12 @@ final class WarmRestart {
     if (!enabled) {
       return Future.succeededFuture();
     }
-    return gather(-1).compose(this::save).onFailure(this::onFailure).otherwiseEmpty();
+    Future<Void> jobsSaved = started ? jobs.stop() : Future.succeededFuture();
+    return jobsSaved
+        .compose(saved -> gather(-1))
+        .compose(this::save)
+        .onFailure(this::onFailure)
+        .otherwiseEmpty();
   }
 
   private Future<Void> save(List<byte[]> records) {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
@@ -114,16 +115,26 @@ final class RecordWriter {
             pack(change.record().get(), change.isRetired() ? retired : sets);
           }
         });
-    long retentionMillis = options.deadRetention().toMillis();
+
     retired.forEach(
         (id, bytes) ->
             stages.add(
-                map.setAsync(id, bytes, retentionMillis, TimeUnit.MILLISECONDS)
+                map.setAsync(
+                        id,
+                        bytes,
+                        retentionMillis(Objects.requireNonNull(batch.get(id))),
+                        TimeUnit.MILLISECONDS)
                     .toCompletableFuture()));
     if (!sets.isEmpty()) {
       stages.add(map.setAllAsync(sets).toCompletableFuture());
     }
     return CompletableFuture.allOf(stages.toArray(CompletableFuture[]::new));
+  }
+
+  private long retentionMillis(RecordChange change) {
+    ClientRecord record = change.record().orElseThrow();
+    return record.spec().retentionNanos(record.verdict(), options.deadRetention().toNanos())
+        / 1_000_000;
   }
 
   /** Adds a record's bytes; one that cannot be encoded is dropped, or it would block the others. */

@@ -36,7 +36,11 @@ public final class HttpIngress {
   private static final String SUFFIX = "/beat";
   private static final Set<String> PARAMETERS =
       new java.util.TreeSet<>(
-          Set.of("interval", "incarnation", "profile", "mode", "nat", "quiet", "zone"));
+          Set.of("interval", "incarnation", "grace", "profile", "mode", "nat", "quiet", "zone"));
+
+  /** A client without a profile that declares at least this interval is a job. */
+  private static final long JOB_NANOS_MIN = 60_000_000_000L;
+
   private static final int RETRY_MILLIS = 1000;
 
   /** The timeout for receiving a complete body, in milliseconds. */
@@ -123,6 +127,9 @@ public final class HttpIngress {
   private ClientSpec profiled(ClientSpec spec, ClientTraits usage) {
     boolean follows = !usage.profile().isEmpty();
     ClientSpec profiled = sink.profiled(spec, usage, follows);
+    if (!profiled.isJob() && profiled.profile() == 0 && spec.intervalNanos() >= JOB_NANOS_MIN) {
+      return profiled.withGrace(ClientSpec.defaultGraceNanos(spec.intervalNanos()));
+    }
     return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
   }
 

@@ -31,9 +31,15 @@ import org.jspecify.annotations.Nullable;
  * @param terms the parameters of this connection
  * @param profile the profile number
  * @param zone the client's failure domain; may be empty
+ * @param graceNanos the grace of a job, otherwise 0
  */
 record ConnectOutcome(
-    String id, boolean isObserver, SessionParameters terms, int profile, String zone) {
+    String id,
+    boolean isObserver,
+    SessionParameters terms,
+    int profile,
+    String zone,
+    long graceNanos) {
   private static final int VERSION_5 = 5;
   private static final long SECOND = 1_000_000_000L;
   private static final String PROPERTY_PREFIX = "phial-";
@@ -141,7 +147,8 @@ record ConnectOutcome(
                         RECEIVE_MAX, number(asked, MqttProperties.RECEIVE_MAXIMUM, RECEIVE_MAX)),
                 number(asked, MqttProperties.MAXIMUM_PACKET_SIZE, Integer.MAX_VALUE)),
             profiled.profile(),
-            profiled.zone());
+            profiled.zone(),
+            profiled.graceNanos());
     return new Outcome(MqttConnectReturnCode.CONNECTION_ACCEPTED, told, negotiation);
   }
 
@@ -211,6 +218,7 @@ record ConnectOutcome(
             : terms.patienceSeconds() * 1000L;
     return new ClientSpec(id, 0, 0, Transport.TCP, 0, false)
         .withProfile(profile, intervalMillis * 1_000_000L)
-        .withZone(zone);
+        .withZone(zone)
+        .withGrace(graceNanos);
   }
 }

@@ -2,6 +2,7 @@ package io.phial.node.access.tcp;
 
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.wire.BeatLine;
+import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 
 /** Compares a beat line with the values that the client has already declared. */
@@ -30,5 +31,11 @@ final class DeclaredParameters {
         || (line.incarnation() > 0 && line.incarnation() != current.incarnation())
         || (line.canFollow() && !current.terms().follows())
         || !line.usage().after(known).equals(known);
+  }
+
+  /** True for an interval of up to 24 hours, the longest that pings and INTERVAL lines support. */
+  static boolean hasShortInterval(ClientSpec spec) {
+    return spec.intervalNanos() > 0
+        && spec.intervalNanos() / 1_000_000 <= ClientIds.INTERVAL_MILLIS_MAX;
   }
 }

@@ -200,7 +200,7 @@ final class TcpConnection extends ClientConnection
 
   /** Sends the effective interval, unless it is unchanged and the client just declared it. */
   private void nameInterval(BeatLine line, @Nullable ClientSpec before) {
-    if (spec != null && spec.terms().follows() && spec.intervalNanos() > 0) {
+    if (spec != null && spec.terms().follows() && DeclaredParameters.hasShortInterval(spec)) {
       long nanos = spec.intervalNanos();
       if (nanos != DeclaredParameters.nanos(line)
           || (before != null && nanos != before.intervalNanos())) {
@@ -240,7 +240,12 @@ final class TcpConnection extends ClientConnection
   // Redirect to the slot's owner, which can handle a closed connection without consulting other
   // nodes. TLS clients stay, because only the owner's plain port is known here.
   private void nameOwner() {
-    if (canMove && movedNanos == null && spec != null && !spec.anonymous() && !isSsl()) {
+    if (canMove
+        && movedNanos == null
+        && spec != null
+        && !spec.anonymous()
+        && !isSsl()
+        && !spec.isJob()) {
       String owner = ingress.sink().elsewhere(spec.id());
       if (owner != null) {
         sendElsewhere(owner);
@@ -272,7 +277,7 @@ final class TcpConnection extends ClientConnection
   // Schedules the next ping. The client relies on pings, so a shorter interval or an early end of a
   // quiet period moves it up.
   private void watch() {
-    if (canPing && spec != null && spec.intervalNanos() > 0) {
+    if (canPing && spec != null && DeclaredParameters.hasShortInterval(spec)) {
       long next = heardNanos + (watched ? spec.intervalNanos() : firstNanos(spec));
       if (!watched || next - dueNanos < 0) {
         watched = true;

@@ -53,7 +53,8 @@ public final class WebSocketIngress {
 
   private static final Set<String> PARAMETERS =
       new TreeSet<>(
-          Set.of("id", "interval", "incarnation", "count", "profile", "mode", "nat", "zone"));
+          Set.of(
+              "id", "interval", "incarnation", "grace", "count", "profile", "mode", "nat", "zone"));
   private static final int FRAME_BYTES_SPARE = 256;
   private static final long STOP_MILLIS = 500;
   private static final int STRANGERS_SPARE = 100;
@@ -236,6 +237,9 @@ public final class WebSocketIngress {
       throw new BeatUrlParameters.Unreadable("count must be any or messages");
     }
     ClientSpec declared = BeatUrlParameters.spec(id, Transport.TCP, parameters);
+    if (!ClientIds.isInterval(declared.intervalNanos() / 1_000_000)) {
+      throw new Unreadable("interval must be 10ms to 24h over WebSocket");
+    }
     long interval =
         declared.intervalNanos() > 0 ? declared.intervalNanos() : options.intervalNanos();
     ClientSpec spec =
