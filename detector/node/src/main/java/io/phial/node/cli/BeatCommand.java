@@ -8,12 +8,12 @@ import io.phial.core.wire.Endpoint;
 import io.phial.node.config.Durations;
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -31,19 +31,10 @@ final class BeatCommand implements Callable<Integer> {
   private String id = "";
 
   @Option(
-      names = "--nodes",
-      paramLabel = "HOST:PORT,…",
-      split = ",",
-      defaultValue = "127.0.0.1:7070",
-      description =
-          "Node addresses, with the port of the chosen transport (default: ${DEFAULT-VALUE}).")
-  private List<String> nodes = List.of();
-
-  @Option(
       names = "--transport",
       paramLabel = "udp|tcp",
-      description = "Transport for heartbeats (default: ${DEFAULT-VALUE}).")
-  private String transport = "udp";
+      description = "Transport for heartbeats (default: udp, or tcp with --once).")
+  private @Nullable String transport;
 
   @Option(
       names = "--interval",
@@ -57,6 +48,14 @@ final class BeatCommand implements Callable<Integer> {
       description = "Stop after N heartbeats; 0 for no limit (default: ${DEFAULT-VALUE}).")
   private long count;
 
+  @Option(
+      names = "--once",
+      description =
+          "Send one heartbeat and no goodbye, as a scheduled job. The next is due after --interval.")
+  private boolean isOnce;
+
+  @Mixin private ClientOptions options = new ClientOptions();
+
   @Spec private CommandSpec spec;
 
   BeatCommand(StopSignals signals) {
@@ -65,9 +64,12 @@ final class BeatCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    Duration every = read("--interval", "a duration such as 500ms", interval, Durations::parse);
+    Duration every = options.duration("--interval", interval);
     if (count < 0) {
       throw new ParameterException(spec.commandLine(), "--count must be 0 or more, was " + count);
+    }
+    if (isOnce) {
+      return once(every);
     }
     signals.install(SLACK.toMillis());
     Phial client = connect(every);
@@ -84,28 +86,32 @@ final class BeatCommand implements Callable<Integer> {
     }
   }
 
+  private int once(Duration every) throws InterruptedException {
+    if (count > 0) {
+      throw new ParameterException(spec.commandLine(), "--count must not be used with --once");
+    }
+    Phial client = connect(every);
+    try {
+      return ClientOptions.awaitDelivery(client, 0, SLACK, spec.commandLine().getErr())
+          ? Main.OK
+          : Main.FAILED;
+    } finally {
+      client.abandon();
+    }
+  }
+
   private Phial connect(Duration every) {
-    List<Endpoint> endpoints =
-        nodes.stream()
-            .map(node -> read("--nodes", "host:port", node.strip(), Endpoint::parse))
-            .toList();
+
     Transport how =
-        read(
+        options.read(
             "--transport",
             "udp or tcp",
-            transport,
+            transport == null ? (isOnce ? "tcp" : "udp") : transport,
             text -> Transport.valueOf(text.toUpperCase(Locale.ROOT)));
-    try {
-      return Phial.builder()
-          .id(id)
-          .nodes(endpoints)
-          .transport(how)
-          .interval(every)
-          .listener(new Notes(spec.commandLine().getErr()))
-          .connect();
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), "--" + e.getMessage(), e);
-    }
+    Phial.Builder builder = Phial.builder().id(id).transport(how);
+    // Cron mails all output, so a single beat prints only failures.
+    return options.connect(
+        isOnce ? builder : builder.listener(new Notes(spec.commandLine().getErr())), every, isOnce);
   }
 
   /** Waits for a stop signal or the last beat. Returns false on timeout. */
@@ -121,15 +127,6 @@ final class BeatCommand implements Callable<Integer> {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
     return true;
-  }
-
-  private <T> T read(String option, String bound, String text, Function<String, T> reader) {
-    try {
-      return reader.apply(text);
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(
-          spec.commandLine(), option + " must be " + bound + ", was " + text, e);
-    }
   }
 
   /** Prints connection status changes to stderr. */

@@ -99,9 +99,13 @@ public final class Main {
             .addSubcommand(new ClientsCommand())
             .addSubcommand(new WatchCommand())
             .addSubcommand(new BeatCommand(StopSignals.ofProcess()))
+            .addSubcommand(new RunCommand(StopSignals.ofProcess()))
             .addSubcommand(new ConfigCommand(environment))
             .addSubcommand(new KeygenCommand())
             .addSubcommand(new PlanCommand())
+
+            // An argument such as @body.json belongs to the command that "run" starts.
+            .setExpandAtFiles(false)
             .setUsageHelpWidth(100)
             .setExecutionExceptionHandler(Main::failed)
             .setParameterExceptionHandler(Main::misused);

@@ -5,6 +5,7 @@ import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,7 @@ public final class StopSignals {
   private final CountDownLatch requested = new CountDownLatch(1);
   private final CountDownLatch finished = new CountDownLatch(1);
   private final boolean isOfProcess;
+  private volatile @Nullable IntConsumer forward;
 
   private StopSignals(boolean isOfProcess) {
     this.isOfProcess = isOfProcess;
@@ -54,6 +56,12 @@ public final class StopSignals {
         return;
       }
     }
+  }
+
+  /** Installs handlers that only pass on the number of each signal. */
+  void forwardTo(IntConsumer receiver) {
+    forward = receiver;
+    install(0);
   }
 
   /** Asks for a graceful stop. */
@@ -94,6 +102,11 @@ public final class StopSignals {
   }
 
   private @Nullable Object onSignal(int number) {
+    IntConsumer receiver = forward;
+    if (receiver != null) {
+      receiver.accept(number);
+      return null;
+    }
     if (isRequested()) {
       Runtime.getRuntime().halt(SIGNALLED + number);
     }

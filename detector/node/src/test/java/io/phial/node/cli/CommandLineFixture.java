@@ -7,12 +7,12 @@ import java.io.StringWriter;
 import java.util.Map;
 
 /** Runs the command in this process and keeps what it printed. */
-final class CommandLineFixture {
+public final class CommandLineFixture {
   final StringWriter out = new StringWriter();
   final StringWriter err = new StringWriter();
 
   /** Runs a command that starts no node. */
-  int run(String... args) {
+  public int run(String... args) {
     return run(Map.of(), args);
   }
 

@@ -60,7 +60,7 @@ class MainTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "|COMMAND must be one of node, agent, members, clients, watch, beat, config, keygen, plan, was empty",
+        "|COMMAND must be one of node, agent, members, clients, watch, beat, run, config, keygen, plan, was empty",
         "nod|'nod'",
         "node --nope|--nope",
         "node --gossip-port|--gossip-port",

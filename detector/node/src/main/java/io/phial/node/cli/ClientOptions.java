@@ -1,0 +1,98 @@
+package io.phial.node.cli;
+
+import io.phial.client.ConnectionStatus;
+import io.phial.client.Phial;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.wire.Endpoint;
+import io.phial.node.config.Durations;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** The options of the commands that act as a client. */
+final class ClientOptions {
+  @Option(
+      names = "--nodes",
+      paramLabel = "HOST:PORT,…",
+      split = ",",
+      defaultValue = "127.0.0.1:7070",
+      description = "Node addresses, with their port for heartbeats (default: ${DEFAULT-VALUE}).")
+  private List<String> nodes = List.of();
+
+  @Option(
+      names = "--grace",
+      paramLabel = "DURATION",
+      description =
+          "Be DEAD when a heartbeat is this late (default for a scheduled job: half its interval).")
+  private @Nullable String grace;
+
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec spec;
+
+  /** Starts the client. A scheduled one gets a grace even if the user gave none. */
+  Phial connect(Phial.Builder builder, Duration interval, boolean isScheduled) {
+    List<Endpoint> endpoints =
+        nodes.stream()
+            .map(node -> read("--nodes", "host:port", node.strip(), Endpoint::parse))
+            .toList();
+    try {
+      if (grace != null) {
+        builder.grace(duration("--grace", grace));
+      } else if (isScheduled) {
+        builder.grace(
+            Duration.ofNanos(
+                Math.min(
+                    ClientSpec.JOB_NANOS_MAX, ClientSpec.defaultGraceNanos(interval.toNanos()))));
+      }
+      return builder.nodes(endpoints).interval(interval).connect();
+    } catch (IllegalArgumentException e) {
+      // The message starts with the name of the value, which is not an option of every command.
+      String message = String.valueOf(e.getMessage());
+      boolean isOption = spec.findOption("--" + message.split(" ", 2)[0]) != null;
+      throw new ParameterException(spec.commandLine(), (isOption ? "--" : "") + message, e);
+    }
+  }
+
+  Duration duration(String option, String text) {
+    return read(option, "a duration such as 500ms", text, Durations::parse);
+  }
+
+  <T> T read(String option, String bound, String text, Function<String, T> reader) {
+    try {
+      return reader.apply(text);
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(
+          spec.commandLine(), option + " must be " + bound + ", was " + text, e);
+    }
+  }
+
+  /** Waits until the client is registered and has this many acks. Prints the problem on timeout. */
+  static boolean awaitDelivery(Phial client, long acknowledged, Duration limit, PrintWriter err)
+      throws InterruptedException {
+    long begun = System.nanoTime();
+    // Look twice: over TCP, a busy node sends its refusal just after the ack.
+    for (int seen = 0; seen < 2; ) {
+      TimeUnit.MILLISECONDS.sleep(100);
+      ConnectionStatus status = client.status();
+      seen = status.registered() && status.acknowledged() >= acknowledged ? seen + 1 : 0;
+      if (seen == 0 && System.nanoTime() - begun > limit.toNanos()) {
+        err.println(
+            "phial: cannot report "
+                + client.id()
+                + ": "
+                + (status.problem().isEmpty()
+                    ? "no answer from " + status.node()
+                    : status.problem()));
+        return false;
+      }
+    }
+    return true;
+  }
+}
