@@ -8,11 +8,6 @@ import java.util.List;
 final class MqttClaims {
   static final Claim MOSQUITTO_DEAD =
       claim("killed mosquitto_sub declared DEAD on all nodes", Bound.atMost(6_000), "ms");
-  static final Claim STATUS_MISSING =
-      claim(
-          "MQTT client verdicts missed by a wildcard subscriber on another node",
-          Bound.exactly(0),
-          "verdicts");
   static final Claim PAHO_KILLED =
       claim("killed paho client declared DEAD on all nodes", Bound.atMost(6_000), "ms");
   static final Claim PAHO_STOPPED =
@@ -28,11 +23,6 @@ final class MqttClaims {
   static final Claim BEATS_UNSEEN =
       claim(
           "nodes that do not show the beats and payload sent by mosquitto_pub",
-          Bound.exactly(0),
-          "nodes");
-  static final Claim UNRETAINED =
-      claim(
-          "nodes that do not send a client's retained status to a late mosquitto_sub",
           Bound.exactly(0),
           "nodes");
   static final Claim MALFORMED_BORNE =
@@ -54,12 +44,10 @@ final class MqttClaims {
   static List<Claim> all() {
     return List.of(
         MOSQUITTO_DEAD,
-        STATUS_MISSING,
         PAHO_KILLED,
         PAHO_STOPPED,
         TAKEN_OVER,
         BEATS_UNSEEN,
-        UNRETAINED,
         MALFORMED_BORNE,
         MALFORMED_UNCOUNTED,
         MALFORMED_OTHERS);

@@ -3,14 +3,12 @@ package io.phial.chaos.clients;
 import io.phial.demo.DemoNode;
 import io.phial.demo.Poll;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
 /** The mosquitto and paho steps of {@link ClientsScript}. */
 final class MqttScript {
-  private static final Duration SOON = Duration.ofSeconds(3);
   private static final int PUBLISHED_MIN = 5;
 
   private final Stage stage;
@@ -27,11 +25,11 @@ final class MqttScript {
             MqttClaims.MALFORMED_UNCOUNTED,
             MqttClaims.MALFORMED_OTHERS),
         new MalformedMqtt(stage)::measure);
-    stage.step(List.of(MqttClaims.MOSQUITTO_DEAD, MqttClaims.STATUS_MISSING), this::mosquitto);
+    stage.step(List.of(MqttClaims.MOSQUITTO_DEAD), this::mosquitto);
     stage.step(List.of(MqttClaims.PAHO_KILLED), this::killedPaho);
     stage.step(List.of(MqttClaims.PAHO_STOPPED), this::stoppedPaho);
     stage.step(List.of(MqttClaims.TAKEN_OVER), this::takeover);
-    stage.step(List.of(MqttClaims.BEATS_UNSEEN, MqttClaims.UNRETAINED), this::published);
+    stage.step(List.of(MqttClaims.BEATS_UNSEEN), this::published);
   }
 
   private RealProgram sub(String name, int node, String... more) throws IOException {
@@ -41,7 +39,6 @@ final class MqttScript {
   }
 
   private void mosquitto() throws Exception {
-    RealProgram watcher = sub("watcher", 1, "-v", "-t", "phial/clients/+/status");
     // Many devices set a will. The node ignores it, but must accept them.
     RealProgram client =
         sub(
@@ -56,15 +53,8 @@ final class MqttScript {
             "--will-payload",
             "gone");
     stage.awaitAll("mosquitto", "ALIVE", 0);
-    Stage.await("status of mosquitto", () -> watcher.output().contains("clients/mosquitto/status"));
     long killed = client.signal("KILL");
     stage.put(MqttClaims.MOSQUITTO_DEAD, stage.awaitAll("mosquitto", "DEAD", killed) - killed);
-    int missing = 0;
-    for (String verdict : List.of("ALIVE", "SUSPECT", "DEAD")) {
-      String wanted = "{\"id\":\"mosquitto\",\"verdict\":\"" + verdict + "\"";
-      missing += Poll.until(SOON, () -> watcher.output().contains(wanted)) ? 0 : 1;
-    }
-    stage.put(MqttClaims.STATUS_MISSING, missing);
   }
 
   private RealProgram paho(String id, int node, int keepAliveSeconds) throws Exception {
@@ -143,7 +133,6 @@ final class MqttScript {
             "0.5"));
     stage.awaitAll("publisher", "ALIVE", 0);
     int unseen = 0;
-    int unretained = 0;
     for (DemoNode node : stage.cluster().nodes()) {
       boolean beats =
           Poll.until(
@@ -156,19 +145,8 @@ final class MqttScript {
       String row = Stage.row(node, "publisher");
       boolean seen = beats && row.contains("\"payload\":\"battery=71\"");
       unseen += seen ? 0 : 1;
-      unretained += isRetained(stage.cluster().nodes().indexOf(node)) ? 0 : 1;
       stage.note(node + (seen ? " shows " : " does not show it: ") + row);
     }
     stage.put(MqttClaims.BEATS_UNSEEN, unseen);
-    stage.put(MqttClaims.UNRETAINED, unretained);
-  }
-
-  /** Returns whether a late subscriber receives the latest status with the retain flag. */
-  private boolean isRetained(int node) throws Exception {
-    String topic = "phial/clients/publisher/status";
-    RealProgram late =
-        sub("late-" + node, node, "-t", topic, "-F", "%r %t %p", "-C", "1", "-W", "5");
-    late.exit();
-    return late.output().startsWith("1 " + topic + " {\"id\":\"publisher\",\"verdict\":\"ALIVE\"");
   }
 }

@@ -93,7 +93,7 @@ final class Ingresses {
     mqtt =
         isOff(m.port(), m.tlsPort())
             ? null
-            : new MqttIngress(vertx, options(m), sockets, m.tlsPort(), beats, status, meters);
+            : new MqttIngress(vertx, options(m), sockets, m.tlsPort(), beats, meters);
     ClientProtocolSettings.Grpc g = protocols.grpc();
     grpc =
         g.port() == ClientProtocolSettings.OFF
@@ -278,8 +278,6 @@ final class Ingresses {
         (int) m.keepAliveMax().toSeconds(),
         m.messageBytesMax(),
         payloadBytesMax(),
-        m.subscriptionsMax(),
-        m.subscribersMax(),
         BEAT_GAP_NANOS);
   }
 

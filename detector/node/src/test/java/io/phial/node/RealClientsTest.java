@@ -103,39 +103,25 @@ class RealClientsTest {
   }
 
   @Test
-  void shouldTellTheStatusOfAKilledMosquittoClientButNotItsWill() throws Exception {
+  void shouldJudgeAMosquittoClientThatSubscribes() throws Exception {
     Program.need("mosquitto_sub", "mosquitto-clients");
-    try (Program watcher =
-            Program.start(
-                List.of(
-                    "mosquitto_sub",
-                    "-p",
-                    mqttPort(),
-                    "-v",
-                    "-t",
-                    "lwt/#",
-                    "-t",
-                    "phial/clients/+/status"));
-        Program client =
-            Program.start(
-                List.of(
-                    "mosquitto_sub",
-                    "-p",
-                    mqttPort(),
-                    "-i",
-                    "mosquitto",
-                    "-t",
-                    "none",
-                    "--will-topic",
-                    "lwt/mosquitto",
-                    "--will-payload",
-                    "gone"))) {
+    try (Program client =
+        Program.start(
+            List.of(
+                "mosquitto_sub",
+                "-p",
+                mqttPort(),
+                "-i",
+                "mosquitto",
+                "-t",
+                "none",
+                "--will-topic",
+                "lwt/mosquitto",
+                "--will-payload",
+                "gone"))) {
       untilLast(node, "mosquitto", "ALIVE");
-      until("watcher: " + watcher.output(), () -> watcher.output().contains("mosquitto/status"));
       client.signal("KILL");
       untilLast(node, "mosquitto", "DEAD");
-      until("status", () -> watcher.output().contains("\"verdict\":\"DEAD\""));
-      assertThat(watcher.output()).doesNotContain("lwt/mosquitto gone");
       assertThat(told(node, "mosquitto")).contains("ALIVE SUSPECT", "SUSPECT DEAD");
     }
   }

@@ -82,9 +82,6 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   /** Called on a decoding or I/O error, just before the connection is closed. */
   protected void onFailure(Throwable cause) {}
 
-  /** Called when the channel becomes writable again. */
-  protected void onWritable() {}
-
   @Override
   public final void channelRead(ChannelHandlerContext inner, Object message) {
     reading = true;
@@ -101,13 +98,6 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   @Override
   public final void channelInactive(ChannelHandlerContext inner) {
     context.dispatch(this::onClosed);
-  }
-
-  @Override
-  public final void channelWritabilityChanged(ChannelHandlerContext inner) {
-    if (channel.isWritable()) {
-      context.dispatch(this::onWritable);
-    }
   }
 
   /** Limits how long a connection stays open after a failed write. */

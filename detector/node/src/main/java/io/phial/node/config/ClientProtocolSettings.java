@@ -68,16 +68,6 @@ public record ClientProtocolSettings(
     public int messageBytesMax() {
       return 8192;
     }
-
-    /** Maximum number of topic filters per connection. */
-    public int subscriptionsMax() {
-      return 16;
-    }
-
-    /** Maximum number of connections with subscriptions. */
-    public int subscribersMax() {
-      return DerivedLimits.byProcessors(256);
-    }
   }
 
   /**

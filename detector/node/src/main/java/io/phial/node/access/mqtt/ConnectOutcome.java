@@ -22,9 +22,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values negotiated by a CONNECT packet. A client without an id is an observer: it may
- * subscribe but is not monitored. It remains an observer if it reconnects with its assigned id, as
- * many libraries do.
+ * The values negotiated by a CONNECT packet. A client without an id is an observer: it is not
+ * monitored. It remains an observer if it reconnects with its assigned id, as many libraries do.
  *
  * @param id the client id, or a generated id for an observer
  * @param isObserver true if the client has no id of its own
@@ -43,7 +42,6 @@ record ConnectOutcome(
   private static final int VERSION_5 = 5;
   private static final long SECOND = 1_000_000_000L;
   private static final String PROPERTY_PREFIX = "phial-";
-  private static final int RECEIVE_MAX = 64;
   private static final String OBSERVER = "observer-";
   private static final Pattern ASSIGNED = Pattern.compile(OBSERVER + "[0-9a-f]{16}");
 
@@ -138,14 +136,7 @@ record ConnectOutcome(
         new ConnectOutcome(
             id,
             observer,
-            new SessionParameters(
-                v5,
-                keepAlive,
-                wanted,
-                (int)
-                    Math.min(
-                        RECEIVE_MAX, number(asked, MqttProperties.RECEIVE_MAXIMUM, RECEIVE_MAX)),
-                number(asked, MqttProperties.MAXIMUM_PACKET_SIZE, Integer.MAX_VALUE)),
+            new SessionParameters(v5, keepAlive, wanted),
             profiled.profile(),
             profiled.zone(),
             profiled.graceNanos());

@@ -14,6 +14,7 @@ import io.netty.handler.codec.mqtt.MqttQoS;
 import io.netty.handler.codec.mqtt.MqttReasonCodeAndPropertiesVariableHeader;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import io.netty.handler.codec.mqtt.MqttSubscribeMessage;
+import io.netty.handler.codec.mqtt.MqttTopicSubscription;
 import io.netty.handler.codec.mqtt.MqttUnacceptableProtocolVersionException;
 import io.netty.handler.codec.mqtt.MqttUnsubscribeMessage;
 import io.netty.util.ReferenceCountUtil;
@@ -26,6 +27,8 @@ import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.access.BeatUrlParameters;
 import io.phial.node.access.ConnectionTimingWheel;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One MQTT connection. Confined to its event loop. */
@@ -42,7 +45,6 @@ final class MqttConnection extends AnsweringConnection
   private String clientId = "";
   private @Nullable SessionParameters terms;
   private @Nullable Connected client;
-  private @Nullable Subscriptions subscriptions;
   private volatile @Nullable Refused refusal;
   // A partially received packet.
   private @Nullable ByteBuf begun;
@@ -50,7 +52,6 @@ final class MqttConnection extends AnsweringConnection
   private long heardNanos;
   private long beatNanos;
   private long dueNanos;
-  private long sentNanos;
   // True once the client is known to use the negotiated keep-alive.
   private boolean isPunctual;
   // True from a quiet announcement until the next beat.
@@ -196,18 +197,8 @@ final class MqttConnection extends AnsweringConnection
         int id = ((MqttMessageIdVariableHeader) packet.variableHeader()).messageId();
         answer(OutgoingPackets.reply(MqttMessageType.PUBCOMP, id, 0));
       }
-      case PUBACK -> {
-        beat();
-        subscriptions().acked(((MqttMessageIdVariableHeader) packet.variableHeader()).messageId());
-      }
-      case SUBSCRIBE -> {
-        beat();
-        subscriptions().subscribe((MqttSubscribeMessage) packet);
-      }
-      case UNSUBSCRIBE -> {
-        beat();
-        subscriptions().unsubscribe((MqttUnsubscribeMessage) packet);
-      }
+      case SUBSCRIBE -> onSubscribe((MqttSubscribeMessage) packet);
+      case UNSUBSCRIBE -> onUnsubscribe((MqttUnsubscribeMessage) packet);
       case DISCONNECT -> onDisconnect(packet);
       default -> expel(Disconnect.PROTOCOL_ERROR);
     }
@@ -216,7 +207,7 @@ final class MqttConnection extends AnsweringConnection
   // Ping timing shows whether the client adopted a shorter keep-alive than it requested.
   private void lookAtPace(long idleNanos) {
     SessionParameters known = java.util.Objects.requireNonNull(terms);
-    if (!isPunctual && known.isTold(Math.max(idleNanos, heardNanos - sentNanos))) {
+    if (!isPunctual && known.isTold(idleNanos)) {
       isPunctual = true;
       if (client != null) {
         client.keeps(known.keepAliveSeconds() * 1000);
@@ -323,41 +314,57 @@ final class MqttConnection extends AnsweringConnection
     close();
   }
 
-  private Subscriptions subscriptions() {
-    Subscriptions own = subscriptions;
-    if (own == null) {
-      SessionParameters known = java.util.Objects.requireNonNull(terms);
-      own = new Subscriptions(this, shared, known);
-      subscriptions = own;
+  // Nothing is ever delivered. Subscriptions are still granted, because many devices disconnect
+  // when
+  // their command topic is denied. Phial's own topics are denied, so that nobody waits for
+  // verdicts.
+  private void onSubscribe(MqttSubscribeMessage packet) {
+    List<Integer> reasons = new ArrayList<>();
+    for (MqttTopicSubscription wanted : packet.payload().topicSubscriptions()) {
+      if (Topics.isOwn(wanted.topicFilter())) {
+        shared.counters().refused.increment();
+        reasons.add(isV5() ? CODE_NOT_AUTHORIZED : MqttQoS.FAILURE.value());
+      } else {
+        reasons.add(MqttQoS.AT_MOST_ONCE.value());
+      }
     }
-    return own;
+    if (reasons.isEmpty()) {
+      // MQTT 5, section 3.8.3 requires at least one filter.
+      expel(Disconnect.PROTOCOL_ERROR);
+      return;
+    }
+    beat();
+    answer(OutgoingPackets.subAck(packet.variableHeader().messageId(), reasons));
   }
 
-  boolean isV5() {
+  private void onUnsubscribe(MqttUnsubscribeMessage packet) {
+    int filters = packet.payload().topics().size();
+    if (filters == 0) {
+      expel(Disconnect.PROTOCOL_ERROR);
+      return;
+    }
+    beat();
+    answer(OutgoingPackets.unsubAck(packet.variableHeader().messageId(), filters, isV5()));
+  }
+
+  private boolean isV5() {
     return terms != null && terms.isV5();
   }
 
-  /** Returns true while the client keeps up with reading. */
-  boolean hasRoom() {
-    return isWritable();
-  }
-
-  void send(MqttMessage packet) {
+  private void send(MqttMessage packet) {
     if (!ended) {
-      sentNanos = System.nanoTime();
       write(shared.codec(terms).write(packet));
     }
   }
 
-  void answer(MqttMessage packet) {
+  private void answer(MqttMessage packet) {
     if (!ended) {
-      sentNanos = heardNanos;
       writeAnswer(shared.codec(terms).write(packet));
     }
   }
 
   /** Closes the connection of a misbehaving client. */
-  void expel(Disconnect reason) {
+  private void expel(Disconnect reason) {
     shared.counters().connectionsExpelled.increment();
     if (reason == Disconnect.PROTOCOL_ERROR || reason == Disconnect.TOPIC_NAME_INVALID) {
       shared.counters().malformed.increment();
@@ -469,22 +476,12 @@ final class MqttConnection extends AnsweringConnection
   }
 
   @Override
-  protected void onWritable() {
-    if (subscriptions != null) {
-      subscriptions.pump();
-    }
-  }
-
-  @Override
   protected void onClosed() {
     shared.counters().connectionsClosed.increment();
     shared.connections().remove(this);
     ended = true;
     ReferenceCountUtil.release(begun);
     begun = null;
-    if (subscriptions != null) {
-      subscriptions.close();
-    }
     Connected gone = client;
     client = null;
     if (gone != null) {

@@ -9,29 +9,25 @@ import io.phial.node.access.IngressCounters;
 import io.phial.node.access.PlainAndTlsListener;
 import io.phial.node.access.TimerOnDemand;
 import io.phial.node.config.ClientProtocolSettings;
-import io.phial.node.events.StatusFeed;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the subset of MQTT 3.1.1 and 5 (OASIS, 2014 and 2019) described in {@code
  * docs/reference/protocol.md}. One event loop serves all connections. This is not a broker: clients
- * send beats and subscribe to verdicts, but cannot message each other.
+ * send beats and receive no messages.
  *
  * <p>Netty's codec validates each packet and limits its size. This package handles keep-alives and
  * disconnect reasons.
  */
 public final class MqttIngress {
   private static final long STOP_MILLIS = 500;
-  private static final int SCANS_MAX = 2;
 
   private final Vertx vertx;
   private final MqttIngressOptions options;
@@ -43,19 +39,12 @@ public final class MqttIngress {
   // The fields below are confined to the event loop.
   private final ConnectionTimingWheel<MqttConnection> rounds =
       new ConnectionTimingWheel<>(System.nanoTime());
-  private final ArrayDeque<Runnable> waitingScans = new ArrayDeque<>();
-  private int scans;
   private @Nullable Context context;
   private final TimerOnDemand turns;
 
   /** Creates an ingress without TLS. Does not open the port. */
-  public MqttIngress(
-      Vertx vertx,
-      MqttIngressOptions options,
-      BeatSink sink,
-      StatusFeed feed,
-      MeterRegistry meters) {
-    this(vertx, options, ServerSocketSetup.plain(), ClientProtocolSettings.OFF, sink, feed, meters);
+  public MqttIngress(Vertx vertx, MqttIngressOptions options, BeatSink sink, MeterRegistry meters) {
+    this(vertx, options, ServerSocketSetup.plain(), ClientProtocolSettings.OFF, sink, meters);
   }
 
   /**
@@ -69,7 +58,6 @@ public final class MqttIngress {
       ServerSocketSetup sockets,
       int tlsPort,
       BeatSink sink,
-      StatusFeed feed,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.options = options;
@@ -80,7 +68,7 @@ public final class MqttIngress {
     this.turns =
         new TimerOnDemand(
             vertx, ConnectionTimingWheel.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
-    this.shared = new SharedIngressState(vertx, options, sockets, sink, feed, counters, this::ask);
+    this.shared = new SharedIngressState(options, sockets, sink, counters);
   }
 
   /** Opens the ports on a dedicated event loop. Call once. */
@@ -152,42 +140,5 @@ public final class MqttIngress {
     rounds.turn(nowNanos);
     rounds.add(connection);
     turns.begin();
-  }
-
-  // Listing clients loads the whole cluster, so only a few queries run concurrently. The queue is
-  // bounded because each subscriber requests one page at a time.
-  private <T> Future<T> ask(Supplier<Future<T>> question) {
-    Promise<T> answer = Promise.promise();
-    waitingScans.add(
-        () ->
-            question
-                .get()
-                .onComplete(
-                    done -> {
-                      answer.handle(done);
-                      requireContext().runOnContext(unused -> nextScan());
-                    }));
-    if (scans < SCANS_MAX) {
-      scans++;
-      waitingScans.remove().run();
-    }
-    return answer.future();
-  }
-
-  private void nextScan() {
-    Runnable next = waitingScans.poll();
-    if (next == null) {
-      scans--;
-    } else {
-      next.run();
-    }
-  }
-
-  private Context requireContext() {
-    Context own = context;
-    if (own == null) {
-      throw new IllegalStateException("ingress must be started");
-    }
-    return own;
   }
 }

@@ -9,8 +9,6 @@ package io.phial.node.access.mqtt;
  * @param keepAliveSecondsMax longest keep-alive assigned to MQTT 5 clients
  * @param messageBytesMax packet size limit
  * @param payloadBytesMax payload size limit
- * @param subscriptionsMax limit on filters per connection
- * @param subscribersMax limit on connections with subscriptions
  * @param beatGapNanosMin packets closer together than this are acknowledged but do not count as
  *     beats
  */
@@ -21,6 +19,4 @@ public record MqttIngressOptions(
     int keepAliveSecondsMax,
     int messageBytesMax,
     int payloadBytesMax,
-    int subscriptionsMax,
-    int subscribersMax,
     long beatGapNanosMin) {}

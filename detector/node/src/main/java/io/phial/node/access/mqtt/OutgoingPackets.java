@@ -1,7 +1,5 @@
 package io.phial.node.access.mqtt;
 
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.mqtt.MqttConnAckMessage;
 import io.netty.handler.codec.mqtt.MqttConnAckVariableHeader;
 import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
@@ -13,8 +11,6 @@ import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttProperties.StringProperty;
 import io.netty.handler.codec.mqtt.MqttPubReplyMessageVariableHeader;
-import io.netty.handler.codec.mqtt.MqttPublishMessage;
-import io.netty.handler.codec.mqtt.MqttPublishVariableHeader;
 import io.netty.handler.codec.mqtt.MqttQoS;
 import io.netty.handler.codec.mqtt.MqttReasonCodeAndPropertiesVariableHeader;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
@@ -27,13 +23,12 @@ import java.util.Locale;
 
 /** The packets that a node sends. The codec leaves out what MQTT 3.1.1 does not have. */
 final class OutgoingPackets {
-  private static final MqttMessage PINGRESP =
-      new MqttMessage(header(MqttMessageType.PINGRESP, MqttQoS.AT_MOST_ONCE, false));
+  private static final MqttMessage PINGRESP = new MqttMessage(header(MqttMessageType.PINGRESP));
 
   private OutgoingPackets() {}
 
-  private static MqttFixedHeader header(MqttMessageType type, MqttQoS qos, boolean retain) {
-    return new MqttFixedHeader(type, false, qos, retain, 0);
+  private static MqttFixedHeader header(MqttMessageType type) {
+    return new MqttFixedHeader(type, false, MqttQoS.AT_MOST_ONCE, false, 0);
   }
 
   static MqttMessage pingResp() {
@@ -42,8 +37,7 @@ final class OutgoingPackets {
 
   static MqttMessage connAck(MqttConnectReturnCode code, MqttProperties properties) {
     return new MqttConnAckMessage(
-        header(MqttMessageType.CONNACK, MqttQoS.AT_MOST_ONCE, false),
-        new MqttConnAckVariableHeader(code, false, properties));
+        header(MqttMessageType.CONNACK), new MqttConnAckVariableHeader(code, false, properties));
   }
 
   /** Builds a DISCONNECT. The reason string defaults to the name of the reason code. */
@@ -56,52 +50,32 @@ final class OutgoingPackets {
     }
     properties.listAll().forEach(told::add);
     return new MqttMessage(
-        header(MqttMessageType.DISCONNECT, MqttQoS.AT_MOST_ONCE, false),
+        header(MqttMessageType.DISCONNECT),
         new MqttReasonCodeAndPropertiesVariableHeader(reason.byteValue(), told));
   }
 
   /** An answer to a PUBLISH: PUBACK, PUBREC or PUBCOMP. */
   static MqttMessage reply(MqttMessageType type, int packetId, int reason) {
     return new MqttMessage(
-        header(type, MqttQoS.AT_MOST_ONCE, false),
+        header(type),
         new MqttPubReplyMessageVariableHeader(
             packetId, (byte) reason, MqttProperties.NO_PROPERTIES));
   }
 
   static MqttMessage subAck(int packetId, List<Integer> reasons) {
     return new MqttSubAckMessage(
-        header(MqttMessageType.SUBACK, MqttQoS.AT_MOST_ONCE, false),
+        header(MqttMessageType.SUBACK),
         new MqttMessageIdAndPropertiesVariableHeader(packetId, MqttProperties.NO_PROPERTIES),
         new MqttSubAckPayload(reasons));
   }
 
-  static MqttMessage unsubAck(int packetId, List<Short> reasons, boolean v5) {
-    MqttFixedHeader header = header(MqttMessageType.UNSUBACK, MqttQoS.AT_MOST_ONCE, false);
+  static MqttMessage unsubAck(int packetId, int filters, boolean v5) {
+    MqttFixedHeader header = header(MqttMessageType.UNSUBACK);
     return v5
         ? new MqttUnsubAckMessage(
             header,
             new MqttMessageIdAndPropertiesVariableHeader(packetId, MqttProperties.NO_PROPERTIES),
-            new MqttUnsubAckPayload(reasons))
+            new MqttUnsubAckPayload(new short[filters]))
         : new MqttUnsubAckMessage(header, MqttMessageIdVariableHeader.from(packetId));
-  }
-
-  /** Returns the encoded size of the packet that {@link #publish} builds. */
-  static int publishBytes(Message message, boolean v5) {
-    int packetId = message.qos() == 0 ? 0 : 2;
-    int properties = v5 ? 1 : 0;
-    int topic = 2 + ByteBufUtil.utf8Bytes(message.topic());
-    int rest = topic + packetId + properties + message.payload().length;
-    int bytes = 2 + rest;
-    for (int left = rest >>> 7; left > 0; left >>>= 7) {
-      bytes++;
-    }
-    return bytes;
-  }
-
-  static MqttMessage publish(Message message, int packetId) {
-    return new MqttPublishMessage(
-        header(MqttMessageType.PUBLISH, MqttQoS.valueOf(message.qos()), message.retain()),
-        new MqttPublishVariableHeader(message.topic(), packetId),
-        Unpooled.wrappedBuffer(message.payload()));
   }
 }

@@ -7,11 +7,8 @@ package io.phial.node.access.mqtt;
  * @param isV5 true for MQTT 5
  * @param keepAliveSeconds the negotiated keep-alive, or 0 for none
  * @param askedSeconds the requested keep-alive, or 0
- * @param receiveMax the client's limit on unacknowledged messages
- * @param packetBytesMax the client's packet size limit
  */
-record SessionParameters(
-    boolean isV5, int keepAliveSeconds, int askedSeconds, int receiveMax, long packetBytesMax) {
+record SessionParameters(boolean isV5, int keepAliveSeconds, int askedSeconds) {
   private static final long SECOND = 1_000_000_000L;
   private static final double PUNCTUAL = 1.25;
   private static final long UNWATCHED_NANOS = 3600 * SECOND;
@@ -44,7 +41,7 @@ record SessionParameters(
   /**
    * Returns true if a ping fits the server's keep-alive and is too early for the requested one.
    *
-   * @param idleNanos the longer of the two sides' idle times before the ping
+   * @param idleNanos the idle time before the ping
    */
   boolean isTold(long idleNanos) {
     double told = (double) keepAliveSeconds * SECOND;

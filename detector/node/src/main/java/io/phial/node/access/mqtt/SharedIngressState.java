@@ -4,12 +4,8 @@ import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.ConnectionGroup;
 import io.phial.node.access.IngressCounters;
-import io.phial.node.events.StatusFeed;
 import io.phial.node.sockets.ServerSocketSetup;
-import io.vertx.core.Vertx;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** State shared by all connections of an ingress. Confined to their event loop. */
@@ -17,37 +13,27 @@ final class SharedIngressState {
   /** The size of the session parameter cache; a power of two. */
   private static final int KNOWN_TERMS = 64;
 
-  private final Vertx vertx;
   private final MqttIngressOptions options;
   private final ServerSocketSetup sockets;
   private final BeatSink sink;
-  private final StatusFeed feed;
   private final IngressCounters counters;
-  private final StatusSubscriber.Turns turns;
   private final SessionParameters[] known = new SessionParameters[KNOWN_TERMS];
   private final PacketCodec unauthenticated;
   private final PacketCodec before5;
   private final PacketCodec from5;
   private final ConnectionGroup<MqttConnection> connections = new ConnectionGroup<>();
-  private final Set<MqttConnection> subscribers = new HashSet<>();
   private @Nullable AlternativeEndpoints leavingFor;
   private int sentAway;
 
   SharedIngressState(
-      Vertx vertx,
       MqttIngressOptions options,
       ServerSocketSetup sockets,
       BeatSink sink,
-      StatusFeed feed,
-      IngressCounters counters,
-      StatusSubscriber.Turns turns) {
-    this.vertx = vertx;
+      IngressCounters counters) {
     this.options = options;
     this.sockets = sockets;
     this.sink = sink;
-    this.feed = feed;
     this.counters = counters;
-    this.turns = turns;
     this.unauthenticated = new PacketCodec(options.messageBytesMax(), false);
     this.before5 = new PacketCodec(options.messageBytesMax(), false);
     this.from5 = new PacketCodec(options.messageBytesMax(), true);
@@ -63,14 +49,6 @@ final class SharedIngressState {
     return others == null ? null : others.of(isSecure, sentAway++);
   }
 
-  StatusSubscriber.Turns turns() {
-    return turns;
-  }
-
-  Vertx vertx() {
-    return vertx;
-  }
-
   MqttIngressOptions options() {
     return options;
   }
@@ -81,10 +59,6 @@ final class SharedIngressState {
 
   BeatSink sink() {
     return sink;
-  }
-
-  StatusFeed feed() {
-    return feed;
   }
 
   IngressCounters counters() {
@@ -115,9 +89,5 @@ final class SharedIngressState {
 
   ConnectionGroup<MqttConnection> connections() {
     return connections;
-  }
-
-  Set<MqttConnection> subscribers() {
-    return subscribers;
   }
 }

@@ -13,7 +13,6 @@ import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.Await;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.DeafPeer;
-import io.phial.node.access.FakeFeed;
 import io.phial.node.access.RecordingSink;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -37,15 +36,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MqttIngressTest {
   private final Vertx vertx = Vertx.vertx();
   private final RecordingSink sink = new RecordingSink();
-  private final FakeFeed feed = new FakeFeed();
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final List<Client> clients = new ArrayList<>();
   private MqttIngress ingress;
 
   @BeforeEach
   void start() throws Exception {
-    MqttIngressOptions options = new MqttIngressOptions("127.0.0.1", 0, 8, 300, 1024, 16, 2, 3, 0);
-    ingress = new MqttIngress(vertx, options, sink, feed, meters);
+    MqttIngressOptions options = new MqttIngressOptions("127.0.0.1", 0, 8, 300, 1024, 16, 0);
+    ingress = new MqttIngress(vertx, options, sink, meters);
     Await.completed(ingress.start());
   }
 
@@ -274,73 +272,6 @@ class MqttIngressTest {
   }
 
   @Test
-  void shouldTellRetainedStatusesAndChanges() throws Exception {
-    feed.set("a", "ALIVE");
-    feed.set("b", "DEAD");
-    Client client = connect311("", 60, "");
-    client.read(4);
-    client.send(subscribe("phial/clients/+/status", 1));
-    assertThat(client.packet()).isEqualTo("9003000901");
-    assertThat(client.publication()).contains("retained phial/clients/a/status", "ALIVE");
-    assertThat(client.publication()).contains("retained phial/clients/b/status", "DEAD");
-    client.send("40020001");
-    client.send("40020002");
-    feed.set("c/d", "SUSPECT");
-    assertThat(client.publication()).contains("new phial/clients/c%2Fd/status", "SUSPECT");
-    client.send("a20a0003" + "0006" + hex("nobody"));
-    assertThat(client.packet()).startsWith("b0");
-  }
-
-  @Test
-  void shouldTellTheRestOfTheStatusesWhenAllNodesAnswer() throws Exception {
-    feed.set("a", "ALIVE");
-    feed.partial(true);
-    for (String filter : List.of("phial/clients/+/status", "phial/clients/a/status")) {
-      Client client = connect311("", 60, "");
-      client.read(4);
-      client.send(subscribe(filter, 0));
-      client.packet();
-      int asked = feed.asked();
-      Await.isTrue(() -> feed.asked() > asked + 1);
-    }
-    feed.partial(false);
-    for (Client client : clients) {
-      assertThat(client.publication()).contains("retained phial/clients/a/status", "ALIVE");
-    }
-  }
-
-  @Test
-  void shouldSendWhatFitsIntoTheLargestPacketOfAClient() throws Exception {
-    String id = "a".repeat(40);
-    feed.set(id, "ALIVE");
-    Client client = new Client();
-    // CONNECT, level 5, clean start, keep alive 60, maximum packet size 256, no id
-    client.send("101200044d5154540502003c" + "05" + "2700000100" + "0000");
-    client.packet();
-    client.send("821c" + "000900" + hex16("phial/clients/+/status") + "00");
-    client.packet();
-    assertThat(client.publication()).contains("phial/clients/" + id + "/status", "ALIVE");
-  }
-
-  @Test
-  void shouldTellThePresentAgainAfterChangesWereMissed() throws Exception {
-    Client client = connect311("", 60, "");
-    client.read(4);
-    client.send(subscribe("phial/clients/a/status", 0));
-    client.packet();
-    feed.set("a", "ALIVE");
-    assertThat(client.publication()).contains("ALIVE");
-    synchronized (feed) {
-      // Both changes are discarded before the subscriber can read them.
-      feed.set("a", "SUSPECT");
-      feed.set("a", "DEAD");
-      feed.forget();
-    }
-    String told = client.publication();
-    assertThat(told).contains("DEAD").contains("retained");
-  }
-
-  @Test
   void shouldAcceptALastWillAndNeverPublishIt() throws Exception {
     Client watcher = connect311("", 60, "");
     watcher.read(4);
@@ -348,7 +279,6 @@ class MqttIngressTest {
     watcher.packet();
     String will = hex16("lwt/dev") + hex16("gone");
     assertThat(connect311("old", 60, will).read(4)).isEqualTo("20020000");
-    feed.set("old", "DEAD");
     // DISCONNECT with reason 0x04 asks for the will at once.
     connect5("new", 60, "00" + will).send("e00104");
     Await.until(() -> sink.calls, List.of("connect old", "connect new", "goodbye new"));
@@ -357,30 +287,28 @@ class MqttIngressTest {
   }
 
   @Test
-  void shouldBoundSubscriptionsAndSubscribers() throws Exception {
-    Client client = connect311("", 60, "");
+  void shouldAnswerSubscriptionsAndKeepTheClient() throws Exception {
+    Client client = connect311("dev", 60, "");
     client.read(4);
-    client.send(subscribe("a", 0));
-    assertThat(client.packet()).isEqualTo("9003000900");
-    client.send(subscribe("b", 0));
-    assertThat(client.packet()).isEqualTo("9003000900");
-    client.send(subscribe("c", 0));
-    assertThat(client.packet()).isEqualTo("9003000980");
-    client.send(subscribe("a", 1));
-    assertThat(client.packet()).isEqualTo("9003000901");
-    client.send(subscribe("a/#/b", 1));
-    assertThat(client.packet()).isEqualTo("9003000980");
-    for (int i = 0; i < 2; i++) {
-      Client more = connect311("", 60, "");
-      more.read(4);
-      more.send(subscribe("a", 0));
-      assertThat(more.packet()).isEqualTo("9003000900");
-    }
-    Client last = connect311("", 60, "");
-    last.read(4);
-    last.send(subscribe("a", 0));
-    assertThat(last.packet()).isEqualTo("9003000980");
-    assertThat(feed.listeners()).isEqualTo(3);
+    client.send(subscribe("cmnd/dev/#", 1));
+    assertThat(client.packet()).as("granted").isEqualTo("9003000900");
+    client.send(subscribe("phial/clients/+/status", 1));
+    assertThat(client.packet()).as("denied").isEqualTo("9003000980");
+    client.send("a205" + "0003" + hex16("a"));
+    assertThat(client.packet()).isEqualTo("b0020003");
+    assertThat(count("beats")).isEqualTo(3);
+    assertThat(sink.calls).containsExactly("connect dev");
+  }
+
+  @Test
+  void shouldAnswerEachFilterOfVersion5() throws Exception {
+    Client client = connect5("dev", 60, "");
+    String filters = "000900" + hex16("a") + "01" + hex16("phial/#") + "00";
+    client.send("82" + length(filters) + filters);
+    assertThat(client.packet()).isEqualTo("9005000900" + "0087");
+    client.send("a209" + "000300" + hex16("a") + hex16("b"));
+    assertThat(client.packet()).isEqualTo("b005000300" + "0000");
+    assertThat(sink.calls).containsExactly("connect dev");
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.phial.node.access.mqtt;
 
-import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -74,19 +73,6 @@ class RawMqtt {
     int first = in.readUnsignedByte();
     int length = first < 128 ? first : first - 128 + 128 * in.readUnsignedByte();
     return String.format(Locale.ROOT, "%02x", type) + length("00".repeat(length)) + read(length);
-  }
-
-  /** Reads one PUBLISH and returns it as text. */
-  String publication() throws IOException {
-    int type = in.readUnsignedByte();
-    int first = in.readUnsignedByte();
-    int length = first < 128 ? first : first - 128 + 128 * in.readUnsignedByte();
-    byte[] rest = in.readNBytes(length);
-    assertThat(type & 0xF0).isEqualTo(0x30);
-    int topicBytes = (rest[0] << 8) | (rest[1] & 0xFF);
-    String topic = new String(rest, 2, topicBytes, StandardCharsets.UTF_8);
-    String all = new String(rest, StandardCharsets.UTF_8);
-    return ((type & 1) == 1 ? "retained " : "new ") + topic + " " + all;
   }
 
   boolean atEnd() throws IOException {
