@@ -197,6 +197,13 @@ final class BeatHandler {
     return ahead < 1 << 15 ? ahead : 0;
   }
 
+  /** Counts a beat without updating the estimate. */
+  void count(int row) {
+    long[] page = records.page(row);
+    int at = records.at(row) + RowStorage.COUNTERS;
+    page[at] = counted(page[at], -1);
+  }
+
   /** Increments the beat count and stores the sequence number. */
   private static long counted(long counters, int sequence) {
     long beats = (counters & RowStorage.BEATS_MAX) < RowStorage.BEATS_MAX ? 1 : 0;
@@ -289,7 +296,7 @@ final class BeatHandler {
       return;
     }
     String reason =
-        verdict == Verdict.UNKNOWN
+        verdict == Verdict.UNKNOWN && RowFlags.evidence(records.flags(row)) != Evidence.BROKER_AWAY
             ? ClientReasonText.heardAfterTakeover(before)
             : ClientReasonText.back(before, verdict);
     judge.change(row, Verdict.ALIVE, evidence, reason, clock.localNanos(), clock.nowNanos());

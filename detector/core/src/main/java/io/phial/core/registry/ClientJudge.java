@@ -24,6 +24,7 @@ final class ClientJudge {
   private final CohortModels cohorts;
   private final CommonCauseDetector commonCause;
   private final PartitionVisibility sight = new PartitionVisibility();
+  private final BrokerVisibility broker = new BrokerVisibility();
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
   private boolean impaired;
 
@@ -62,6 +63,19 @@ final class ClientJudge {
 
   PartitionVisibility sight() {
     return sight;
+  }
+
+  BrokerVisibility broker() {
+    return broker;
+  }
+
+  boolean isBehindBroker(int row) {
+    return broker.isEnabled() && clients.isViaBroker(row);
+  }
+
+  void recheck(int row, long inNanos) {
+    records.deadline(row, clock.localNanos() + inNanos);
+    wheel.schedule(row);
   }
 
   ArrivalModel model(int row) {
@@ -306,6 +320,19 @@ final class ClientJudge {
 
   /** When the next verdict of a silent client is due. */
   long dueNanos(int row, Verdict verdict) {
+    if (!isBehindBroker(row)) {
+      return usualDueNanos(row, verdict);
+    }
+    Job job = clients.jobs().of(row);
+    long missed =
+        broker.missedNanos(
+            job == null ? lastArrivalNanos(row) : job.lastNanos - clock.stalledNanos());
+    // After a restart of the broker, all of its clients have to reconnect.
+    long extra = missed == 0 ? 0 : missed + CROWD_GRACES * options.reconnectGraceNanos();
+    return usualDueNanos(row, verdict) + extra;
+  }
+
+  private long usualDueNanos(int row, Verdict verdict) {
     Job job = clients.jobs().of(row);
     if (job != null) {
       return job.dueNanos(verdict, intervalNanos(row)) - clock.stalledNanos();
@@ -441,7 +468,11 @@ final class ClientJudge {
   String explain(int row, ClientReasonText.Numbers numbers) {
     int flags = records.flags(row);
     return switch (RowFlags.verdict(flags)) {
-      case UNKNOWN -> ClientReasonText.unheard(numbers);
+      case UNKNOWN ->
+          RowFlags.evidence(flags) == Evidence.BROKER_AWAY
+                  || (broker.isAway() && isBehindBroker(row))
+              ? ClientReasonText.brokerAway(broker.isAway())
+              : ClientReasonText.unheard(numbers);
       case ALIVE ->
           numbers.quietNanos() > 0
               ? ClientReasonText.quiet(numbers)

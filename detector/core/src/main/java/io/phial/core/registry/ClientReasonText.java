@@ -107,6 +107,12 @@ final class ClientReasonText {
         + tail(n);
   }
 
+  static String brokerAway(boolean still) {
+    return still
+        ? "the MQTT broker is away, so the client cannot be heard"
+        : "no message since the MQTT broker was away";
+  }
+
   static String goodbye() {
     return "said goodbye";
   }

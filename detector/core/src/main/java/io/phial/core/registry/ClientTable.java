@@ -235,6 +235,10 @@ final class ClientTable {
     return ids.terms(records.idReference(row));
   }
 
+  boolean isViaBroker(int row) {
+    return ids.isViaBroker(records.idReference(row));
+  }
+
   int telling(int row) {
     return ids.gap(records.idReference(row));
   }

@@ -258,6 +258,11 @@ final class ColdFieldArena {
         : IntervalPreferences.of(marks, page.getInt(at), natLimitSeconds);
   }
 
+  boolean isViaBroker(int reference) {
+    return (page(reference).get(offset(reference) + TERMS + 6) & IntervalPreferences.VIA_BROKER)
+        != 0;
+  }
+
   void terms(int reference, IntervalPreferences terms) {
     page(reference)
         .putInt(offset(reference) + TERMS, terms.declaredMillis())

@@ -18,7 +18,8 @@ final class EnumCodes {
     Evidence.CONNECTION_CLOSED,
     Evidence.GOODBYE,
     Evidence.TAKEOVER,
-    Evidence.REPORTED
+    Evidence.REPORTED,
+    Evidence.BROKER_AWAY
   };
 
   static final int VERDICT_COUNT = VERDICTS.length;
@@ -49,6 +50,7 @@ final class EnumCodes {
       case GOODBYE -> 4;
       case TAKEOVER -> 5;
       case REPORTED -> 6;
+      case BROKER_AWAY -> 7;
     };
   }
 

@@ -15,5 +15,7 @@ public enum Evidence {
   /** The client's agent reported that the process is gone. */
   REPORTED,
   /** This node took over an ALIVE client from a dead node and gave it a full grace period. */
-  TAKEOVER
+  TAKEOVER,
+  /** The MQTT broker that carries the beats of the client is away. */
+  BROKER_AWAY
 }

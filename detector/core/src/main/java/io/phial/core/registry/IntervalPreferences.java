@@ -10,14 +10,25 @@ package io.phial.core.registry;
  * @param background true if the client runs in the background
  * @param natLimitSeconds idle timeout of its network path, up to {@value #NAT_SECONDS_MAX}; 0 if
  *     unknown
+ * @param viaBroker true if its beats are messages at an MQTT broker, so the interval is only its
+ *     longest usual pause
  */
 public record IntervalPreferences(
-    boolean chosen, boolean follows, int declaredMillis, boolean background, int natLimitSeconds) {
+    boolean chosen,
+    boolean follows,
+    int declaredMillis,
+    boolean background,
+    int natLimitSeconds,
+    boolean viaBroker) {
   /** Maximum NAT timeout in seconds. */
   public static final int NAT_SECONDS_MAX = 0xFFFF;
 
   /** The client keeps its declared interval. */
   public static final IntervalPreferences NONE = new IntervalPreferences(false, false, 0, false, 0);
+
+  /** The client publishes to the MQTT broker. */
+  public static final IntervalPreferences BROKER =
+      new IntervalPreferences(false, false, 0, false, 0, true);
 
   // Most connected clients have these preferences, so their specs share one instance.
   private static final IntervalPreferences FOLLOWING =
@@ -26,6 +37,7 @@ public record IntervalPreferences(
   private static final int CHOSEN = 1;
   private static final int FOLLOWS = 2;
   private static final int BACKGROUND = 4;
+  static final int VIA_BROKER = 16;
 
   /** Validates the values. */
   public IntervalPreferences {
@@ -38,6 +50,16 @@ public record IntervalPreferences(
     }
   }
 
+  /** The preferences of a client that beats directly to a node. */
+  public IntervalPreferences(
+      boolean chosen,
+      boolean follows,
+      int declaredMillis,
+      boolean background,
+      int natLimitSeconds) {
+    this(chosen, follows, declaredMillis, background, natLimitSeconds, false);
+  }
+
   /** Returns a copy for a client that accepts interval changes. */
   public IntervalPreferences following() {
     if (equals(NONE)) {
@@ -46,13 +68,16 @@ public record IntervalPreferences(
     return new IntervalPreferences(chosen, true, declaredMillis, background, natLimitSeconds);
   }
 
-  /** Packs the three booleans into bits. */
+  /** Packs the booleans into bits. */
   int marks() {
-    return (chosen ? CHOSEN : 0) | (follows ? FOLLOWS : 0) | (background ? BACKGROUND : 0);
+    return (chosen ? CHOSEN : 0)
+        | (follows ? FOLLOWS : 0)
+        | (background ? BACKGROUND : 0)
+        | (viaBroker ? VIA_BROKER : 0);
   }
 
   static boolean isMarks(int marks) {
-    return marks >= 0 && marks <= (CHOSEN | FOLLOWS | BACKGROUND);
+    return (marks & ~(CHOSEN | FOLLOWS | BACKGROUND | VIA_BROKER)) == 0;
   }
 
   static IntervalPreferences of(int marks, int declaredMillis, int natLimitSeconds) {
@@ -61,6 +86,7 @@ public record IntervalPreferences(
         (marks & FOLLOWS) != 0,
         declaredMillis,
         (marks & BACKGROUND) != 0,
-        natLimitSeconds);
+        natLimitSeconds,
+        (marks & VIA_BROKER) != 0);
   }
 }

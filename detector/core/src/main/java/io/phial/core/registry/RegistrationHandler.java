@@ -98,7 +98,9 @@ final class RegistrationHandler {
 
   private void start(int row, ClientSpec spec) {
     boolean declared = spec.intervalNanos() > 0;
-    long interval = declared ? spec.intervalNanos() : options.learnIntervalNanosMax();
+    long assumed =
+        spec.terms().viaBroker() ? BrokerClients.ASSUMED_NANOS : options.learnIntervalNanosMax();
+    long interval = declared ? spec.intervalNanos() : assumed;
     judge.model(row).start(records.page(row), records.at(row), interval, clock.localNanos());
     pacing.begins(row, interval);
     records.flags(row, RowFlags.withCadence(records.flags(row), 0));

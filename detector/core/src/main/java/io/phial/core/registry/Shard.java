@@ -38,6 +38,7 @@ public final class Shard {
   private final ClientJudge judge;
   private final IntervalAdjuster pacing;
   private final BeatHandler beats;
+  private final BrokerClients broker;
   private final JobStallCorrection jobStalls;
   private final RegistrationHandler registrations;
   private final TimingWheel.Due onDue = this::onDue;
@@ -59,6 +60,7 @@ public final class Shard {
     this.pacing = new IntervalAdjuster(clients, judge);
     this.beats = new BeatHandler(clock, clients, judge, pacing);
     this.registrations = new RegistrationHandler(options, clock, clients, judge, pacing, beats);
+    this.broker = new BrokerClients(clock, clients, judge, beats);
     this.onMoved = judge::moved;
     this.jobStalls = new JobStallCorrection(clients.jobs(), judge, clock);
   }
@@ -287,13 +289,14 @@ public final class Shard {
   public void onTick(long nowNanos) {
     if (clock.tick(nowNanos)) {
       jobStalls.onTick();
+      broker.onTick();
       wheel.advance(clock.localNanos(), DUE_PER_TICK, onDue);
     }
     clients.compact(onMoved);
   }
 
   private void onDue(int row) {
-    if (judge.onDue(row, clock.localNanos(), clock.nowNanos())) {
+    if (!broker.postpones(row) && judge.onDue(row, clock.localNanos(), clock.nowNanos())) {
       drop(row);
     }
   }
@@ -357,6 +360,11 @@ public final class Shard {
   /** Returns the clients that declared a grace. */
   public JobTable jobs() {
     return clients.jobs();
+  }
+
+  /** Returns the input for clients behind an MQTT broker. */
+  public BrokerClients broker() {
+    return broker;
   }
 
   /** Returns the interval adjuster. Use it only on the shard's thread. */

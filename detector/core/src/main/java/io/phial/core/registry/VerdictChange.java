@@ -28,6 +28,6 @@ public record VerdictChange(
   public boolean isHandover() {
     return from == Verdict.UNKNOWN
         ? to == Verdict.ALIVE && before == Evidence.TAKEOVER
-        : from == Verdict.ALIVE && to == Verdict.UNKNOWN;
+        : from == Verdict.ALIVE && to == Verdict.UNKNOWN && evidence != Evidence.BROKER_AWAY;
   }
 }

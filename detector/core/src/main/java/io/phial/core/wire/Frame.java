@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Frame
     permits Frame.Spoken,
         Frame.ShortBeat,
+        BrokerReport,
+        BrokerReport.Ack,
         ForwardedBeats,
         ForwardedBeatWithPayload,
         ForwardedSilenceAnnouncement,

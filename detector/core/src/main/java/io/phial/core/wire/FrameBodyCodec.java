@@ -39,6 +39,8 @@ final class FrameBodyCodec {
   private static final int FORWARDED_SILENCE = 14;
   private static final int INQUIRY = 15;
   private static final int INQUIRY_REPLY = 16;
+  private static final int BROKER_REPORT = 17;
+  private static final int BROKER_ACK = 18;
 
   // A short beat packs its flags and health into the low bits of the type.
   private static final int SHORT_BEAT = 0x80;
@@ -105,6 +107,10 @@ final class FrameBodyCodec {
       writeUnknown(unknown, out);
     } else if (frame instanceof NewIntervals told) {
       writeIntervals(told, out);
+    } else if (frame instanceof BrokerReport report) {
+      report.write(out.put((byte) BROKER_REPORT));
+    } else if (frame instanceof BrokerReport.Ack ack) {
+      ack.write(out.put((byte) BROKER_ACK));
     } else {
       throw new IllegalStateException("frame has no type: " + frame);
     }
@@ -130,6 +136,8 @@ final class FrameBodyCodec {
       case FORWARDED_WORD -> readWord(in);
       case NEW_INTERVALS -> readIntervals(in);
       case FORWARDED_SILENCE -> readSilence(in);
+      case BROKER_REPORT -> BrokerReport.read(in);
+      case BROKER_ACK -> BrokerReport.Ack.read(in);
       case CALL -> new Call(readSpeaker(in), readByte(in) != 0);
       case DIGEST -> readDigest(in);
       default -> throw new MalformedFrameException(Kind.UNKNOWN, "unknown frame type");

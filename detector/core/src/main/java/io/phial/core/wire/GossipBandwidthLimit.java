@@ -52,6 +52,8 @@ public final class GossipBandwidthLimit {
     return frame instanceof ForwardedBeats
             || frame instanceof ForwardedBeatWithPayload
             || frame instanceof ForwardedSilenceAnnouncement
+            || frame instanceof BrokerReport
+            || frame instanceof BrokerReport.Ack
             || frame instanceof UnknownSessions
             || frame instanceof NewIntervals
         ? Share.CLIENTS

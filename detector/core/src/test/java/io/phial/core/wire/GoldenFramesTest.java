@@ -187,6 +187,9 @@ final class GoldenFramesTest {
     frames.put("inquiry", new Frame.Inquiry(by, node));
     frames.put("inquiry-reply", new Frame.InquiryReply(by, node, null));
     frames.put("inquiry-reply-taken", new Frame.InquiryReply(by, node, dead.node()));
+    BrokerReport.Item item = new BrokerReport.Item(BrokerReport.Kind.MESSAGE, "Küche", 10_000, 500);
+    frames.put("broker-report", new BrokerReport("n1", 5, 7, List.of(item)));
+    frames.put("broker-ack", new BrokerReport.Ack("n1", 5, 7));
     return frames;
   }
 }

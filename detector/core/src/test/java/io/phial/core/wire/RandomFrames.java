@@ -17,7 +17,7 @@ final class RandomFrames {
   }
 
   Frame next() {
-    return switch (random.nextInt(17)) {
+    return switch (random.nextInt(19)) {
       case 0 -> beat();
       case 1 ->
           new Frame.Echo(speaker(), number(), hold(), random.nextInt(16), list(4, this::rumour));
@@ -47,6 +47,17 @@ final class RandomFrames {
               random.nextInt(),
               (char) random.nextInt(),
               random.nextInt(BeatCodec.SILENCE_MILLIS_MAX + 1));
+      case 16 ->
+          new BrokerReport(
+              id(),
+              random.nextLong(),
+              number(),
+              list(
+                  9,
+                  () ->
+                      new BrokerReport.Item(
+                          BrokerReport.Kind.MESSAGE, id(), random.nextInt(99_999), 0)));
+      case 17 -> new BrokerReport.Ack(id(), random.nextLong(), number());
       default -> new UnknownSessions(id(), random.ints(random.nextInt(301)).toArray());
     };
   }

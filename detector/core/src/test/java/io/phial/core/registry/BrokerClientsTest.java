@@ -1,0 +1,145 @@
+package io.phial.core.registry;
+
+import static io.phial.core.registry.ShardFixture.SECOND;
+import static io.phial.core.registry.Verdict.ALIVE;
+import static io.phial.core.registry.Verdict.DEAD;
+import static io.phial.core.registry.Verdict.SUSPECT;
+import static io.phial.core.registry.Verdict.UNKNOWN;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Clients behind an MQTT broker, in virtual time. */
+class BrokerClientsTest {
+  private final ShardFixture f = new ShardFixture();
+  private final BrokerClients broker = f.shard.broker();
+  private long stream = 1;
+
+  @BeforeEach
+  void connect() {
+    broker.enable(f.now);
+    connected(1);
+  }
+
+  private static ClientSpec spec(int seconds) {
+    return new ClientSpec("plug", 0, 0, Transport.UDP, seconds * SECOND, false)
+        .withTerms(IntervalPreferences.BROKER);
+  }
+
+  private void connected(int seconds) {
+    for (int i = 0; i < 4 * seconds; i++) {
+      f.pass(SECOND / 4);
+      broker.onConnected(stream, f.now);
+    }
+  }
+
+  private void publish(int row, int rounds, int... pauses) {
+    for (int i = 0; i < rounds; i++) {
+      for (int pause : pauses) {
+        connected(pause);
+        broker.onMessage(row, f.now);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 10})
+  void shouldBeDeadAsSoonAsADatagramClient(int declared) {
+    int row = f.register(spec(declared));
+    int udp = f.register(new ClientSpec("udp", 7, 1, Transport.UDP, 10 * SECOND, false));
+    for (int i = 1; i <= 8; i++) {
+      publish(row, 1, 10, 0, 0);
+      f.shard.onBeat(udp, i, f.now);
+    }
+    connected(300);
+    List<Long> deaths =
+        f.changes.stream().filter(c -> c.to() == DEAD).map(VerdictChange::atNanos).toList();
+    assertThat(deaths).hasSize(2);
+    assertThat(deaths.get(1) - deaths.get(0)).isLessThan(SECOND / 2);
+  }
+
+  @Test
+  void shouldLearnThePauseBetweenBursts() {
+    int row = f.register(spec(0));
+    publish(row, 20, 0, 1, 1, 1, 1, 296);
+    assertThat(f.verdicts("plug")).containsExactly(ALIVE);
+    assertThat(f.shard.spec(row).intervalNanos()).isBetween(290 * SECOND, 301 * SECOND);
+  }
+
+  @Test
+  void shouldFollowAChangedRhythmButNotOneOutage() {
+    int row = f.register(spec(0));
+    publish(row, 5, 10);
+    publish(row, 1, 200);
+    assertThat(f.shard.spec(row).intervalNanos()).isEqualTo(10 * SECOND);
+    publish(row, 1, 200);
+    assertThat(f.shard.spec(row).intervalNanos()).isEqualTo(200 * SECOND);
+    publish(row, 800, 10);
+    assertThat(f.shard.spec(row).intervalNanos()).isBetween(10 * SECOND, 20 * SECOND);
+  }
+
+  @Test
+  void shouldKeepTheVerdictWhileAnotherNodeTakesTheConnection() {
+    int row = f.register(spec(1));
+    publish(row, 20, 1);
+    f.pass(10 * SECOND);
+    stream++;
+    publish(row, 20, 1);
+    assertThat(f.verdicts("plug")).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldBeUnknownWithoutNewsOfTheBrokerAndDeadOnlyAfterItsReturn() {
+    f.register(spec(1));
+    f.pass(1000 * SECOND);
+    assertThat(f.last().reason()).contains("broker is away");
+    assertThat(f.last().isHandover()).isFalse();
+    connected(10);
+    assertThat(f.verdicts("plug")).containsExactly(ALIVE, UNKNOWN);
+    connected(30);
+    assertThat(f.verdicts("plug")).containsExactly(ALIVE, UNKNOWN, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldBeDeadWithinFourSecondsOfAWill() {
+    broker.onWill(f.register(spec(60)), f.now);
+    connected(4);
+    assertThat(f.verdicts("plug")).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldBelieveARetainedWillOnlyWhenTheNextMessageIsMissing() {
+    int row = f.register(spec(60));
+    for (int i = 0; i < 2; i++) {
+      publish(row, 5, 60);
+      stream++;
+      connected(1);
+      broker.onRetainedWill(row);
+    }
+    assertThat(f.verdicts("plug")).containsExactly(ALIVE);
+    connected(400);
+    assertThat(f.last().to()).isEqualTo(DEAD);
+    assertThat(f.last().evidence()).isEqualTo(Evidence.CONNECTION_CLOSED);
+  }
+
+  @Test
+  void shouldBeDeadAtIntervalPlusGrace() {
+    int row = f.register(spec(60).withGrace(20 * SECOND));
+    publish(row, 3, 60);
+    broker.onWill(row, f.now);
+    connected(79);
+    assertThat(f.verdicts("plug")).containsExactly(ALIVE, SUSPECT);
+    connected(2);
+    assertThat(f.last().to()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldTellTheNextOwnerAboutTheBroker() throws Exception {
+    byte[] stored = ClientRecordCodec.encode(f.shard.record(f.register(spec(1)), "n1", f.now, 1));
+    assertThat(ClientRecordCodec.decode(stored).spec().terms().viaBroker()).isTrue();
+  }
+}
