@@ -44,6 +44,10 @@ secrets:
     existingSecret: ""   # <fullname>-clients when empty
     key: secret
     value: ""            # 32 to 128 hexadecimal digits, the same on all nodes
+  broker:
+    existingSecret: ""   # for the MQTT broker in the setting mqtt.broker.url; none when empty
+    key: password        # the entry with the password; empty for none
+    caKey: ""            # the entry with the certificates to trust, such as ca.crt
 
 ports:
   gossip: 7946

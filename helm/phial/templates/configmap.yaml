@@ -26,7 +26,7 @@
 {{- $_ := set $defaults "clients.redirect" false -}}
 {{- end -}}
 {{- end -}}
-{{- $elsewhere := list "node.id" "node.bind" "node.advertise" "gossip.keys" "gossip.keys-file" "clients.secret" "clients.secret-file" -}}
+{{- $elsewhere := list "node.id" "node.bind" "node.advertise" "gossip.keys" "gossip.keys-file" "clients.secret" "clients.secret-file" "mqtt.broker.password" "mqtt.broker.password-file" -}}
 {{- range $key, $_ := .Values.node.config -}}
 {{- if or (has $key $elsewhere) (hasKey $own $key) (hasSuffix ".port" $key) (hasSuffix "-port" $key) -}}
 {{- fail (printf "node.config: %s is managed by the chart; use the corresponding chart value" $key) -}}

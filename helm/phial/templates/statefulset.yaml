@@ -94,6 +94,16 @@ spec:
               value: /etc/phial/gossip/keys
             - name: PHIAL_CLIENTS_SECRET_FILE
               value: /etc/phial/clients/secret
+            {{- if .Values.secrets.broker.existingSecret }}
+            {{- with .Values.secrets.broker.key }}
+            - name: PHIAL_MQTT_BROKER_PASSWORD_FILE
+              value: /etc/phial/broker/{{ . }}
+            {{- end }}
+            {{- with .Values.secrets.broker.caKey }}
+            - name: PHIAL_MQTT_BROKER_CA_FILE
+              value: /etc/phial/broker/{{ . }}
+            {{- end }}
+            {{- end }}
             {{- with .Values.node.jvmOptions }}
             - name: _JAVA_OPTIONS
               value: {{ . | quote }}
@@ -129,6 +139,9 @@ spec:
             - {name: config, mountPath: /etc/phial/config, readOnly: true}
             - {name: gossip, mountPath: /etc/phial/gossip, readOnly: true}
             - {name: clients, mountPath: /etc/phial/clients, readOnly: true}
+            {{- if .Values.secrets.broker.existingSecret }}
+            - {name: broker, mountPath: /etc/phial/broker, readOnly: true}
+            {{- end }}
             {{- if .Values.tls.existingSecret }}
             - {name: tls, mountPath: /etc/phial/tls, readOnly: true}
             {{- end }}
@@ -148,6 +161,12 @@ spec:
             secretName: {{ include "phial.clientsSecret" . }}
             defaultMode: 0440
             items: [{key: {{ .Values.secrets.clients.key }}, path: secret}]
+        {{- with .Values.secrets.broker.existingSecret }}
+        - name: broker
+          secret:
+            secretName: {{ . }}
+            defaultMode: 0440
+        {{- end }}
         {{- with .Values.tls.existingSecret }}
         - name: tls
           secret:

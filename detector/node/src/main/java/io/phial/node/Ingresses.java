@@ -109,6 +109,7 @@ final class Ingresses {
    */
   static int loops(ClientProtocolSettings config) {
     int loops = config.probes().targets().isEmpty() ? 0 : 1;
+    loops += config.broker() == null ? 0 : 1;
     loops += isOff(config.webSocket().port(), config.webSocket().tlsPort()) ? 0 : 1;
     loops += isOff(config.mqtt().port(), config.mqtt().tlsPort()) ? 0 : 1;
     return loops + (config.grpc().port() == ClientProtocolSettings.OFF ? 0 : 1);

@@ -79,6 +79,7 @@ public final class PhialNode implements NodeHandle {
     ingresses.drain(clients.queries().peers());
     return clients
         .save()
+        .eventually(clients::leaveBroker)
         .eventually(view::drain)
         // From here on, closing sockets must not look like dying clients.
         .andThen(drained -> clients.forgetAll())

@@ -96,6 +96,7 @@ class MetricsReferenceTest {
     settings.put("hazelcast.port", Integer.toString(freePort()));
     settings.put("health.port", Integer.toString(freePort()));
     settings.put("node.data-dir", directory.toString());
+    settings.put("mqtt.broker.url", "mqtt://127.0.0.1:1");
     settings.put("probe.targets", "db tcp://127.0.0.1:1");
     settings.put("webhooks.urls", "http://127.0.0.1:1/");
     Path secret = Files.writeString(directory.resolve("secret"), "ab".repeat(16));

@@ -3,10 +3,12 @@ package io.phial.node.clients;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
+import io.phial.core.wire.BrokerReport;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.SessionlessBeatSink;
+import io.phial.node.access.broker.BrokerConnector;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.ClusterStore;
 import io.phial.node.cluster.NodeBus;
@@ -56,6 +58,8 @@ public final class ClientMonitor {
   private final RecordCheckpointer checkpoint;
   private final WarmRestart warm;
   private final ClusterQueries queries;
+  private final @Nullable BrokerConnector broker;
+  private final @Nullable BrokerReportReceiver brokerReports;
 
   /** Creates the monitor without starting it. */
   public ClientMonitor(
@@ -97,6 +101,15 @@ public final class ClientMonitor {
     checkpoint = new RecordCheckpointer(shards, store, id);
     warm = new WarmRestart(vertx, config, shards, store, gossip::all, meters);
     queries = new ClusterQueries(vertx, slots, shards, cluster, gossip, warm::memory);
+    boolean hasBroker = config.protocols().broker() != null;
+    broker =
+        hasBroker
+            ? new BrokerConnector(vertx, config, slots, status(), gossip::send, meters)
+            : null;
+    brokerReports =
+        hasBroker
+            ? new BrokerReportReceiver(shards, slots, clientRouter, gossip::send, meters)
+            : null;
     shards.watchLoad(config.clients().busyMax());
     shards.all().forEach(shard -> JobBeatWriter.attach(shard, store, id, warm::onJobChange));
     shards.meter(meters);
@@ -159,6 +172,14 @@ public final class ClientMonitor {
     vertx.setPeriodic(SWEEP_MILLIS, timer -> clientRouter.sweep(System.nanoTime()));
     checkpoint.start(vertx, config.cluster().checkpoint());
     warm.start(config.cluster().checkpoint().toMillis());
+    if (broker != null) {
+      broker.start();
+    }
+  }
+
+  /** Closes the connection to the MQTT broker, if this node holds one. */
+  public Future<Void> leaveBroker() {
+    return broker == null ? Future.succeededFuture() : broker.stop();
   }
 
   /** Writes all records to the disk and the store, for the nodes that take over. */
@@ -182,7 +203,13 @@ public final class ClientMonitor {
 
   /** Handles forwarded beats, or replies to them, from another node. */
   public void onForwarded(Endpoint from, Frame frame) {
-    forwarded.onFrame(from, frame);
+    if (brokerReports != null && frame instanceof BrokerReport report) {
+      brokerReports.onReport(report);
+    } else if (broker != null && frame instanceof BrokerReport.Ack ack) {
+      broker.onAck(ack);
+    } else {
+      forwarded.onFrame(from, frame);
+    }
   }
 
   /** While paused, no verdict gets worse. */

@@ -179,6 +179,9 @@ final class ClientPages {
     ConnectedClient connection = shard.connection(id);
     LatestPayloads.Word word = shard.words().of(id);
     String protocol = connection == null ? null : connection.protocol();
+    if (client.spec().terms().viaBroker()) {
+      protocol = "broker";
+    }
     // A client with a session has switched to datagrams since its last request.
     if (protocol == null
         && client.spec().session() == 0

@@ -112,6 +112,8 @@ final class VerdictPublisher implements ClientShard.Sinks {
   // Skipping the write avoids saving every moved client twice within seconds.
   private static boolean isRecorded(ClientSpec spec, VerdictChange change) {
     return spec.transport() == Transport.UDP
+        && change.evidence() != Evidence.BROKER_AWAY
+        && change.before() != Evidence.BROKER_AWAY
         && (change.to() == Verdict.UNKNOWN
             || (change.from() == Verdict.UNKNOWN
                 && change.to() == Verdict.ALIVE

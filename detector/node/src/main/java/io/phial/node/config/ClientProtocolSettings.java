@@ -2,6 +2,7 @@ package io.phial.node.config;
 
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Settings for client protocols other than plain TCP and UDP. Immutable.
@@ -12,9 +13,16 @@ import java.util.List;
  * @param mqtt the MQTT server
  * @param grpc the gRPC health service
  * @param probes probes of services that send no heartbeats
+ * @param broker the connector to an MQTT broker; null if none is configured
  */
 public record ClientProtocolSettings(
-    Payloads payloads, Sockets sockets, WebSocket webSocket, Mqtt mqtt, Grpc grpc, Probes probes) {
+    Payloads payloads,
+    Sockets sockets,
+    WebSocket webSocket,
+    Mqtt mqtt,
+    Grpc grpc,
+    Probes probes,
+    @Nullable BrokerSettings broker) {
   /** The value that disables a port. */
   public static final int OFF = -1;
 

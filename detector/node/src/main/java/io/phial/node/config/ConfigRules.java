@@ -189,7 +189,7 @@ final class ConfigRules {
     }
   }
 
-  private <T> void violated(Setting<T> option, String bound) {
+  <T> void violated(Setting<T> option, String bound) {
     String value = option.kind().format(of(option));
     problems.add(new Violation(option.name(), bound, value).message());
   }
@@ -354,7 +354,8 @@ final class ConfigRules {
         new ClientProtocolSettings.Grpc(of(Settings.GRPC_PORT)),
         new ClientProtocolSettings.Probes(
             of(Settings.PROBE_TARGETS),
-            DerivedLimits.concurrentProbes(of(Settings.PROBE_TARGETS).size())));
+            DerivedLimits.concurrentProbes(of(Settings.PROBE_TARGETS).size())),
+        BrokerSettings.read(this));
   }
 
   private NodeConfig.Members members() {

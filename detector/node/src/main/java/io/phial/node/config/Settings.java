@@ -159,6 +159,30 @@ public final class Settings {
       option("mqtt.tls-port", ValueTypes.port(), "off")
           .help("Port for MQTT over TLS. Needs `tls.cert` and `tls.key`.");
 
+  static final Setting<String> BROKER_URL =
+      option("mqtt.broker.url", ValueTypes.brokerUrl(), "")
+          .help("Your MQTT broker. Give all nodes the same broker settings. Empty: no connector.");
+  static final Setting<String> BROKER_USERNAME =
+      option("mqtt.broker.username", ValueTypes.credential(), "").help("User name at the broker.");
+  static final Setting<String> BROKER_PASSWORD =
+      option("mqtt.broker.password", ValueTypes.credential(), "")
+          .secret()
+          .help("Password at the broker.");
+  static final Setting<String> BROKER_PASSWORD_FILE =
+      option("mqtt.broker.password-file", ValueTypes.path(), "")
+          .help("File to use instead of `mqtt.broker.password`.");
+  static final Setting<String> BROKER_CA_FILE =
+      option("mqtt.broker.ca-file", ValueTypes.path(), "")
+          .help("PEM file with the certificates to trust for `mqtts`. Empty: those of the JVM.");
+  static final Setting<List<TopicPattern>> BROKER_TOPICS =
+      option("mqtt.broker.topics", ValueTypes.topics(false), "")
+          .help("Topics whose messages are heartbeats. Example: `tele/{id}/# interval=5m`.");
+  static final Setting<List<TopicPattern>> BROKER_WILL_TOPICS =
+      option("mqtt.broker.will-topics", ValueTypes.topics(true), "")
+          .help("Topics of last wills. Example: `tele/{id}/LWT payload=Offline`.");
+  static final Setting<Boolean> BROKER_DISCOVERY =
+      option("mqtt.broker.discovery", ValueTypes.truth(), "false")
+          .help("Announce each client to Home Assistant as a connectivity sensor.");
   static final Setting<Integer> GRPC_PORT =
       option("grpc.port", ValueTypes.port(), "off")
           .help("Port of the gRPC health service, such as 9090.");

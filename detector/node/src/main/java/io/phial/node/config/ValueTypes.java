@@ -80,6 +80,46 @@ final class ValueTypes {
         value -> value.stream().map(ProbeTarget::toString).collect(Collectors.joining(",")));
   }
 
+  /** The address of an MQTT broker; empty if unset. */
+  static ValueType<String> brokerUrl() {
+    return new ValueType<>(
+        "mqtt://host[:port] or mqtts://host[:port], without credentials",
+        text -> {
+          if (text.contains("@")) {
+            String masked = Secret.MASK + text.substring(text.lastIndexOf('@'));
+            throw new InvalidListItemException(masked, new IllegalArgumentException("credentials"));
+          }
+          require(text.isEmpty() || BrokerSettings.addressOf(text).port() > 0);
+          return text;
+        },
+        value -> value);
+  }
+
+  /** A user name or a password. */
+  static ValueType<String> credential() {
+    return text("at most 4096 characters", text -> text.length() <= 4096);
+  }
+
+  /** Topic patterns of beats or of last wills. */
+  static ValueType<List<TopicPattern>> topics(boolean wills) {
+    return new ValueType<>(
+        "at most 64 topic filters with one level {id}, each with "
+            + (wills
+                ? "[payload=offline]"
+                : "[interval=10s [grace=1h]] of 100ms to 24h (31d with a grace)")
+            + ", separated by commas",
+        text -> words(text, 64).stream().map(word -> topic(word, wills)).toList(),
+        value -> value.stream().map(TopicPattern::toString).collect(Collectors.joining(",")));
+  }
+
+  private static TopicPattern topic(String text, boolean will) {
+    try {
+      return TopicPattern.parse(text, will);
+    } catch (IllegalArgumentException e) {
+      throw new InvalidListItemException(text, e);
+    }
+  }
+
   static ValueType<Double> decimal(double min, double max) {
     String bound = number(min) + " to " + number(max);
     return checked(bound, Double::valueOf, n -> n >= min && n <= max, ValueTypes::number);
@@ -279,7 +319,7 @@ final class ValueTypes {
         : String.valueOf(value);
   }
 
-  private static void require(boolean holds) {
+  static void require(boolean holds) {
     if (!holds) {
       throw new IllegalArgumentException("out of bounds");
     }

@@ -53,6 +53,8 @@ public final class Logging implements AutoCloseable {
       context.getLogger(HAZELCAST).setLevel(Level.ERROR);
       // Vert.x logs malformed input as an error if it arrives before a handler is set.
       context.getLogger(CONNECTIONS).setLevel(Level.OFF);
+      // The broker connector reports failed attempts itself, at a bounded rate.
+      context.getLogger("io.vertx.mqtt").setLevel(Level.OFF);
     }
     // At INFO, this logger prints the Hazelcast cluster name, which would let anyone join.
     context.getLogger(HAZELCAST_SYSTEM).setLevel(Level.WARN);

@@ -1,0 +1,100 @@
+package io.phial.node.config;
+
+import io.phial.core.wire.Endpoint;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Settings of the connector to an MQTT broker. Immutable.
+ *
+ * @param url {@code mqtt://host[:port]} or {@code mqtts://host[:port]}
+ * @param username empty for none
+ * @param password UTF-8; empty for none
+ * @param caFile PEM file of trusted certificates; empty for those of the JVM
+ * @param topics topics whose messages are beats
+ * @param willTopics topics of last wills
+ * @param discovery whether to announce clients to Home Assistant
+ */
+public record BrokerSettings(
+    String url,
+    String username,
+    Secret password,
+    String caFile,
+    List<TopicPattern> topics,
+    List<TopicPattern> willTopics,
+    boolean discovery) {
+  private static final int PASSWORD_BYTES_MAX = 4096;
+  private static final String TLS = "mqtts://";
+
+  /** Whether the connection uses TLS. */
+  public boolean isTls() {
+    return url.startsWith(TLS);
+  }
+
+  /** Returns the broker's host and port. */
+  public Endpoint address() {
+    return addressOf(url);
+  }
+
+  static Endpoint addressOf(String url) {
+    ValueTypes.require(url.matches("mqtts?://[^/@?#\\s]+/?"));
+    String host = url.split("/", -1)[2];
+    int port = url.startsWith(TLS) ? 8883 : 1883;
+    return Endpoint.parse(host.matches(".*:[^\\]]*") ? host : host + ":" + port);
+  }
+
+  /** Returns null if no broker is configured. Reports contradictions to the rules. */
+  static @Nullable BrokerSettings read(ConfigRules rules) {
+    String url = rules.of(Settings.BROKER_URL);
+    List<TopicPattern> topics = rules.of(Settings.BROKER_TOPICS);
+    List<TopicPattern> wills = rules.of(Settings.BROKER_WILL_TOPICS);
+    boolean discovery = rules.of(Settings.BROKER_DISCOVERY);
+    if (topics.isEmpty() && !wills.isEmpty()) {
+      rules.violated(Settings.BROKER_TOPICS, "set when mqtt.broker.will-topics is given");
+    }
+    if (url.isEmpty()) {
+      if (!topics.isEmpty() || discovery) {
+        rules.violated(
+            Settings.BROKER_URL, "set to use mqtt.broker.topics or mqtt.broker.discovery");
+      }
+      return null;
+    }
+    String username = rules.of(Settings.BROKER_USERNAME);
+    byte[] password = readPassword(rules).getBytes(StandardCharsets.UTF_8);
+    if (username.isEmpty() && password.length > 0) {
+      rules.violated(Settings.BROKER_USERNAME, "set when a password is given");
+    }
+    String caFile = rules.of(Settings.BROKER_CA_FILE);
+    if (!caFile.isEmpty() && !url.startsWith(TLS)) {
+      rules.violated(Settings.BROKER_URL, "an mqtts:// address when mqtt.broker.ca-file is given");
+    } else if (!caFile.isEmpty() && !Files.isReadable(Path.of(caFile))) {
+      rules.violated(Settings.BROKER_CA_FILE, "a readable PEM file");
+    }
+    return new BrokerSettings(
+        url, username, new Secret(password), caFile, topics, wills, discovery);
+  }
+
+  private static String readPassword(ConfigRules rules) {
+    String given = rules.of(Settings.BROKER_PASSWORD);
+    String file = rules.of(Settings.BROKER_PASSWORD_FILE);
+    if (file.isEmpty()) {
+      return given;
+    }
+    if (!given.isEmpty()) {
+      rules.violated(Settings.BROKER_PASSWORD_FILE, "empty when mqtt.broker.password is given");
+    }
+    try {
+      if (Files.size(Path.of(file)) <= PASSWORD_BYTES_MAX) {
+        return Files.readString(Path.of(file)).lines().findFirst().orElse("");
+      }
+    } catch (IOException e) {
+      // Reported below.
+    }
+    rules.violated(Settings.BROKER_PASSWORD_FILE, "a readable text file of at most 4096 bytes");
+    return "";
+  }
+}

@@ -1,0 +1,166 @@
+package io.phial.node;
+
+import static io.phial.node.NodeFixture.await;
+import static io.phial.node.NodeFixture.config;
+import static io.phial.node.NodeFixture.freePort;
+import static io.phial.node.NodeFixture.json;
+import static io.phial.node.NodeFixture.metric;
+import static io.phial.node.NodeFixture.told;
+import static io.phial.node.NodeFixture.until;
+import static io.phial.node.NodeFixture.untilLast;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.client.Phial;
+import io.phial.core.registry.Transport;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A node beside a real Mosquitto. */
+@Timeout(120)
+class BrokerConnectorTest {
+  private final int port = freePort();
+  private final List<Program> programs = new ArrayList<>();
+  private final List<PhialNode> nodes = new ArrayList<>();
+  @TempDir private Path dir;
+
+  @BeforeEach
+  void needMosquitto() {
+    Program.need("/usr/sbin/mosquitto", "mosquitto");
+    Program.need("mosquitto_sub", "mosquitto-clients");
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    programs.forEach(Program::close);
+    await(Future.join(nodes.stream().map(PhialNode::stop).toList()));
+  }
+
+  private Program run(String command) throws IOException {
+    Program program = Program.start(List.of("sh", "-c", "cd '" + dir + "' && exec " + command));
+    programs.add(program);
+    return program;
+  }
+
+  private Program broker(String more) throws Exception {
+    Files.writeString(
+        dir.resolve("conf"), "user root\nlistener " + port + " 127.0.0.1\n" + more + "\n");
+    Program broker = run("/usr/sbin/mosquitto -c conf");
+    until("Mosquitto to run", () -> broker.output().contains(" running"));
+    return broker;
+  }
+
+  private PhialNode node(Map<String, String> more) throws Exception {
+    Map<String, String> settings = new HashMap<>(more);
+    settings.putIfAbsent("mqtt.broker.url", "mqtt://127.0.0.1:" + port);
+    settings.put("mqtt.broker.topics", "tele/{id}/# interval=1m, +/{id}/+/#");
+    settings.put("mqtt.broker.will-topics", "tele/{id}/LWT");
+    PhialNode node = new PhialNode(config("n" + nodes.size(), settings), "test");
+    nodes.add(node);
+    await(node.start());
+    return node;
+  }
+
+  private static void untilConnected(PhialNode node) throws Exception {
+    until("the connection", () -> metric(node, "phial_broker_connected") == 1);
+  }
+
+  private void publish(String arguments) throws Exception {
+    assertThat(run("mosquitto_pub -q 1 -p " + port + " -t " + arguments).exit()).isZero();
+  }
+
+  /** Starts a device with a last will that prints all messages. */
+  private Program device(String id) throws Exception {
+    Program device =
+        run(
+            "mosquitto_sub -v -t '#' --will-retain --will-payload Offline --will-topic tele/"
+                + id
+                + "/LWT -p "
+                + port);
+    untilPrinted(device, "phial/connector/status online");
+    return device;
+  }
+
+  private static void untilPrinted(Program program, String text) throws Exception {
+    until(text, () -> program.output().contains(text));
+  }
+
+  @Test
+  void shouldFollowADeviceFromItsFirstMessageUntilItIsForgotten() throws Exception {
+    broker("allow_anonymous true");
+    publish("tele/old/STATE -r -m 1");
+    publish("tele/old/LWT -r -m Offline");
+    publish("phial/clients/ghost/status -r -m stale");
+    PhialNode node = node(Map.of("mqtt.broker.discovery", "true", "clients.dead-retention", "1s"));
+    Program watcher = device("watcher");
+    Program plug = device("plug");
+    publish("tele/plug/STATE -m 1");
+    untilPrinted(watcher, "phial/clients/plug/status {\"id\":\"plug\",\"verdict\":\"ALIVE\"");
+    untilPrinted(watcher, "homeassistant/binary_sensor/phial/plug/config {");
+    assertThat(json(node, "/v1/clients").findValuesAsText("id")).containsExactly("plug");
+    plug.signal("KILL");
+    untilPrinted(watcher, "\"verdict\":\"DEAD\"");
+    untilPrinted(watcher, "phial/plug/config (null)");
+    untilPrinted(watcher, "phial/clients/plug/status (null)");
+    Program late = device("late");
+    publish("end -m end");
+    untilPrinted(late, "end end");
+    assertThat(late.output()).doesNotContain("phial/clients/");
+  }
+
+  @Test
+  void shouldBlameTheBrokerForItsRestartAndPublishAgain() throws Exception {
+    Program broker = broker("allow_anonymous true");
+    PhialNode node = node(Map.of());
+    device("plug");
+    publish("tele/plug/STATE -m 1");
+    untilLast(node, "plug", "ALIVE");
+    try (Phial direct = NodeFixture.connect("a/b+#", Transport.TCP, Duration.ofMinutes(1), node)) {
+      until("the registration", () -> direct.awaitRegistered(Duration.ofSeconds(1)));
+      broker.signal("TERM");
+      broker.exit();
+      untilLast(node, "plug", "UNKNOWN");
+      assertThat(json(node, "/v1/clients/plug").get("reason").asText()).contains("broker is away");
+      broker("allow_anonymous true");
+      Program watcher = device("watcher");
+      untilPrinted(watcher, "\"plug\",\"verdict\":\"UNKNOWN\"");
+      untilPrinted(watcher, "a%2Fb%2B%23/status {\"id\":\"a/b+#\",\"verdict\":\"ALIVE\"");
+    }
+    publish("tele/plug/LWT -r -m Online");
+    untilLast(node, "plug", "ALIVE");
+    assertThat(told(node, "plug"))
+        .containsExactly("UNKNOWN ALIVE", "ALIVE UNKNOWN", "UNKNOWN ALIVE");
+  }
+
+  @Test
+  void shouldLogInOverTlsOnlyWhenTheCertificateNamesTheHost() throws Exception {
+    Program.need("openssl", "openssl");
+    assertThat(run("openssl req -x509 -nodes -subj /CN=localhost -keyout key -out cert").exit())
+        .isZero();
+    assertThat(run("mosquitto_passwd -b -c users phial 'open sesame'").exit()).isZero();
+    Program broker = broker("certfile cert\nkeyfile key\npassword_file users");
+    Map<String, String> settings = new HashMap<>();
+    settings.put("mqtt.broker.username", "phial");
+    settings.put(
+        "mqtt.broker.password-file",
+        Files.writeString(dir.resolve("password"), "open sesame\n").toString());
+    settings.put("mqtt.broker.ca-file", dir.resolve("cert").toString());
+    settings.put("mqtt.broker.url", "mqtts://127.0.0.1:" + port);
+    PhialNode wrongHost = node(settings);
+    untilPrinted(broker, "OpenSSL Error");
+    settings.put("mqtt.broker.url", "mqtts://localhost:" + port);
+    untilConnected(node(settings));
+    assertThat(metric(wrongHost, "phial_broker_connected")).isZero();
+  }
+}
