@@ -249,6 +249,11 @@ public final class Shard {
 
   /** Handles a goodbye without a sequence number. Any later beat refutes it. */
   public void onGoodbye(int row, long nowNanos) {
+    onGoodbye(row, "", nowNanos);
+  }
+
+  /** Handles a goodbye with the client's own reason, which may be empty. */
+  public void onGoodbye(int row, String how, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
     if (judge.verdict(row) != Verdict.LEFT) {
@@ -256,7 +261,7 @@ public final class Shard {
           row,
           Verdict.LEFT,
           Evidence.GOODBYE,
-          ClientReasonText.goodbye(),
+          how.isEmpty() ? ClientReasonText.goodbye() : how,
           clock.localNanos(),
           nowNanos);
     }

@@ -2,6 +2,7 @@ package io.phial.core.wire;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.function.Consumer;
 
 /**
  * Parses the plain TCP protocol from arbitrarily chunked input. Buffers at most {@value
@@ -177,7 +178,9 @@ public final class LineParser {
       ended = true;
       sink.onGoodbye();
     } else if (text.equals("GONE") || text.startsWith("GONE ")) {
-      gone(text, sink);
+      endWithReason("GONE", text, sink, sink::onGone);
+    } else if (text.startsWith("BYE ")) {
+      endWithReason("BYE", text, sink, sink::onGoodbye);
     } else if (!text.isEmpty()) {
       fail("expected HEARTBEAT, PING, BYE or GONE", false, sink);
     }
@@ -206,13 +209,17 @@ public final class LineParser {
     }
   }
 
-  private void gone(String text, LineParserListener sink) {
-    String how = text.substring("GONE".length()).strip();
+  private void endWithReason(
+      String word, String text, LineParserListener sink, Consumer<String> end) {
+    String how = text.substring(word.length()).strip();
     if (how.length() > GONE_CHARACTERS_MAX || !how.chars().allMatch(c -> c >= ' ' && c < 127)) {
-      fail("GONE must be followed by at most " + GONE_CHARACTERS_MAX + " characters", false, sink);
+      fail(
+          word + " must be followed by at most " + GONE_CHARACTERS_MAX + " characters",
+          false,
+          sink);
     } else {
       ended = true;
-      sink.onGone(how);
+      end.accept(how);
     }
   }
 

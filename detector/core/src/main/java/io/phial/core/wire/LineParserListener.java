@@ -28,6 +28,11 @@ public interface LineParserListener {
   /** Handles {@code BYE}, which ends the stream. */
   void onGoodbye();
 
+  /** Handles {@code BYE} with a reason. By default, the reason is ignored. */
+  default void onGoodbye(String how) {
+    onGoodbye();
+  }
+
   /**
    * Handles {@code GONE}, an agent's report that its program is gone. Ends the stream.
    *

@@ -80,6 +80,11 @@ public interface BeatSink {
     /** Records a goodbye. */
     void goodbye();
 
+    /** Records a goodbye with a reason, which may be empty. By default, the reason is ignored. */
+    default void goodbye(String how) {
+      goodbye();
+    }
+
     /**
      * Records the agent's report that the client's process is gone.
      *

@@ -150,7 +150,12 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
 
   @Override
   public void goodbye() {
-    end(this::onGoodbye);
+    goodbye("");
+  }
+
+  @Override
+  public void goodbye(String how) {
+    end((clients, nowNanos) -> onGoodbye(clients, how, nowNanos));
   }
 
   // The connection stays open, because the agent resumes when the program restarts. If this task
@@ -278,11 +283,11 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
     }
   }
 
-  private void onGoodbye(ClientShard clients, long nowNanos) {
+  private void onGoodbye(ClientShard clients, String how, long nowNanos) {
     if (clients.connections().remove(spec.id(), this)) {
       int row = clients.shard().rowOf(spec.id());
       if (row != Shard.NONE) {
-        clients.shard().onGoodbye(row, nowNanos);
+        clients.shard().onGoodbye(row, how, nowNanos);
       }
     }
   }

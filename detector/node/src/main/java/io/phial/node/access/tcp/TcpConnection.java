@@ -402,9 +402,14 @@ final class TcpConnection extends ClientConnection
 
   @Override
   public void onGoodbye() {
+    onGoodbye("");
+  }
+
+  @Override
+  public void onGoodbye(String how) {
     counters().goodbyes.increment();
     beaten = false;
-    release(Connected::goodbye);
+    release(last -> last.goodbye(how));
   }
 
   @Override
