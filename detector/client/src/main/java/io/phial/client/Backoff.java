@@ -12,6 +12,7 @@ final class Backoff {
   private static final Pattern ASKED = Pattern.compile("retry after (\\d{1,9}) ms$");
 
   private static final long NANOS_MIN = 250_000_000L;
+  private static final long CAP_NANOS_MIN = 2_000_000_000L;
   private static final long NANOS_MAX = 30_000_000_000L;
 
   private final RandomGenerator random;
@@ -21,8 +22,15 @@ final class Backoff {
     this.random = random;
   }
 
-  long nextNanos() {
-    long pauseNanos = random.nextLong(boundNanos) + 1;
+  /**
+   * Returns the next delay. Nodes pace a storm by asking clients to wait. Without such a request,
+   * the delay is at most an interval (or 2 s), so that clients soon find a cluster that is back.
+   *
+   * @param askedNanos the delay that a node asked for, or 0
+   */
+  long nextNanos(long askedNanos, long intervalNanos) {
+    long capNanos = askedNanos > 0 ? NANOS_MAX : Math.max(CAP_NANOS_MIN, intervalNanos);
+    long pauseNanos = askedNanos + random.nextLong(Math.min(boundNanos, capNanos)) + 1;
     boundNanos = Math.min(NANOS_MAX, 2 * boundNanos);
     return pauseNanos;
   }

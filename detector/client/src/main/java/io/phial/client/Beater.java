@@ -33,6 +33,11 @@ sealed interface Beater permits UdpBeater, TcpBeater {
   /** Tries to report that the program is gone. {@link #isDone} soon becomes true. */
   void gone(String how, long nowNanos);
 
+  /** Like {@link #goodbye}, with a reason if the transport can carry one. */
+  default void left(String how, long nowNanos) {
+    goodbye(nowNanos);
+  }
+
   /**
    * Tries to announce that the program is alive but beats will pause for up to {@code millis}.
    * {@link #isDone} soon becomes true.

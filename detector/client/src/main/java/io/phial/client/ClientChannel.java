@@ -2,6 +2,7 @@ package io.phial.client;
 
 import java.nio.channels.SelectionKey;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A client's sockets. All state except {@code ended}, {@code closed} and {@code status} is confined
@@ -37,7 +38,26 @@ abstract class ClientChannel {
   }
 
   ConnectionStatus status() {
-    return status;
+    // A listener runs before the status is published.
+    return loop.isLoopThread() ? beater().status() : status;
+  }
+
+  /** Waits until the published status is registered. Returns false on timeout or when closed. */
+  final synchronized boolean awaitRegistered(long limitNanos) throws InterruptedException {
+    long begunNanos = System.nanoTime();
+    while (!closed && !status().registered()) {
+      long waitedNanos = System.nanoTime() - begunNanos;
+      if (waitedNanos >= limitNanos || loop.isLoopThread()) {
+        return false;
+      }
+      TimeUnit.NANOSECONDS.timedWait(this, limitNanos - waitedNanos);
+    }
+    return !closed;
+  }
+
+  private synchronized void publish(ConnectionStatus next) {
+    status = next;
+    notifyAll();
   }
 
   /** Counted down when the client is gone. */
@@ -80,6 +100,7 @@ abstract class ClientChannel {
   final void abandon() {
     if (!closed) {
       closed = true;
+      publish(status);
       release();
       loop.ended();
       ended.countDown();
@@ -97,7 +118,7 @@ abstract class ClientChannel {
       // Continue after any failure, or the client would never be scheduled again.
       BeatLoop.report(e);
     }
-    status = beater().status();
+    publish(beater().status());
     if (beater().isDone()) {
       abandon();
       return;

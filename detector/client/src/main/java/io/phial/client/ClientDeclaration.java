@@ -78,8 +78,8 @@ final class ClientDeclaration {
   }
 
   /** Builds the line that reports how the watched program ended. */
-  static String gone(String how) {
+  static String ended(String word, String how) {
     int length = Math.min(how.length(), LineParser.GONE_CHARACTERS_MAX);
-    return "GONE " + how.substring(0, length).replaceAll("[^ -~]", "?");
+    return word + " " + how.substring(0, length).replaceAll("[^ -~]", "?");
   }
 }

@@ -18,6 +18,8 @@ final class ConnectionStatusTracker {
   private int tried = NONE;
   private int unanswered;
   private boolean registered;
+  // The cluster still knows a client that follows a redirect, so its status stays registered.
+  private boolean moving;
   private long beats;
   private long acknowledged;
   private long registrations;
@@ -45,6 +47,8 @@ final class ConnectionStatusTracker {
    * @return true if the target is not a configured node
    */
   boolean follow(Endpoint named) {
+    moving |= registered;
+    registered = false;
     Endpoint from = endpoint();
     int known = nodes.indexOf(named);
     if (known < 0 && nodes.size() > configured) {
@@ -108,6 +112,7 @@ final class ConnectionStatusTracker {
   }
 
   void unregistered() {
+    moving = false;
     registered = false;
   }
 
@@ -153,7 +158,7 @@ final class ConnectionStatusTracker {
 
   ConnectionStatus status(long intervalNanos) {
     return new ConnectionStatus(
-        registered,
+        registered || moving,
         nodes.get(node),
         Duration.ofNanos(intervalNanos),
         beats,

@@ -43,6 +43,9 @@ public final class DrivenClient {
      * @param datagram up to 200 bytes; the network takes ownership of the array
      */
     void send(int node, byte[] datagram);
+
+    /** A new attempt with this node begins. If its name has several addresses, use the next. */
+    default void refresh(int node) {}
   }
 
   DrivenClient(
@@ -66,7 +69,9 @@ public final class DrivenClient {
     }
 
     @Override
-    public void refresh(int node) {}
+    public void refresh(int node) {
+      network.refresh(node);
+    }
   }
 
   /** Starts registration. Call once, before any other method. */

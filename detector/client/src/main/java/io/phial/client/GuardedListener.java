@@ -6,16 +6,13 @@ import java.time.Duration;
 /** Shields the state machine from exceptions thrown by the program's listener. */
 final class GuardedListener implements ConnectionStatusListener {
   private final ConnectionStatusListener listener;
-  private final Runnable onFirstRegistered;
 
-  GuardedListener(ConnectionStatusListener listener, Runnable onFirstRegistered) {
+  GuardedListener(ConnectionStatusListener listener) {
     this.listener = listener;
-    this.onFirstRegistered = onFirstRegistered;
   }
 
   @Override
   public void onRegistered(Endpoint node, Duration interval) {
-    onFirstRegistered.run();
     guard(() -> listener.onRegistered(node, interval));
   }
 

@@ -53,14 +53,12 @@ public final class Phial implements AutoCloseable {
 
   private final String id;
   private final ClientChannel channel;
-  private final CountDownLatch registered;
   private final boolean manual;
 
-  private Phial(String id, ClientChannel channel, CountDownLatch registered, boolean manual) {
+  private Phial(String id, ClientChannel channel, boolean manual) {
     this.id = id;
     this.manual = manual;
     this.channel = channel;
-    this.registered = registered;
   }
 
   /**
@@ -90,12 +88,14 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Waits for the first registration. This is optional, but helps to detect a wrong address early.
+   * Waits until the client is registered. This is optional, but helps to detect a wrong address
+   * early.
    *
-   * @return false on timeout; {@link ConnectionStatus#problem} gives the reason
+   * @return false on timeout or if the client is closed; {@link ConnectionStatus#problem} gives the
+   *     reason
    */
   public boolean awaitRegistered(Duration limit) throws InterruptedException {
-    return registered.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+    return channel.awaitRegistered(TimeUnit.NANOSECONDS.convert(limit));
   }
 
   /**
@@ -131,7 +131,7 @@ public final class Phial implements AutoCloseable {
       throw new IllegalStateException("beats must not be manual, id=" + id);
     }
     Duration left = Duration.between(Instant.now(), until);
-    if (left.toSeconds() >= BeatCodec.SILENCE_MILLIS_MAX / 1_000) {
+    if (left.compareTo(Duration.ofMillis(BeatCodec.SILENCE_MILLIS_MAX)) > 0) {
       throw new IllegalArgumentException("until must be at most 24 h from now, was " + until);
     }
     CountDownLatch announced = new CountDownLatch(1);
@@ -178,6 +178,13 @@ public final class Phial implements AutoCloseable {
   public void gone(String how) {
     requireManual();
     channel.submit(() -> channel.beater().gone(how, System.nanoTime()));
+    awaitEnd();
+  }
+
+  /** Like {@link #gone}, but reports a clean exit: the cluster lists the program as LEFT. */
+  public void left(String how) {
+    requireManual();
+    channel.submit(() -> channel.beater().left(how, System.nanoTime()));
     awaitEnd();
   }
 
@@ -391,8 +398,7 @@ public final class Phial implements AutoCloseable {
      */
     public Phial connect() {
       BeaterOptions options = options();
-      CountDownLatch registered = new CountDownLatch(1);
-      ConnectionStatusListener guarded = new GuardedListener(listener, registered::countDown);
+      ConnectionStatusListener guarded = new GuardedListener(listener);
       BeatLoop loop = BeatLoop.shared();
       ClientChannel channel =
           switch (transport) {
@@ -400,7 +406,7 @@ public final class Phial implements AutoCloseable {
             case TCP -> new TcpChannel(loop, options, guarded, random);
           };
       loop.execute(() -> channel.start(System.nanoTime()));
-      return new Phial(id, channel, registered, manual);
+      return new Phial(id, channel, manual);
     }
 
     /**
@@ -426,7 +432,7 @@ public final class Phial implements AutoCloseable {
         throw new IllegalArgumentException("transport must be UDP, was " + transport);
       }
       return new DrivenClient(
-          options().saying(payload), new GuardedListener(listener, () -> {}), random, network);
+          options().saying(payload), new GuardedListener(listener), random, network);
     }
 
     private BeaterOptions options() {

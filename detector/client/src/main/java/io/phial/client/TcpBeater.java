@@ -285,7 +285,6 @@ final class TcpBeater implements Beater {
     if (to == null) {
       return;
     }
-    tally.unregistered();
     if (tally.follow(to)) {
       out.learn(to);
     }
@@ -352,9 +351,8 @@ final class TcpBeater implements Beater {
     tally.unregistered();
     tally.redirect(tally.next());
     state = State.PAUSING;
-    dueNanos =
-        nowNanos
-            + (lastWord == null ? retryAfterNanos + backoff.nextNanos() : LAST_WORD_PAUSE_NANOS);
+    long pauseNanos = backoff.nextNanos(retryAfterNanos, schedule.intervalNanos());
+    dueNanos = nowNanos + (lastWord == null ? pauseNanos : LAST_WORD_PAUSE_NANOS);
     retryAfterNanos = 0;
   }
 
@@ -456,7 +454,12 @@ final class TcpBeater implements Beater {
 
   @Override
   public void gone(String how, long nowNanos) {
-    end(ascii(ClientDeclaration.gone(how) + "\n"), nowNanos);
+    end(ascii(ClientDeclaration.ended("GONE", how) + "\n"), nowNanos);
+  }
+
+  @Override
+  public void left(String how, long nowNanos) {
+    end(ascii(ClientDeclaration.ended("BYE", how) + "\n"), nowNanos);
   }
 
   @Override

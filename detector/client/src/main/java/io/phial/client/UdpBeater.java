@@ -85,8 +85,8 @@ final class UdpBeater implements Beater {
     this.random = random;
     this.out = out;
     this.tally = new ConnectionStatusTracker(options.nodes(), listener);
-    this.registration = new UdpRegistration(options, tally, random, out);
     this.schedule = new BeatSchedule(options.intervalNanos());
+    this.registration = new UdpRegistration(options, tally, schedule, random, out);
     this.foregroundNanos = options.intervalNanos();
     this.inBackground = options.usage().mode() == ClientTraits.Mode.BACKGROUND;
   }

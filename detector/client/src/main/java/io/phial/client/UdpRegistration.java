@@ -26,6 +26,7 @@ final class UdpRegistration {
   private final RandomGenerator random;
   private final UdpBeaterActions out;
   private final Backoff backoff;
+  private final BeatSchedule schedule;
 
   private ClientTraits usage;
   private boolean running;
@@ -44,12 +45,14 @@ final class UdpRegistration {
   UdpRegistration(
       BeaterOptions options,
       ConnectionStatusTracker tally,
+      BeatSchedule schedule,
       RandomGenerator random,
       UdpBeaterActions out) {
     this.options = options;
     this.tally = tally;
     this.random = random;
     this.out = out;
+    this.schedule = schedule;
     this.backoff = new Backoff(random);
     this.usage = options.usage();
     this.hello = newHello();
@@ -125,7 +128,7 @@ final class UdpRegistration {
       node = there ? node : tally.after(node);
       there = false;
       if (attempts % tally.size() == 0) {
-        pause(backoff.nextNanos(), nowNanos);
+        pause(backoff.nextNanos(0, schedule.intervalNanos()), nowNanos);
         return;
       }
     }
@@ -165,7 +168,7 @@ final class UdpRegistration {
           Math.min(refused.retryAfterMillis() * 1_000_000L, BeaterOptions.RETRY_AFTER_NANOS_MAX);
       tally.refused(answerer, refused.reason(), retryNanos);
       node = tally.after(node);
-      pause(retryNanos + backoff.nextNanos(), nowNanos);
+      pause(backoff.nextNanos(retryNanos, schedule.intervalNanos()), nowNanos);
     }
   }
 

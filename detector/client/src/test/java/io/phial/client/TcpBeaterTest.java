@@ -475,4 +475,25 @@ class TcpBeaterTest {
     done.clear();
     return result;
   }
+
+  @Test
+  void shouldStayRegisteredDuringARedirectUnlessItFails() {
+    beater.onConnected(now);
+    bytes("ACK\nMOVED 10.0.0.9:7\n");
+    assertThat(beater.status().registered()).isTrue();
+    now += SECOND;
+    beater.onWake(now);
+    beater.onDisconnected("no route", now);
+    assertThat(beater.status().registered()).isFalse();
+  }
+
+  @Test
+  void shouldRetrySoonAfterALongOutage() {
+    for (int i = 0; i < 50; i++) {
+      beater.onDisconnected("no route", now);
+      assertThat(beater.wakeAtNanos() - now).isBetween(1L, 2 * SECOND);
+      now = beater.wakeAtNanos();
+      beater.onWake(now);
+    }
+  }
 }

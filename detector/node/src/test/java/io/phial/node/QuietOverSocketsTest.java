@@ -201,4 +201,31 @@ class QuietOverSocketsTest {
     }
     deadAfterwards("sleeper", until);
   }
+
+  @Test
+  void shouldShowTheReasonOfAGoodbye() throws Exception {
+    try (Phial phial =
+        Phial.builder()
+            .id("job")
+            .nodes(List.of(node.info().tcp()))
+            .transport(Transport.TCP)
+            .interval(Duration.ofMinutes(1))
+            .manual()
+            .connect()) {
+      phial.beat();
+      assertThat(phial.awaitRegistered(Duration.ofMinutes(1))).isTrue();
+      phial.left("ended with its pod");
+    }
+    untilLast(node, "job", "LEFT");
+    assertThat(events(node).map(VerdictEvent::reason)).contains("ended with its pod");
+  }
+
+  @Test
+  void shouldAcceptASilenceOfAFullDay() throws Exception {
+    try (Phial phial = connect("a-day", Transport.TCP, INTERVAL, node)) {
+      untilLast(node, "a-day", "ALIVE");
+      phial.quietUntil(Instant.now().plus(Duration.ofHours(24)));
+      untilQuiet("a-day");
+    }
+  }
 }
