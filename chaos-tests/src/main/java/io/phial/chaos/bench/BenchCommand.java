@@ -9,15 +9,14 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.security.Security;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.function.IntConsumer;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
@@ -131,6 +130,9 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(names = "--progress", description = "Show a progress bar on standard error.")
   private boolean progress;
 
+  @Option(names = "--abandon", description = "End without goodbyes, so the clients become DEAD.")
+  private boolean abandon;
+
   @Option(
       names = "--id-prefix",
       paramLabel = "TEXT",
@@ -142,14 +144,14 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--sockets",
       paramLabel = "N",
       defaultValue = "4",
-      description = "Sockets that the clients share, 1 to 256 (default: ${DEFAULT-VALUE}).")
+      description = "Shared sockets per node address, 1 to 256 (default: ${DEFAULT-VALUE}).")
   private int sockets;
 
   @Option(
       names = "--starts-per-second",
       paramLabel = "N",
       defaultValue = "5000",
-      description = "Clients started per second (default: ${DEFAULT-VALUE}).")
+      description = "Clients started, and stopped, per second (default: ${DEFAULT-VALUE}).")
   private int startsPerSecond;
 
   @Option(
@@ -168,6 +170,9 @@ public final class BenchCommand implements Callable<Integer> {
     Duration lasts = duration("--duration", duration);
     // By default Netty runs tasks for up to a second before it reads the answers.
     System.getProperties().putIfAbsent("io.netty.eventLoop.maxTaskProcessingQuantumMs", "100");
+    // By default the JDK keeps the address of a replaced node for 30 s.
+    Security.setProperty("networkaddress.cache.ttl", "1");
+    Security.setProperty("networkaddress.cache.negative.ttl", "1");
     Fleet fleet = fleet();
     signals.install(TimeUnit.SECONDS.toMillis(10));
     try (VerdictCounts heard = api == null ? null : verdicts(api)) {
@@ -187,6 +192,9 @@ public final class BenchCommand implements Callable<Integer> {
       // Wait for the last update of the totals.
       TimeUnit.MILLISECONDS.sleep(4 * TURN_MILLIS);
       report("summary", fleet.totals(), begun);
+      if (!abandon) {
+        fleet.leave();
+      }
       return fleet.totals().acknowledged() > 0 ? ExitCode.OK : ExitCode.SOFTWARE;
     } finally {
       fleet.close();
@@ -198,38 +206,9 @@ public final class BenchCommand implements Callable<Integer> {
     return stopAsked || signals.isRequested() || System.nanoTime() - begun > lasts.toNanos();
   }
 
-  /** Operations common to UDP and connection fleets. */
-  private record Fleet(
-      Runnable starting,
-      java.util.function.Supplier<UdpFleet.Totals> counting,
-      BiConsumer<Integer, Integer> abandoning,
-      IntConsumer rejoining,
-      Runnable closing) {
-    void start() {
-      starting.run();
-    }
-
-    UdpFleet.Totals totals() {
-      return counting.get();
-    }
-
-    void abandon(int from, int until) {
-      abandoning.accept(from, until);
-    }
-
-    void rejoin(int lost) {
-      rejoining.accept(lost);
-    }
-
-    void close() {
-      closing.run();
-    }
-  }
-
   private Fleet fleet() {
     if (protocol.equals("udp")) {
-      UdpFleet udp = new UdpFleet(options(), faultOptions(), new Listener(), this::late);
-      return new Fleet(udp::start, udp::totals, udp::abandon, udp::rejoin, udp::close);
+      return new UdpFleet(options(), faultOptions(), new Listener(), this::late);
     }
     ConnectionProtocol spoken =
         ConnectionProtocol.named(protocol)
@@ -238,14 +217,7 @@ public final class BenchCommand implements Callable<Integer> {
                     new ParameterException(
                         spec.commandLine(),
                         "--protocol must be udp, tcp, websocket, mqtt or http, was " + protocol));
-    ConnectionFleet connections =
-        new ConnectionFleet(loadOptions(spoken), this::roundTrip, this::late);
-    return new Fleet(
-        connections::start,
-        connections::totals,
-        connections::abandon,
-        connections::rejoin,
-        connections::close);
+    return new ConnectionFleet(loadOptions(spoken), this::roundTrip, this::late);
   }
 
   private ConnectionFleetOptions loadOptions(ConnectionProtocol spoken) {
@@ -379,7 +351,7 @@ public final class BenchCommand implements Callable<Integer> {
     }
   }
 
-  private void report(String kind, UdpFleet.Totals totals, long begun) {
+  private void report(String kind, Fleet.Totals totals, long begun) {
     Histogram trips = roundTrips.copy();
     Histogram late = lateness.copy();
     out(

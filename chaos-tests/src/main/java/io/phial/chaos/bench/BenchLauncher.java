@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Starts {@code phial-chaos bench} in a process of its own. */
+/** Starts {@code phial-chaos bench} in a process of its own. Its clients end without goodbyes. */
 public final class BenchLauncher {
   private static final String MAIN = "io.phial.chaos.Main";
   private static final int HEAP_MEGABYTES = 512;
@@ -39,7 +39,7 @@ public final class BenchLauncher {
 
   /** The command line. A datagram client takes about 1.5 kB of heap. */
   public static List<String> command(int heapMegabytes, List<Endpoint> ports, List<String> args) {
-    List<String> all = new ArrayList<>(List.of("bench", "--nodes"));
+    List<String> all = new ArrayList<>(List.of("bench", "--abandon", "--nodes"));
     all.add(ports.stream().map(Endpoint::toString).collect(Collectors.joining(",")));
     all.addAll(args);
     return JavaCommand.of(MAIN, heapMegabytes, all);

@@ -9,11 +9,14 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.phial.chaos.bench.UdpFleet.Totals;
 import io.phial.core.wire.Endpoint;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Runs many load-test clients on one thread, each with its own connection. Clients reconnect after
  * a backoff with full jitter. Thread-safe; callbacks run on the fleet's thread.
  */
-final class ConnectionFleet implements AutoCloseable {
+final class ConnectionFleet implements Fleet {
   private static final long TURN_MILLIS = 10;
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final long BACKOFF_NANOS_MAX = 30 * SECOND_NANOS;
@@ -34,12 +37,15 @@ final class ConnectionFleet implements AutoCloseable {
   private final LongConsumer lateNanos;
   private final SplittableRandom random;
   private final String payload;
+  private final ResolvedNodes addresses;
   private final MultiThreadIoEventLoopGroup group =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final EventLoop loop = (EventLoop) group.next();
 
-  // The fields below are confined to the event loop, except for totals.
+  // The fields below are confined to the event loop, except for totals and stopped.
   private final @Nullable Client[] clients;
+  private final AtomicInteger stopped = new AtomicInteger();
+  private boolean ending;
   private int started;
   private int registered;
   private long beats;
@@ -59,6 +65,15 @@ final class ConnectionFleet implements AutoCloseable {
    */
   ConnectionFleet(
       ConnectionFleetOptions options, LongConsumer roundTripNanos, LongConsumer lateNanos) {
+    this(options, roundTripNanos, lateNanos, InetAddress::getAllByName);
+  }
+
+  ConnectionFleet(
+      ConnectionFleetOptions options,
+      LongConsumer roundTripNanos,
+      LongConsumer lateNanos,
+      ResolvedNodes.Lookup lookup) {
+    this.addresses = new ResolvedNodes(options.nodes(), lookup);
     this.options = options;
     this.roundTripNanos = roundTripNanos;
     this.lateNanos = lateNanos;
@@ -68,7 +83,9 @@ final class ConnectionFleet implements AutoCloseable {
   }
 
   /** Begins to connect the clients. */
-  void start() {
+  @Override
+  public void start() {
+    addresses.start();
     loop.execute(
         () -> {
           beganNanos = System.nanoTime();
@@ -77,8 +94,28 @@ final class ConnectionFleet implements AutoCloseable {
         });
   }
 
+  /** Starts no more clients, and lets the others say goodbye at the pace of their start. Blocks. */
+  @Override
+  public void leave() throws InterruptedException {
+    int count =
+        CompletableFuture.supplyAsync(
+                () -> {
+                  ending = true;
+                  return started;
+                },
+                loop::execute)
+            .orTimeout(1, TimeUnit.MINUTES)
+            .join();
+    Goodbyes.say(
+        count,
+        options.startsPerSecond(),
+        i -> loop.execute(() -> clients[i].leaveForGood()),
+        stopped::get);
+  }
+
   /** Disconnects the clients in this range without a goodbye. */
-  void abandon(int from, int until) {
+  @Override
+  public void abandon(int from, int until) {
     loop.execute(
         () -> {
           for (int i = Math.max(0, from); i < Math.min(until, clients.length); i++) {
@@ -95,7 +132,8 @@ final class ConnectionFleet implements AutoCloseable {
    *
    * @param lost the number of a node that is gone; -1 for none
    */
-  void rejoin(int lost) {
+  @Override
+  public void rejoin(int lost) {
     loop.execute(
         () -> {
           for (int i = 0; i < started; i++) {
@@ -108,19 +146,22 @@ final class ConnectionFleet implements AutoCloseable {
   }
 
   /** Returns the latest totals. */
-  Totals totals() {
+  @Override
+  public Totals totals() {
     return totals;
   }
 
   private void turn() {
     long nowNanos = System.nanoTime();
     long due = (long) ((nowNanos - beganNanos) / 1e9 * options.startsPerSecond()) + 1;
-    while (started < Math.min(due, clients.length)) {
+    while (!ending && started < Math.min(due, clients.length)) {
       Client client = new Client(started);
       clients[started++] = client;
       client.connect();
     }
-    churn(nowNanos);
+    if (!ending) {
+      churn(nowNanos);
+    }
     totals = new Totals(started, registered, beats, acknowledged, registrations, failed);
     var unused = loop.schedule(this::turn, TURN_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -148,6 +189,7 @@ final class ConnectionFleet implements AutoCloseable {
     private boolean welcome;
     private boolean leaving;
     private boolean gone;
+    private boolean staysAway;
 
     Client(int index) {
       this.index = index;
@@ -158,6 +200,12 @@ final class ConnectionFleet implements AutoCloseable {
         return;
       }
       Endpoint node = options.node(index + attempts);
+      InetSocketAddress to =
+          addresses.address((index + attempts) % options.nodes().size(), index + attempts);
+      if (to.isUnresolved()) {
+        onUnreachable();
+        return;
+      }
       ClientHandler next =
           options
               .protocol()
@@ -174,13 +222,11 @@ final class ConnectionFleet implements AutoCloseable {
               .handler(new Setup(next));
       var unused =
           bootstrap
-              .connect(
-                  new java.net.InetSocketAddress(node.host(), node.port()), source(node, index))
+              .connect(to, source(node, index))
               .addListener(
                   opened -> {
                     if (!opened.isSuccess()) {
-                      failed++;
-                      onEnd();
+                      onUnreachable();
                     }
                   });
     }
@@ -194,6 +240,9 @@ final class ConnectionFleet implements AutoCloseable {
       context = speaker == null ? null : clientContext(speaker);
       dueNanos = System.nanoTime() + 1 + random.nextLong(options.interval().toNanos());
       arm();
+      if (staysAway) {
+        leave();
+      }
     }
 
     private @Nullable ChannelHandlerContext clientContext(ClientHandler of) {
@@ -224,6 +273,11 @@ final class ConnectionFleet implements AutoCloseable {
       }
       long nowNanos = System.nanoTime();
       lateNanos.accept(nowNanos - atNanos);
+      if (!sentNanos.isEmpty() && addresses.indexOf(of.channel().remoteAddress()) < 0) {
+        // The name has moved on, and a host that is gone never closes its connections.
+        var unused = of.close();
+        return;
+      }
       ClientHandler own = speaker;
       if (own != null
           && sentNanos.size() < UNANSWERED_MAX
@@ -255,6 +309,11 @@ final class ConnectionFleet implements AutoCloseable {
       }
     }
 
+    void leaveForGood() {
+      staysAway = true;
+      leave();
+    }
+
     void rejoin(int lost) {
       Channel open = channel;
       if (open != null && !gone) {
@@ -265,6 +324,7 @@ final class ConnectionFleet implements AutoCloseable {
     }
 
     void abandon() {
+      stopped.addAndGet(gone ? 0 : 1);
       gone = true;
       Channel open = channel;
       if (open != null) {
@@ -274,6 +334,17 @@ final class ConnectionFleet implements AutoCloseable {
 
     @Override
     public void onEnd() {
+      reconnect(BACKOFF_NANOS_MAX);
+    }
+
+    // Like the SDK, wait at most an interval when no node answered.
+    private void onUnreachable() {
+      failed++;
+      reconnect(
+          Math.min(BACKOFF_NANOS_MAX, Math.max(2 * SECOND_NANOS, options.interval().toNanos())));
+    }
+
+    private void reconnect(long pauseNanosMax) {
       registered -= welcome ? 1 : 0;
       welcome = false;
       context = null;
@@ -281,11 +352,14 @@ final class ConnectionFleet implements AutoCloseable {
       sentNanos.clear();
       boolean left = leaving;
       leaving = false;
+      if (left && staysAway) {
+        abandon();
+      }
       if (gone) {
         return;
       }
       // Full jitter up to 250 ms * 2^(consecutive failures).
-      long boundNanos = Math.min(BACKOFF_NANOS_MAX, 250_000_000L << Math.min(attempts, 7));
+      long boundNanos = Math.min(pauseNanosMax, 250_000_000L << Math.min(attempts, 7));
       attempts += left ? 0 : 1;
       var unused =
           loop.schedule(
@@ -316,13 +390,14 @@ final class ConnectionFleet implements AutoCloseable {
   private static java.net.@Nullable SocketAddress source(Endpoint node, int index) {
     boolean loopback = node.host().startsWith("127.");
     return loopback && index >= SOURCE_CLIENTS
-        ? new java.net.InetSocketAddress("127.0.1." + (1 + index / SOURCE_CLIENTS), 0)
+        ? new InetSocketAddress("127.0.1." + (1 + index / SOURCE_CLIENTS), 0)
         : null;
   }
 
   /** Closes all connections without a goodbye. */
   @Override
   public void close() {
+    addresses.close();
     loop.execute(
         () -> {
           for (Client client : clients) {

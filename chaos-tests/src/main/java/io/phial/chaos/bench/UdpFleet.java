@@ -8,9 +8,9 @@ import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.Endpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.SelectionKey;
@@ -21,7 +21,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -33,11 +36,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; the shared listener runs on the fleet's thread. A client takes about 800 bytes
  * here.
  */
-final class UdpFleet implements AutoCloseable {
+final class UdpFleet implements Fleet {
   /** The maximum number of clients per fleet. */
   static final int CLIENTS_MAX = 1_000_000;
 
-  private static final int BUFFER_BYTES = 4 << 20;
   private static final int DATAGRAM_BYTES_MAX = 256;
   private static final int READS_MAX = 4_096;
   private static final int WAKES_MAX = 1_024;
@@ -51,9 +53,9 @@ final class UdpFleet implements AutoCloseable {
   private final Options options;
   private final Thread thread;
   private final Selector selector;
-  private final List<DatagramChannel> sockets = new ArrayList<>();
-  private final Map<SocketAddress, Integer> nodeOf = new HashMap<>();
-  private final List<InetSocketAddress> nodes = new ArrayList<>();
+  private final UdpFleetSockets sockets;
+  private final ResolvedNodes addresses;
+  private final List<Endpoint> nodes;
   private final ByteBuffer in = ByteBuffer.allocate(DATAGRAM_BYTES_MAX);
   private final @Nullable Client[] clients;
   private final Map<Long, Client> byNonce = new HashMap<>();
@@ -65,6 +67,8 @@ final class UdpFleet implements AutoCloseable {
   private final SplittableRandom random;
   private final String payload;
   private final UdpFaultInjector faults;
+  private final AtomicInteger stopped = new AtomicInteger();
+  private boolean ending;
   private int started;
   private long beganNanos;
   private volatile boolean closed;
@@ -78,7 +82,7 @@ final class UdpFleet implements AutoCloseable {
    * @param idPrefix followed by a number from 0 to form each id
    * @param interval between beats
    * @param jitterNanos maximum of the uniform random delay per beat
-   * @param sockets 1 to 256
+   * @param sockets per node address, 1 to 256
    * @param startsPerSecond how quickly clients begin to register
    * @param incarnation the initial incarnation of every client
    * @param seed of phases, jitter, loss and churn
@@ -110,38 +114,21 @@ final class UdpFleet implements AutoCloseable {
     }
   }
 
-  /**
-   * Counters across all clients.
-   *
-   * @param started clients that began to register
-   * @param registered clients that have a session now
-   * @param beats beats sent, excluding retries
-   * @param acknowledged beats
-   * @param registrations that succeeded
-   * @param sendsFailed datagrams that the socket did not take
-   */
-  record Totals(
-      int started,
-      int registered,
-      long beats,
-      long acknowledged,
-      long registrations,
-      long sendsFailed) {}
-
-  /** One client and its socket. */
+  /** One client. */
   private final class Client extends ClientTimingWheel.Sleeper<Client>
       implements DrivenClient.Network {
-    final DatagramChannel socket;
     final int first;
     private final int index;
     DrivenClient protocol;
     long wantedNanos;
     boolean gone;
+    boolean staysAway;
+    int attempt;
     long nonce;
     int session;
 
     Client(int index) {
-      socket = sockets.get(index % sockets.size());
+      attempt = index;
       first = index % nodes.size();
       this.index = index;
       protocol = live(options.incarnation());
@@ -167,6 +154,27 @@ final class UdpFleet implements AutoCloseable {
         protocol.leave(nowNanos);
         arm(nowNanos);
       }
+    }
+
+    void leaveForGood() {
+      staysAway = true;
+      if (!gone) {
+        protocol.leave(System.nanoTime());
+        arm(System.nanoTime());
+      }
+    }
+
+    void stop() {
+      gone = true;
+      stopped.incrementAndGet();
+      wakes.remove(this);
+      bySession.remove(session, this);
+      byNonce.remove(nonce, this);
+    }
+
+    @Override
+    public void refresh(int node) {
+      attempt++;
     }
 
     /** Restarts the client with a new incarnation after its goodbye. */
@@ -195,19 +203,17 @@ final class UdpFleet implements AutoCloseable {
       if (faults.isLost()) {
         return;
       }
-      try {
-        if (socket.send(ByteBuffer.wrap(data), nodes.get((first + node) % nodes.size())) == 0) {
-          sendsFailed++;
-        }
-      } catch (IOException e) {
-        // A closed port ends up here. The client notices through the missing ack.
-        sendsFailed++;
-      }
+      InetSocketAddress address = addresses.address((first + node) % nodes.size(), attempt);
+      sendsFailed += sockets.send(address, index % options.sockets(), data) ? 0 : 1;
     }
 
     void arm(long nowNanos) {
       if (protocol.isOver() && !gone) {
-        comeBack(nowNanos);
+        if (staysAway) {
+          stop();
+        } else {
+          comeBack(nowNanos);
+        }
       }
       long at = protocol.wakeAtNanos();
       if (!gone && (at != wantedNanos || !isAsleep())) {
@@ -226,11 +232,11 @@ final class UdpFleet implements AutoCloseable {
   private long pastRegistrations;
 
   /**
-   * Opens the sockets without starting the clients.
+   * Creates the fleet without starting the clients.
    *
    * @param listener receives the callbacks of all clients
    * @param lateNanos receives the delay of each wake-up, in nanoseconds
-   * @throws UncheckedIOException when a socket cannot be opened
+   * @throws UncheckedIOException when the selector cannot be opened
    */
   UdpFleet(Options options, ConnectionStatusListener listener, LongConsumer lateNanos) {
     this(options, UdpFaultOptions.NONE, listener, lateNanos);
@@ -242,6 +248,15 @@ final class UdpFleet implements AutoCloseable {
       UdpFaultOptions faultOptions,
       ConnectionStatusListener listener,
       LongConsumer lateNanos) {
+    this(options, faultOptions, listener, lateNanos, InetAddress::getAllByName);
+  }
+
+  UdpFleet(
+      Options options,
+      UdpFaultOptions faultOptions,
+      ConnectionStatusListener listener,
+      LongConsumer lateNanos,
+      ResolvedNodes.Lookup lookup) {
     this.options = options;
     this.listener = listener;
     this.lateNanos = lateNanos;
@@ -249,21 +264,11 @@ final class UdpFleet implements AutoCloseable {
     this.payload = "x".repeat(faultOptions.payloadBytes());
     this.faults = new UdpFaultInjector(faultOptions, random.split(), System.nanoTime());
     this.clients = new Client[options.clients()];
-    for (Endpoint node : options.nodes()) {
-      InetSocketAddress address = new InetSocketAddress(node.host(), node.port());
-      nodeOf.put(address, nodes.size());
-      nodes.add(address);
-    }
+    this.nodes = options.nodes();
+    this.addresses = new ResolvedNodes(nodes, lookup);
     try {
       selector = Selector.open();
-      for (int i = 0; i < options.sockets(); i++) {
-        DatagramChannel socket = DatagramChannel.open();
-        socket.setOption(StandardSocketOptions.SO_RCVBUF, BUFFER_BYTES);
-        socket.setOption(StandardSocketOptions.SO_SNDBUF, BUFFER_BYTES);
-        socket.configureBlocking(false);
-        socket.register(selector, SelectionKey.OP_READ);
-        sockets.add(socket);
-      }
+      sockets = new UdpFleetSockets(selector);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -272,21 +277,40 @@ final class UdpFleet implements AutoCloseable {
   }
 
   /** Begins to register the clients. */
-  void start() {
+  @Override
+  public void start() {
+    addresses.start();
     thread.start();
   }
 
+  /** Starts no more clients, and lets the others say goodbye at the pace of their start. Blocks. */
+  @Override
+  public void leave() throws InterruptedException {
+    int count =
+        CompletableFuture.supplyAsync(
+                () -> {
+                  ending = true;
+                  return started;
+                },
+                commands::add)
+            .orTimeout(1, TimeUnit.MINUTES)
+            .join();
+    Goodbyes.say(
+        count,
+        options.startsPerSecond(),
+        i -> commands.add(() -> clients[i].leaveForGood()),
+        stopped::get);
+  }
+
   /** Stops the clients in this range without a goodbye, as if they were killed. */
-  void abandon(int from, int until) {
+  @Override
+  public void abandon(int from, int until) {
     commands.add(
         () -> {
           for (int i = Math.max(0, from); i < Math.min(until, clients.length); i++) {
             Client client = clients[i];
             if (client != null && !client.gone) {
-              client.gone = true;
-              wakes.remove(client);
-              bySession.remove(client.session, client);
-              byNonce.remove(client.nonce, client);
+              client.stop();
             }
           }
         });
@@ -299,7 +323,8 @@ final class UdpFleet implements AutoCloseable {
    * @param lost the number of a node that is gone, whose clients go evenly to the others; -1 for
    *     none
    */
-  void rejoin(int lost) {
+  @Override
+  public void rejoin(int lost) {
     commands.add(
         () -> {
           for (int i = 0; i < started; i++) {
@@ -321,7 +346,8 @@ final class UdpFleet implements AutoCloseable {
   }
 
   /** Returns the latest totals. */
-  Totals totals() {
+  @Override
+  public Totals totals() {
     return totals;
   }
 
@@ -332,12 +358,15 @@ final class UdpFleet implements AutoCloseable {
     try {
       while (!closed) {
         long now = System.nanoTime();
-        startSome(now);
-        churn(now);
+        if (!ending) {
+          startSome(now);
+          churn(now);
+        }
         wakeSome(now);
         long pauseNanos = Math.min(COUNT_PAUSE_NANOS_MAX, COUNT_SHARE * countTookNanos);
         if (now - counted > Math.max(COUNT_NANOS, pauseNanos)) {
           count();
+          sockets.closeIf(address -> addresses.indexOf(address) < 0);
           counted = System.nanoTime();
           countTookNanos = counted - now;
         }
@@ -352,9 +381,7 @@ final class UdpFleet implements AutoCloseable {
         }
       }
       selector.close();
-      for (DatagramChannel socket : sockets) {
-        socket.close();
-      }
+      sockets.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -426,9 +453,8 @@ final class UdpFleet implements AutoCloseable {
     if (client == null || client.gone) {
       return;
     }
-    Integer node = nodeOf.get(from);
-    int index =
-        node == null ? DrivenClient.ANY_NODE : Math.floorMod(node - client.first, nodes.size());
+    int node = addresses.indexOf(from);
+    int index = node < 0 ? DrivenClient.ANY_NODE : Math.floorMod(node - client.first, nodes.size());
     long now = System.nanoTime();
     client.protocol.receive(index, data, length, now);
     client.arm(now);
@@ -456,6 +482,7 @@ final class UdpFleet implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    addresses.close();
     selector.wakeup();
     try {
       thread.join(5_000);

@@ -3,12 +3,14 @@ package io.phial.chaos.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.client.ConnectionStatusListener;
 import io.phial.core.wire.Endpoint;
 import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.events.EventJournal;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -17,24 +19,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The fleet against a real node. */
 @Timeout(60)
 class ConnectionFleetTest {
   private static PhialNode node;
   private static int webSocketPort;
+  private static int mqttPort;
 
   private final LongAdder answers = new LongAdder();
 
   @BeforeAll
   static void start() throws Exception {
     webSocketPort = freePort();
+    mqttPort = freePort();
     Map<String, String> options =
         Map.of(
             "cluster.view",
@@ -43,6 +50,8 @@ class ConnectionFleetTest {
             Integer.toString(freePort()),
             "websocket.port",
             Integer.toString(webSocketPort),
+            "mqtt.port",
+            Integer.toString(mqttPort),
             "tcp.port",
             "0",
             "udp.port",
@@ -135,5 +144,53 @@ class ConnectionFleetTest {
     assertThatThrownBy(() -> fleet(ConnectionProtocol.TCP, 1, 1.5, 0))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("loss must be 0 to 99%");
+  }
+
+  private static Fleet named(String protocol, String prefix, ResolvedNodes.Lookup lookup) {
+    int port =
+        switch (protocol) {
+          case "udp" -> node.info().udp().port();
+          case "tcp" -> node.info().tcp().port();
+          case "http" -> node.info().http().port();
+          case "mqtt" -> mqttPort;
+          default -> webSocketPort;
+        };
+    List<Endpoint> nodes = List.of(new Endpoint("nodes.invalid", port));
+    Duration interval = Duration.ofSeconds(1);
+    if (protocol.equals("udp")) {
+      var options = new UdpFleet.Options(nodes, 10, prefix, interval, 0, 2, 1_000, 1, 1);
+      return new UdpFleet(
+          options, UdpFaultOptions.NONE, new ConnectionStatusListener() {}, nanos -> {}, lookup);
+    }
+    ConnectionProtocol spoken = ConnectionProtocol.named(protocol).orElseThrow();
+    var options =
+        new ConnectionFleetOptions(spoken, nodes, 10, prefix, interval, 0, 0, 0, 0, 1_000, 1, 1);
+    return new ConnectionFleet(options, nanos -> {}, nanos -> {}, lookup);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"udp", "tcp", "websocket", "mqtt", "http"})
+  void shouldSayGoodbyeAtTheEnd(String protocol) throws Exception {
+    String prefix = "leaving-" + protocol;
+    try (Fleet fleet = named(protocol, prefix, host -> InetAddress.getAllByName("127.0.0.1"))) {
+      fleet.start();
+      until(() -> fleet.totals().registered() == 10);
+      fleet.leave();
+      until(() -> idsDeclared("LEFT").stream().filter(id -> id.startsWith(prefix)).count() == 10);
+      until(() -> fleet.totals().registered() == 0);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"udp", "tcp"})
+  void shouldFollowANameToItsNewAddress(String protocol) throws Exception {
+    AtomicInteger lookups = new AtomicInteger();
+    ResolvedNodes.Lookup moving =
+        host ->
+            InetAddress.getAllByName(lookups.getAndIncrement() == 0 ? "127.0.0.9" : "127.0.0.1");
+    try (Fleet fleet = named(protocol, "moved-" + protocol, moving)) {
+      fleet.start();
+      until(() -> lookups.get() > 1 && fleet.totals().registered() == 10);
+    }
   }
 }
