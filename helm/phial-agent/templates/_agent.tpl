@@ -12,7 +12,7 @@ The agent has no readiness probe, because an unready sidecar would take the whol
 probe, because that would delay your program. The template rejects unknown settings.
 */}}
 {{- define "phial.agent" -}}
-{{- $known := list "image" "pullPolicy" "nodes" "group" "profile" "zone" "interval" "http" "tcp" "process" "timeout" "refused" "payload" "port" "healthPort" "poll" "resources" -}}
+{{- $known := list "image" "pullPolicy" "nodes" "group" "profile" "zone" "interval" "http" "tcp" "process" "timeout" "refused" "exitWait" "payload" "port" "healthPort" "poll" "resources" -}}
 {{- range $key, $ := .agent -}}
 {{- if not (has $key $known) -}}
 {{- fail (printf "phial.agent: unknown setting %q; valid settings: %s" $key (join ", " $known)) -}}
@@ -35,6 +35,13 @@ probe, because that would delay your program. The template rejects unknown setti
       value: {{ default 7172 $agent.healthPort | quote }}
     - name: PHIAL_AGENT_PORT
       value: {{ include "phial.agent.port" . | quote }}
+    # Empty outside a Job. In a Job, the agent expects the program to end together with its pod.
+    - name: KUBERNETES_JOB_NAME
+      valueFrom: {fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}}
+    {{- if $agent.exitWait }}
+    - name: PHIAL_AGENT_EXIT_WAIT
+      value: {{ $agent.exitWait | quote }}
+    {{- end }}
     {{- if not $agent.zone }}
     # Empty where pods have no such label.
     - name: PHIAL_AGENT_ZONE

@@ -55,7 +55,9 @@ final class Agent implements AutoCloseable {
             push,
             life -> new SdkSender(config, Math.max(born + life, System.currentTimeMillis()), log),
             log,
-            config.payload());
+            config.payload(),
+            config.exitWait().toNanos(),
+            System::nanoTime);
     this.peers =
         new GroupCache(
             new NodeApiClient(config.nodes()),
@@ -220,6 +222,11 @@ final class Agent implements AutoCloseable {
     @Override
     public void left() {
       phial.close();
+    }
+
+    @Override
+    public void left(String how) {
+      phial.left(how);
     }
 
     @Override

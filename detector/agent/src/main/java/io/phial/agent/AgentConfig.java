@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param process the base name of the watched process; empty for none
  * @param timeout the timeout of one check
  * @param refusedIsGone whether a refused connection means that the program is gone
+ * @param exitWait how long to wait for the pod to end before reporting an exit as a crash
  * @param payload sent with the first beat; may be empty
  * @param port of the local API
  * @param healthBind numeric address of the health port
@@ -49,6 +50,7 @@ record AgentConfig(
     String process,
     Duration timeout,
     boolean refusedIsGone,
+    Duration exitWait,
     String payload,
     int port,
     String healthBind,
@@ -159,6 +161,7 @@ record AgentConfig(
           text(AgentOption.PROCESS),
           timeout(interval),
           of(AgentOption.REFUSED, "gone or silent", Reader::gone, true),
+          exitWait(environment),
           of(
               AgentOption.PAYLOAD,
               "at most 64 printable characters without spaces",
@@ -168,6 +171,18 @@ record AgentConfig(
           of(AgentOption.HEALTH_BIND, "a numeric address", Reader::address, ""),
           number(AgentOption.HEALTH_PORT, text(AgentOption.HEALTH_PORT), 0, 65535),
           duration(AgentOption.POLL, "100ms", "1m"));
+    }
+
+    // The kubelet polls containers once a second, so it may need seconds to stop a sidecar. Only
+    // a Job waits that long: other programs must be DEAD within a second.
+    private Duration exitWait(Map<String, String> environment) {
+      if (!text(AgentOption.EXIT_WAIT).isEmpty()) {
+        return duration(AgentOption.EXIT_WAIT, "0s", "1m");
+      }
+      if (!environment.getOrDefault("KUBERNETES_JOB_NAME", "").isEmpty()) {
+        return Duration.ofSeconds(10);
+      }
+      return Duration.ofMillis(environment.containsKey("KUBERNETES_SERVICE_HOST") ? 500 : 0);
     }
 
     // A check longer than the interval would delay the beats of a slow but healthy program.

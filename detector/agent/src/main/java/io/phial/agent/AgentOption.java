@@ -28,6 +28,11 @@ enum AgentOption {
           + " interval if that is shorter."),
   REFUSED(
       "gone", "How to treat a refused connection on a port that worked before: gone or silent."),
+  EXIT_WAIT(
+      "",
+      "How long to wait after an unannounced exit, 0s to 1m. If the agent is stopped"
+          + " meanwhile, the program is LEFT instead of DEAD. Default: 10s in a Kubernetes Job,"
+          + " 500ms in other pods, otherwise 0s."),
   PAYLOAD("", "Payload of the first beat, up to 64 printable characters."),
   PORT("7171", "Port of the local API, on 127.0.0.1 only."),
   HEALTH_BIND("127.0.0.1", "Address of the health port."),

@@ -10,6 +10,9 @@ interface HeartbeatSender {
   /** Reports a clean exit and stops. May block for two seconds. */
   void left();
 
+  /** Like {@link #left()}, with a reason. */
+  void left(String how);
+
   /** Reports a crash and stops. May block for two seconds. */
   void gone(String how);
 

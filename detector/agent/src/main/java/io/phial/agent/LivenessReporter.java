@@ -3,6 +3,7 @@ package io.phial.agent;
 import io.phial.agent.WatchResult.State;
 import java.util.List;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,8 +11,9 @@ import org.jspecify.annotations.Nullable;
  * silent, a goodbye on a clean exit, and GONE on any other exit.
  *
  * <p>An exit is clean if the program ({@link #leave}) or its supervisor ({@link #ending}) announced
- * it. Call {@link #look} and {@link #glance} from one thread; the other methods are thread-safe.
- * They may block while a final message is sent, but never wait for a check.
+ * it, or if the supervisor does so shortly afterwards, as the kubelet does when a Job ends. Call
+ * {@link #look} and {@link #glance} from one thread; the other methods are thread-safe. They may
+ * block while a final message is sent, but never wait for a check.
  */
 final class LivenessReporter {
   /** The state of the program. */
@@ -28,11 +30,15 @@ final class LivenessReporter {
     LEFT
   }
 
+  private static final String ENDED_WITH_POD = "ended with its pod, exit code unknown";
+
   private final List<ProgramWatch> watches;
   private final @Nullable PushWatch push;
   private final LongFunction<HeartbeatSender> senders;
   private final Log log;
   private final String firstPayload;
+  private final long exitWaitNanos;
+  private final LongSupplier clock;
   private @Nullable HeartbeatSender sender;
   private Phase phase = Phase.WAITING;
   private boolean leaving;
@@ -41,6 +47,9 @@ final class LivenessReporter {
   private String detail = "";
   private long lives;
   private boolean stopped;
+  // An unannounced exit that is not reported yet, because the pod may be ending.
+  private @Nullable WatchResult exit;
+  private long exitNanos;
 
   /**
    * Creates the reporter without sending anything.
@@ -49,18 +58,24 @@ final class LivenessReporter {
    * @param push the push watch in {@code watches}, or null
    * @param senders creates a sender for each start of the program, given the start count
    * @param firstPayload sent with the first beat of each incarnation
+   * @param exitWaitNanos how long an unannounced exit waits for {@link #ending}
+   * @param clock monotonic, in nanoseconds
    */
   LivenessReporter(
       List<ProgramWatch> watches,
       @Nullable PushWatch push,
       LongFunction<HeartbeatSender> senders,
       Log log,
-      String firstPayload) {
+      String firstPayload,
+      long exitWaitNanos,
+      LongSupplier clock) {
     this.watches = List.copyOf(watches);
     this.push = push;
     this.senders = senders;
     this.log = log;
     this.firstPayload = firstPayload;
+    this.exitWaitNanos = exitWaitNanos;
+    this.clock = clock;
   }
 
   /**
@@ -104,6 +119,7 @@ final class LivenessReporter {
         take(seen, 0, false);
       }
     }
+    settleExit(false);
   }
 
   /** The program pushed a beat. */
@@ -131,6 +147,14 @@ final class LivenessReporter {
     if (stopped) {
       return;
     }
+    settleExit((seenBirth != 0 && seenBirth != birth) || seen.is(State.ALIVE));
+    if (exit != null) {
+      // Silence would make the program DEAD before the wait is over.
+      if (beats && sender != null && phase == Phase.BEATING) {
+        sender.beat("");
+      }
+      return;
+    }
     switch (seen.state()) {
       case ALIVE -> {
         if (beats) {
@@ -143,12 +167,14 @@ final class LivenessReporter {
   }
 
   private void alive(WatchResult seen, long seenBirth, String payload) {
-    boolean another = sender == null || (seenBirth != 0 && birth != 0 && seenBirth != birth);
-    if (another) {
-      end(leaving || ending, "replaced by another process with the same name");
+    boolean another = sender == null;
+    // A successor continues the incarnation, but not its predecessor's announcements.
+    if (another || (seenBirth != 0 && birth != 0 && seenBirth != birth)) {
       lives++;
       leaving = false;
       ending = false;
+    }
+    if (another) {
       sender = senders.apply(lives);
     }
     birth = seenBirth;
@@ -176,9 +202,34 @@ final class LivenessReporter {
       detail = seen.detail();
       return;
     }
-    boolean inOrder = leaving || ending;
-    end(inOrder, seen.detail());
-    move(inOrder ? Phase.LEFT : Phase.GONE, seen);
+    if (leaving || ending) {
+      end(true, seen.detail());
+      move(Phase.LEFT, seen);
+    } else {
+      exit = seen;
+      exitNanos = clock.getAsLong();
+      detail = seen.detail();
+      settleExit(false);
+    }
+  }
+
+  /** Reports a waiting exit once it is clear whether the pod ends too. */
+  private synchronized void settleExit(boolean restarted) {
+    WatchResult seen = exit;
+    HeartbeatSender open = sender;
+    if (seen == null || open == null) {
+      return;
+    }
+    if (restarted || clock.getAsLong() - exitNanos >= exitWaitNanos) {
+      exit = null;
+      end(false, seen.detail());
+      move(Phase.GONE, seen);
+    } else if (ending) {
+      exit = null;
+      sender = null;
+      open.left(ENDED_WITH_POD);
+      move(Phase.LEFT, WatchResult.gone(ENDED_WITH_POD));
+    }
   }
 
   private void end(boolean inOrder, String how) {
@@ -222,6 +273,7 @@ final class LivenessReporter {
   synchronized void ending() {
     ending = true;
     log.line("end announced", "phase", phase);
+    settleExit(false);
   }
 
   /** True while the agent can observe the program's exit. */

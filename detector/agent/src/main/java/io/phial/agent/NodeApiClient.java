@@ -109,7 +109,6 @@ class NodeApiClient {
         }
       } catch (UnknownHostException e) {
         // Skip this name; the others may resolve.
-        found.remove(node.host());
       }
     }
     return found;

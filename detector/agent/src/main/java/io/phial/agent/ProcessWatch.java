@@ -7,25 +7,32 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Watches a process in the same PID namespace through {@code /proc}; see proc(5), "stat", fields 3
- * (state) and 22 (start time). Picks the oldest process with the given name, and uses its start
- * time to detect PID reuse.
+ * (state), 5 (group), 9 (flags) and 22 (start time). Picks the oldest process with the given name,
+ * and uses its start time to detect PID reuse. When that process exits, the watch follows a
+ * successor that was already running.
  */
 final class ProcessWatch implements ProgramWatch {
   private static final int STATE = 0;
+  private static final int GROUP = 2;
+  private static final int FLAGS = 6;
   private static final int START_TIME = 19;
+  private static final long PF_FORKNOEXEC = 0x40;
+  private static final long TICK_NANOS = 10_000_000;
   private static final String FLAG = AgentOption.PROCESS.flag();
 
   private final Path proc;
   private final String name;
   private final long ownPid;
   private @Nullable Seen seen;
+  private long seenNanos;
 
-  /** A process, identified by PID and start time. */
-  private record Seen(long pid, long startTicks) {}
+  /** A process, identified by PID and start time. A forked one still runs its parent's code. */
+  private record Seen(long pid, long startTicks, String group, boolean forked) {}
 
   /**
    * Creates the watch.
@@ -43,7 +50,8 @@ final class ProcessWatch implements ProgramWatch {
   @Override
   public WatchResult look() {
     if (seen == null) {
-      seen = find();
+      seen = find(any -> true);
+      seenNanos = System.nanoTime();
     }
     return glance();
   }
@@ -61,21 +69,45 @@ final class ProcessWatch implements ProgramWatch {
             && stat.get(START_TIME).equals(Long.toString(known.startTicks))
             && !"ZX".contains(stat.get(STATE));
     if (!same) {
-      seen = null;
-      return WatchResult.gone("process " + known.pid + " (" + name + ") is gone");
+      Seen next = successorOf(known);
+      seen = next;
+      return next == null
+          ? WatchResult.gone("process " + known.pid + " (" + name + ") is gone")
+          : judge(next);
     }
+    seenNanos = System.nanoTime();
     if ("Tt".contains(stat.get(STATE))) {
       return WatchResult.silent("process " + known.pid + " is stopped");
     }
     return WatchResult.alive("process " + known.pid, known.startTicks);
   }
 
-  private @Nullable Seen find() {
+  // Two kinds of process must not hide a crash: one that a supervisor started after the exit, and a
+  // worker that the old process left behind.
+  private @Nullable Seen successorOf(Seen old) {
+    long aliveTicks = uptimeTicks() - (System.nanoTime() - seenNanos) / TICK_NANOS - 1;
+    return find(
+        next -> next.startTicks < aliveTicks && !(next.forked && next.group.equals(old.group)));
+  }
+
+  private long uptimeTicks() {
+    try {
+      String seconds = Files.readString(proc.resolve("uptime")).split(" ", -1)[0];
+      return Math.round(Double.parseDouble(seconds) * 1e9 / TICK_NANOS);
+    } catch (IOException | NumberFormatException e) {
+      // No process counts as a successor then.
+      return 0;
+    }
+  }
+
+  private @Nullable Seen find(Predicate<Seen> eligible) {
     Seen oldest = null;
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(proc, "[0-9]*")) {
       for (Path entry : entries) {
         Seen candidate = candidate(Long.parseLong(entry.getFileName().toString()));
-        if (candidate != null && (oldest == null || candidate.startTicks < oldest.startTicks)) {
+        if (candidate != null
+            && eligible.test(candidate)
+            && (oldest == null || candidate.startTicks < oldest.startTicks)) {
           oldest = candidate;
         }
       }
@@ -94,7 +126,8 @@ final class ProcessWatch implements ProgramWatch {
     if (stat.size() <= START_TIME || "ZX".contains(stat.get(STATE))) {
       return null;
     }
-    return new Seen(pid, Long.parseLong(stat.get(START_TIME)));
+    boolean forked = (Long.parseLong(stat.get(FLAGS)) & PF_FORKNOEXEC) != 0;
+    return new Seen(pid, Long.parseLong(stat.get(START_TIME)), stat.get(GROUP), forked);
   }
 
   private boolean isNamed(long pid) {

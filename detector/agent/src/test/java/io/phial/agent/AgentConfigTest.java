@@ -77,4 +77,16 @@ class AgentConfigTest {
       assertThat(Main.help()).contains(option.flag() + "  (" + option.environmentName());
     }
   }
+
+  @Test
+  void shouldWaitForThePodToEndOnlyInKubernetes() throws Exception {
+    List<String> flags = List.of("--nodes=a", "--name=b");
+    Map<String, String> pod = Map.of("KUBERNETES_SERVICE_HOST", "k", "KUBERNETES_JOB_NAME", "");
+    assertThat(AgentConfig.load(flags, Map.of()).exitWait()).isZero();
+    assertThat(AgentConfig.load(flags, pod).exitWait()).hasMillis(500);
+    assertThat(AgentConfig.load(flags, Map.of("KUBERNETES_JOB_NAME", "j")).exitWait())
+        .hasSeconds(10);
+    assertThat(AgentConfig.load(flags, Map.of("PHIAL_AGENT_EXIT_WAIT", "3s")).exitWait())
+        .hasSeconds(3);
+  }
 }

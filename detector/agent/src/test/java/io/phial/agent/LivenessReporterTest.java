@@ -21,8 +21,10 @@ class LivenessReporterTest {
   private final Puppet port = new Puppet();
   private final Log log =
       new Log(new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8));
-  private final LivenessReporter reporter =
-      new LivenessReporter(List.of(process, port), null, this::sender, log, "ip=10.0.0.1");
+  private long nowNanos;
+  private LivenessReporter reporter =
+      new LivenessReporter(
+          List.of(process, port), null, this::sender, log, "ip=10.0.0.1", 0, () -> 0);
 
   private static final class Puppet implements ProgramWatch {
     WatchResult next = WatchResult.absent("not yet");
@@ -48,6 +50,11 @@ class LivenessReporterTest {
       @Override
       public void left() {
         said.add(life + " left");
+      }
+
+      @Override
+      public void left(String how) {
+        said.add(life + " left " + how);
       }
 
       @Override
@@ -138,14 +145,13 @@ class LivenessReporterTest {
   }
 
   @Test
-  void shouldEndOneLifeWhenAnotherProcessOfTheNameRuns() {
+  void shouldBeatOnForASuccessorAndReportItsCrash() {
     bothAlive(5);
+    reporter.leave();
     bothAlive(6);
-    assertThat(drain())
-        .containsExactly(
-            "1 beat ip=10.0.0.1",
-            "1 gone replaced by another process with the same name",
-            "2 beat ip=10.0.0.1");
+    process.next = WatchResult.gone("killed");
+    reporter.glance();
+    assertThat(drain()).containsExactly("1 beat ip=10.0.0.1", "1 beat ", "1 gone killed");
   }
 
   @Test
@@ -198,7 +204,8 @@ class LivenessReporterTest {
             }
           }
         };
-    LivenessReporter patient = new LivenessReporter(List.of(hanging), null, this::sender, log, "");
+    LivenessReporter patient =
+        new LivenessReporter(List.of(hanging), null, this::sender, log, "", 0, () -> 0);
     Thread watcher = new Thread(patient::look);
     watcher.start();
     looking.await();
@@ -213,7 +220,8 @@ class LivenessReporterTest {
   void shouldPassPushedBeatsOnAfterTheEndWasAnnouncedAndLeaveWhenTheyCease() {
     long[] now = {0};
     PushWatch push = new PushWatch(() -> now[0], 3);
-    LivenessReporter pushed = new LivenessReporter(List.of(push), push, this::sender, log, "");
+    LivenessReporter pushed =
+        new LivenessReporter(List.of(push), push, this::sender, log, "", 0, () -> 0);
     pushed.push("");
     pushed.ending();
     pushed.push("");
@@ -231,7 +239,8 @@ class LivenessReporterTest {
   void shouldPassPushedBeatsOnAtOnceAndLeaveWhenToldSo() {
     long[] now = {0};
     PushWatch push = new PushWatch(() -> now[0], 3);
-    LivenessReporter pushed = new LivenessReporter(List.of(push), push, this::sender, log, "");
+    LivenessReporter pushed =
+        new LivenessReporter(List.of(push), push, this::sender, log, "", 0, () -> 0);
     pushed.look();
     pushed.push("a=1");
     pushed.push("");
@@ -250,5 +259,42 @@ class LivenessReporterTest {
   @Test
   void shouldRefuseAPushWhenItWatchesByItself() {
     assertThatIllegalStateException().isThrownBy(() -> reporter.push(""));
+  }
+
+  private void exitInAPod() {
+    reporter =
+        new LivenessReporter(
+            List.of(process, port), null, this::sender, log, "", 10, () -> nowNanos);
+    bothAlive(5);
+    drain();
+    process.next = WatchResult.gone("exited");
+    reporter.glance();
+    process.next = WatchResult.absent("no process");
+    nowNanos = 9;
+    reporter.look();
+    assertThat(drain()).containsExactly("1 beat ");
+  }
+
+  @Test
+  void shouldLeaveWhenThePodEndsSoonAfterTheProgram() {
+    exitInAPod();
+    reporter.ending();
+    reporter.stop();
+    assertThat(drain()).containsExactly("1 left ended with its pod, exit code unknown");
+  }
+
+  @Test
+  void shouldReportACrashWhenThePodGoesOn() {
+    exitInAPod();
+    nowNanos = 10;
+    reporter.glance();
+    assertThat(drain()).containsExactly("1 gone exited");
+  }
+
+  @Test
+  void shouldReportACrashWhenTheProgramRestartsDuringTheWait() {
+    exitInAPod();
+    bothAlive(6);
+    assertThat(drain()).containsExactly("1 gone exited", "2 beat ");
   }
 }

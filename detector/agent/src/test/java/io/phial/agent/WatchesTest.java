@@ -120,4 +120,32 @@ class WatchesTest {
     PortWatch watch = new PortWatch(port, null, TIMEOUT, true);
     assertThat(watch.look().state()).isEqualTo(State.ABSENT);
   }
+
+  private WatchResult afterTheOldProcessExits() throws IOException {
+    Files.writeString(proc.resolve("uptime"), "9000.00 1.00\n");
+    process(7, "app", "app", "S", 100);
+    ProcessWatch watch = new ProcessWatch(proc, "app", 1);
+    assertThat(watch.look().birth()).isEqualTo(100);
+    end(7);
+    return watch.glance();
+  }
+
+  @Test
+  void shouldFollowASuccessorThatAlreadyRuns() throws IOException {
+    process(8, "app", "app", "S", 200);
+    assertThat(afterTheOldProcessExits()).isEqualTo(WatchResult.alive("process 8", 200));
+  }
+
+  @Test
+  void shouldNotLetAQuickRestartHideACrash() throws IOException {
+    process(8, "app", "app", "S", 900_000);
+    assertThat(afterTheOldProcessExits().state()).isEqualTo(State.GONE);
+  }
+
+  @Test
+  void shouldNotLetAnOrphanedWorkerHideACrash() throws IOException {
+    process(8, "app", "app", "S", 200);
+    Files.writeString(proc.resolve("8/stat"), "8 (app) S 1 0 0 0 0 64" + " 0".repeat(12) + " 200");
+    assertThat(afterTheOldProcessExits().state()).isEqualTo(State.GONE);
+  }
 }
