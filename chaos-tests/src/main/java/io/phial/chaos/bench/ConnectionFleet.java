@@ -103,7 +103,7 @@ final class ConnectionFleet implements Fleet {
                   ending = true;
                   return started;
                 },
-                loop::execute)
+                loop)
             .orTimeout(1, TimeUnit.MINUTES)
             .join();
     Goodbyes.say(

@@ -80,8 +80,11 @@ final class Stage implements AutoCloseable {
 
   private void target(int port) throws IOException {
     String body =
-        "import socket\ns = socket.create_server(('127.0.0.1', %d))\nwhile True: s.accept()[0].close()";
-    run("target", List.of(RealProgram.PYTHON, "-c", String.format(Locale.ROOT, body, port)));
+        String.format(
+            Locale.ROOT,
+            "import socket\ns = socket.create_server(('127.0.0.1', %d))\nwhile True: s.accept()[0].close()",
+            port);
+    run("target", List.of(RealProgram.PYTHON, "-c", body));
   }
 
   DemoCluster cluster() {

@@ -187,15 +187,17 @@ class QuietOverSocketsTest {
   void shouldTakeItFromPahoThatDisconnectsThen() throws Exception {
     Program.needModule("paho.mqtt", "python3-paho-mqtt");
     String body =
-        """
+        String.format(
+            Locale.ROOT,
+            """
         import paho.mqtt.client as m
         c = m.Client("sleeper", protocol=m.MQTTv311)
         c.connect("127.0.0.1", %d, keepalive=1); c.loop_start()
         c.publish("phial/quiet/sleeper", "4s", qos=2).wait_for_publish(); c.disconnect()
-        """;
+        """,
+            node.ports().mqtt());
     Instant until = Instant.now().plus(SILENCE);
-    List<String> python =
-        List.of(Program.PYTHON, "-u", "-c", String.format(Locale.ROOT, body, node.ports().mqtt()));
+    List<String> python = List.of(Program.PYTHON, "-u", "-c", body);
     try (Program client = Program.start(python)) {
       assertThat(client.exit()).as(client.output()).isZero();
     }

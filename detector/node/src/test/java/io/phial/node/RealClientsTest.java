@@ -197,18 +197,18 @@ class RealClientsTest {
     Program.needModule("websockets", "python3-websockets");
     String url = "ws://127.0.0.1:" + node.ports().webSocket() + "/v1/beat?interval=200ms&id=";
     String body =
-        """
+        String.format(
+            Locale.ROOT,
+            """
         import asyncio, websockets
         async def main():
             async with websockets.connect("%s") as a:
                 await a.send('{"from":"python"}'); print(await a.recv())
                 await asyncio.sleep(60)
         asyncio.run(main())
-        """;
-    try (Program client =
-        Program.start(
-            List.of(
-                Program.PYTHON, "-u", "-c", String.format(Locale.ROOT, body, url + "python-ws")))) {
+        """,
+            url + "python-ws");
+    try (Program client = Program.start(List.of(Program.PYTHON, "-u", "-c", body))) {
       untilLast(node, "python-ws", "ALIVE");
       until("beats", () -> json(node, "/v1/clients/python-ws").path("beats").asLong() >= 4);
       assertThat(json(node, "/v1/clients/python-ws").path("protocol").asText())

@@ -128,13 +128,12 @@ final class ConfigRules {
     for (Endpoint node : join()) {
       int hazelcast = node.port() + distance;
       if (view() == ViewStoreKind.HAZELCAST && (hazelcast < 1 || hazelcast > 65_535)) {
-        String bound = "hosts with a Hazelcast port of 1 to 65535 (gossip port %+d)";
-        problems.add(
-            new Violation(
-                    Settings.JOIN.name(),
-                    String.format(Locale.ROOT, bound, distance),
-                    node.toString())
-                .message());
+        String bound =
+            String.format(
+                Locale.ROOT,
+                "hosts with a Hazelcast port of 1 to 65535 (gossip port %+d)",
+                distance);
+        problems.add(new Violation(Settings.JOIN.name(), bound, node.toString()).message());
       }
     }
   }
