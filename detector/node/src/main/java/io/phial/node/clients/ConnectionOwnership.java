@@ -41,6 +41,7 @@ final class ConnectionOwnership {
   private static final Set<String> DOUBTS = Set.of(Verdict.SUSPECT.name(), Verdict.DEAD.name());
   private static final Set<String> ENDS = Set.of(Verdict.DEAD.name(), Verdict.LEFT.name());
   private static final Duration BUS_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration RECHECK = Duration.ofSeconds(5);
 
   private final ClientShards clients;
   private final SlotOwners slotOwners;
@@ -151,6 +152,17 @@ final class ConnectionOwnership {
       }
     } else if (lives) {
       save(shard, id, nowNanos);
+      if (shard.duplicates().isToRecheck(id, RECHECK.toNanos(), nowNanos)) {
+        shard.later(RECHECK.toMillis(), (asked, now) -> claimAgain(asked, id));
+      }
+    }
+  }
+
+  // Duplicates can move an id faster than its record is written. Both nodes then keep the client
+  // without knowing of each other.
+  private void claimAgain(ClientShard shard, String id) {
+    if (isAliveHere(shard, id) && !shard.claiming().containsKey(id)) {
+      claim(shard, id, record(id));
     }
   }
 

@@ -55,6 +55,8 @@ final class DuplicateIds {
     long expiresNanos;
     boolean warned;
     boolean aliveElsewhere;
+    boolean movedAway;
+    long recheckNanos;
   }
 
   // In access order, so that active conflicts are evicted last.
@@ -125,7 +127,22 @@ final class DuplicateIds {
 
   /** Notes that another node took an ALIVE client from an open connection here. */
   void onMovedAway(ClientSpec spec, long nowNanos) {
-    open(spec.id(), spec.intervalNanos(), nowNanos).aliveElsewhere = true;
+    Contest contest = open(spec.id(), spec.intervalNanos(), nowNanos);
+    contest.aliveElsewhere = true;
+    contest.movedAway = true;
+  }
+
+  /** True, at most once per period, while duplicates pass the id between this node and others. */
+  boolean isToRecheck(String id, long periodNanos, long nowNanos) {
+    Contest contest = find(id, nowNanos);
+    if (contest == null
+        || !contest.movedAway
+        || contest.conflicts == 0
+        || nowNanos - contest.recheckNanos < 0) {
+      return false;
+    }
+    contest.recheckNanos = nowNanos + periodNanos;
+    return true;
   }
 
   /**
@@ -182,6 +199,7 @@ final class DuplicateIds {
     Contest contest = find(id, nowNanos);
     if (contest == null) {
       contest = new Contest();
+      contest.recheckNanos = nowNanos;
       contest.expiresNanos = expiry(intervalNanos, nowNanos);
       contests.put(id, contest);
       if (contests.size() > ENTRIES_MAX) {

@@ -122,4 +122,23 @@ class DuplicateIdsTest {
     }
     assertThat(first.count("phial.duplicate.ids")).isZero();
   }
+
+  @Test
+  void shouldFindDuplicatesAlthoughAClaimReadAStaleRecord() {
+    Connected one = connect(first, "a:1", 1);
+    var stale = store.records.get(id);
+    Connected other = connect(second, "b:1", 2);
+    one.beat();
+    settle();
+    other.beat();
+    settle();
+    store.records.put(id, stale);
+    for (int i = 0; i < 30; i++) {
+      one.beat();
+      settle();
+      other.beat();
+      settle();
+    }
+    assertThat(addresses(first)).containsExactlyInAnyOrder("a:1", "b:1");
+  }
 }
