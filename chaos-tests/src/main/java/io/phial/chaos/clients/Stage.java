@@ -82,7 +82,7 @@ final class Stage implements AutoCloseable {
     String body =
         String.format(
             Locale.ROOT,
-            "import socket\ns = socket.create_server(('127.0.0.1', %d))\nwhile True: s.accept()[0].close()",
+            "import socket\ns = socket.create_server(('127.0.0.1', %d))\nwhile True: held = s.accept()",
             port);
     run("target", List.of(RealProgram.PYTHON, "-c", body));
   }

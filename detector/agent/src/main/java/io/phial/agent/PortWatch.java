@@ -7,6 +7,7 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 final class PortWatch implements ProgramWatch {
   private static final int STATUS_LINE_BYTES_MAX = 256;
   private static final long CONFIRM_MILLIS = 100;
+
+  // Short, because the same thread checks the process.
+  private static final int STAY_OPEN_MILLIS = 50;
 
   private final int port;
   private final @Nullable String path;
@@ -78,7 +82,9 @@ final class PortWatch implements ProgramWatch {
       socket.connect(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) timeout.toMillis());
       if (path == null) {
-        return WatchResult.alive("port " + port + " accepts connections", 0);
+        return staysOpen(socket)
+            ? WatchResult.alive("port " + port + " accepts connections", 0)
+            : WatchResult.silent("port " + port + " accepts connections but closes them at once");
       }
       socket
           .getOutputStream()
@@ -95,6 +101,16 @@ final class PortWatch implements ProgramWatch {
     } catch (IOException e) {
       return WatchResult.silent(
           "no answer on port " + port + " within " + timeout.toMillis() + " ms");
+    }
+  }
+
+  /** A proxy without a backend accepts a connection, then closes it without sending anything. */
+  private static boolean staysOpen(Socket socket) {
+    try {
+      socket.setSoTimeout(STAY_OPEN_MILLIS);
+      return socket.getInputStream().read() >= 0;
+    } catch (IOException e) {
+      return e instanceof SocketTimeoutException;
     }
   }
 

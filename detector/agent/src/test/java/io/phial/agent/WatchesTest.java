@@ -11,7 +11,9 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class WatchesTest {
@@ -147,5 +149,25 @@ class WatchesTest {
     process(8, "app", "app", "S", 200);
     Files.writeString(proc.resolve("8/stat"), "8 (app) S 1 0 0 0 0 64" + " 0".repeat(12) + " 200");
     assertThat(afterTheOldProcessExits().state()).isEqualTo(State.GONE);
+  }
+
+  @Test
+  @Timeout(60)
+  void shouldCallAPortSilentThatClosesAtOnce() throws IOException {
+    try (ServerSocket proxy = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+      PortWatch watch = new PortWatch(proxy.getLocalPort(), null, TIMEOUT, true);
+      WatchResult seen;
+      int tries = 0;
+      // On a slow machine, a close may come too late to count as immediate.
+      do {
+        var looking = CompletableFuture.supplyAsync(watch::look);
+        proxy.accept().close();
+        seen = looking.join();
+        tries++;
+      } while (seen.is(State.ALIVE) && tries < 100);
+
+      assertThat(seen.state()).isEqualTo(State.SILENT);
+      assertThat(seen.detail()).endsWith("closes them at once");
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.phial.node;
 import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.config;
 import static io.phial.node.NodeFixture.freePort;
+import static io.phial.node.NodeFixture.get;
 import static io.phial.node.NodeFixture.json;
 import static io.phial.node.NodeFixture.told;
 import static io.phial.node.NodeFixture.until;
@@ -315,14 +316,17 @@ class RealClientsTest {
   void shouldProbeWhatDoesNotBeat() throws Exception {
     untilLast(node, "probed-http", "ALIVE");
     untilLast(node, "probed-grpc", "ALIVE");
-    assertThat(told(node, "probed-tcp")).isEmpty();
+    untilLast(node, "probed-tcp", "DEAD");
     try (ServerSocket target = new ServerSocket(TARGET_PORT)) {
       assertThat(target.isBound()).isTrue();
       untilLast(node, "probed-tcp", "ALIVE");
       assertThat(json(node, "/v1/clients/probed-tcp").path("protocol").asText()).isEqualTo("probe");
     }
     untilLast(node, "probed-tcp", "DEAD");
-    assertThat(told(node, "probed-404")).isEmpty();
+    until(
+        "the status in the reason",
+        () -> get(node, "/v1/clients/probed-404").body().contains("status 404 instead of 200"));
+    assertThat(told(node, "probed-404")).noneMatch(change -> change.contains("ALIVE"));
   }
 
   @Test

@@ -295,6 +295,14 @@ final class BeatHandler {
       judge.arm(row);
       return;
     }
+    if (verdict == Verdict.UNKNOWN
+        && RowFlags.evidence(records.flags(row)) == Evidence.REGISTERED) {
+      // Only failed probes came before, so this is the client's first beat.
+      String first = ClientReasonText.registered(before);
+      judge.change(
+          row, Verdict.ALIVE, Evidence.REGISTERED, first, clock.localNanos(), clock.nowNanos());
+      return;
+    }
     String reason =
         verdict == Verdict.UNKNOWN && RowFlags.evidence(records.flags(row)) != Evidence.BROKER_AWAY
             ? ClientReasonText.heardAfterTakeover(before)

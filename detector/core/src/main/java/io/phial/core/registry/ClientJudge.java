@@ -22,6 +22,7 @@ final class ClientJudge {
   private final PauseAwareClock clock;
   private final Profiles profiles;
   private final CohortModels cohorts;
+  private final ProbeFailures probes;
   private final CommonCauseDetector commonCause;
   private final PartitionVisibility sight = new PartitionVisibility();
   private final BrokerVisibility broker = new BrokerVisibility();
@@ -42,6 +43,7 @@ final class ClientJudge {
     this.clock = clock;
     this.profiles = options.allProfiles();
     this.cohorts = new CohortModels(profiles);
+    this.probes = new ProbeFailures(clients, this::lastArrivalNanos);
     this.commonCause = new CommonCauseDetector(profiles);
   }
 
@@ -51,6 +53,10 @@ final class ClientJudge {
 
   Profile profile(int row) {
     return profiles.of(RowFlags.profile(records.flags(row)));
+  }
+
+  ProbeFailures probes() {
+    return probes;
   }
 
   CohortModels cohorts() {
@@ -155,6 +161,7 @@ final class ClientJudge {
 
   /** A row is about to be freed. */
   void freed(int row) {
+    probes.remove(row);
     count(row, -1);
     wheel.remove(row);
     if (isRetired(verdict(row))) {
@@ -186,7 +193,8 @@ final class ClientJudge {
     }
   }
 
-  private void retire(int row, long localNanos) {
+  /** Keeps a DEAD or LEFT row for the retention time, counted from the given time. */
+  void retire(int row, long localNanos) {
     long nanos = options.deadRetentionNanos();
     if (isJob(row)) {
       nanos = clients.spec(row, intervalNanos(row)).retentionNanos(verdict(row), nanos);
@@ -278,7 +286,7 @@ final class ClientJudge {
     ClientReasonText.Numbers numbers = numbers(row, localNanos);
     Evidence evidence = closed ? Evidence.CONNECTION_CLOSED : Evidence.SILENCE;
     String reason = closed ? ClientReasonText.notBack(numbers) : ClientReasonText.silence(numbers);
-    reason += sightReason(row);
+    reason = probes.explain(row, reason) + sightReason(row);
     if (verdict == Verdict.SUSPECT) {
       reason += commonCauseReason(row);
     }
@@ -472,17 +480,20 @@ final class ClientJudge {
           RowFlags.evidence(flags) == Evidence.BROKER_AWAY
                   || (broker.isAway() && isBehindBroker(row))
               ? ClientReasonText.brokerAway(broker.isAway())
-              : ClientReasonText.unheard(numbers);
+              : probes.explain(row, ClientReasonText.unheard(numbers));
       case ALIVE ->
           numbers.quietNanos() > 0
               ? ClientReasonText.quiet(numbers)
               : ClientReasonText.alive(numbers);
       case LEFT -> ClientReasonText.goodbye();
-      case SUSPECT -> sinceSuspected(flags, numbers) + sightReason(row) + commonCauseReason(row);
+      case SUSPECT ->
+          probes.explain(row, sinceSuspected(flags, numbers))
+              + sightReason(row)
+              + commonCauseReason(row);
       case DEAD ->
           isReported(row)
               ? ClientReasonText.gone("")
-              : sinceSuspected(flags, numbers) + sightReason(row);
+              : probes.explain(row, sinceSuspected(flags, numbers)) + sightReason(row);
     };
   }
 

@@ -78,6 +78,23 @@ final class RegistrationHandler {
     return sameSession && spec.incarnation() != 0 && spec.incarnation() < clients.incarnation(row);
   }
 
+  /** Implements {@link Shard#onProbeFailed} for a validated spec. */
+  void probeFailed(ClientSpec spec, String cause) {
+    int known = clients.rowOf(spec.id());
+    int row = known == NONE ? add(spec) : known;
+    if (row == NONE) {
+      return;
+    }
+    if (known == NONE) {
+      start(row, spec);
+      judge.arm(row);
+    } else if (judge.verdict(row) == Verdict.DEAD) {
+      // A forgotten target would come back with its next probe and be declared DEAD again.
+      judge.retire(row, clock.localNanos() + spec.intervalNanos());
+    }
+    judge.probes().put(row, cause, known == NONE);
+  }
+
   private int add(ClientSpec spec) {
     int row = clients.add(spec);
     int oldest = row == NONE ? judge.oldestRetired() : NONE;

@@ -105,6 +105,13 @@ public final class Shard {
     return registrations.restore(record, spreadNanos, nowEpochMillis);
   }
 
+  /** Records why a probe failed. A new client starts as UNKNOWN, and a DEAD one stays listed. */
+  public void onProbeFailed(ClientSpec spec, String cause, long nowNanos) {
+    ClientTable.check(spec);
+    clock.input(nowNanos);
+    registrations.probeFailed(spec, cause);
+  }
+
   /** The row of an id, or {@link #NONE}. */
   public int rowOf(String id) {
     return clients.rowOf(id);
@@ -437,7 +444,7 @@ public final class Shard {
       if (records.isInUse(row) && !clients.is(row, RowFlags.UNHEARD)) {
         long last = judge.lastArrivalNanos(row);
         long silence = clock.localNanos() - last;
-        if (silence >= 0 && silence < nanos) {
+        if (silence >= 0 && silence < nanos && !judge.probes().neverAnswered(row)) {
           return true;
         }
       }

@@ -37,6 +37,13 @@ public interface SessionlessBeatSink {
     return Integer.MAX_VALUE;
   }
 
+  /**
+   * Records a failed probe of a client that this node owns, and lists the client if it is new.
+   *
+   * @param cause the address and what went wrong
+   */
+  default void probeFailed(ClientSpec spec, String cause) {}
+
   /** Returns the owner of a client's slot. */
   Owner ownerOf(String id);
 

@@ -52,6 +52,21 @@ final class SessionlessBeats implements SessionlessBeatSink {
   }
 
   @Override
+  public void probeFailed(ClientSpec spec, String cause) {
+    clients
+        .ofId(spec.id())
+        .offer(
+            (shard, now) -> {
+              // During a takeover, a new row would hide the record that is still loading.
+              if (slotOwners.isMine(Slots.slotOf(spec.id()))
+                  && !shard.isLoading(slotOwners.view())) {
+                shard.shard().onProbeFailed(spec, cause, now);
+                note(shard, spec.id(), "probe", new byte[0], now);
+              }
+            });
+  }
+
+  @Override
   public Owner ownerOf(String id) {
     NodeInfo owner = slotOwners.ownerOf(Slots.slotOf(id));
     if (owner == null) {

@@ -35,7 +35,7 @@ public record ProbeTarget(
 
   /** The probe protocol. */
   public enum Kind {
-    /** Succeeds if the target accepts a connection. */
+    /** Succeeds if the target accepts a connection and does not close it at once. */
     TCP,
     /** Succeeds if a GET returns the expected status. */
     HTTP,

@@ -2,6 +2,8 @@ package io.phial.node.access.probe;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.ConnectTimeoutException;
+import io.netty.resolver.dns.DnsNameResolver;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.node.access.ConnectionTimingWheel;
@@ -12,6 +14,7 @@ import io.phial.node.config.ProbeTarget;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
@@ -22,7 +25,12 @@ import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.ConnectOptions;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
+import io.vertx.core.net.NetSocket;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Prober {
   private static final long MILLI = 1_000_000L;
+  private static final long STAY_OPEN_MILLIS_MAX = 250;
+  private static final int CAUSE_CHARACTERS_MAX = 100;
   private static final byte[] NOTHING = {};
 
   private final Vertx vertx;
@@ -110,30 +120,75 @@ public final class Prober {
     underWay++;
     Context own = Vertx.currentContext();
     ask(target)
-        .timeout(target.timeout().toMillis(), TimeUnit.MILLISECONDS)
+        .timeout(target.timeout().toMillis() + stayOpenMillis(target), TimeUnit.MILLISECONDS)
         .onComplete(
             answer ->
                 own.runOnContext(
                     nothing -> {
                       underWay--;
-                      if (answer.succeeded() && answer.result()) {
-                        succeeded(target);
-                      } else {
-                        failed.increment();
-                      }
+                      report(target, answer.cause());
                     }));
   }
 
-  private void succeeded(ProbeTarget target) {
-    succeeded.increment();
+  private void report(ProbeTarget target, @Nullable Throwable failure) {
+    (failure == null ? succeeded : failed).increment();
     ClientSpec spec =
         new ClientSpec(target.id(), 0, 0, Transport.UDP, target.interval().toNanos(), false);
-    if (!stopped) {
+    if (stopped) {
+      return;
+    }
+    if (failure == null) {
       sink.beat(spec, "probe", NOTHING).onFailure(e -> failed.increment());
+    } else {
+      sink.probeFailed(spec, target.host() + ":" + target.port() + ": " + cause(target, failure));
     }
   }
 
-  private Future<Boolean> ask(ProbeTarget target) {
+  static String cause(ProbeTarget target, Throwable failure) {
+    if (failure instanceof UnknownHostException) {
+      return DnsNameResolver.isTransportOrTimeoutError(failure)
+          ? "no answer from the name server"
+          : "no such host";
+    }
+    if (failure instanceof TimeoutException || failure instanceof ConnectTimeoutException) {
+      return "timed out after " + target.timeout().toMillis() + " ms";
+    }
+    String text = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+    if (failure instanceof ConnectException && text.contains("refused")) {
+      return "connection refused";
+    }
+    // The message may quote what the target sent.
+    return text.substring(0, Math.min(text.length(), CAUSE_CHARACTERS_MAX))
+        .replaceAll("[^ -~]", "?");
+  }
+
+  // A tenth of the interval keeps healthy targets well below the concurrency limit.
+  private static long stayOpenMillis(ProbeTarget target) {
+    return target.kind() == ProbeTarget.Kind.TCP
+        ? Math.min(STAY_OPEN_MILLIS_MAX, target.interval().toMillis() / 10)
+        : 0;
+  }
+
+  /** A proxy without a backend accepts a connection, then closes it without sending anything. */
+  private Future<Void> staysOpen(NetSocket socket, long millis) {
+    Promise<Void> open = Promise.promise();
+    long wait = vertx.setTimer(millis, id -> open.tryComplete());
+    socket.handler(greeting -> open.tryComplete());
+    socket.exceptionHandler(open::tryFail);
+    socket.endHandler(end -> open.tryFail("connection accepted but closed at once"));
+    return open.future()
+        .andThen(
+            done -> {
+              vertx.cancelTimer(wait);
+              socket.close().otherwiseEmpty();
+            });
+  }
+
+  private static Future<Void> require(boolean holds, String otherwise) {
+    return holds ? Future.succeededFuture() : Future.failedFuture(otherwise);
+  }
+
+  private Future<Void> ask(ProbeTarget target) {
     long millis = Math.max(1, target.timeout().toMillis());
     return switch (target.kind()) {
       case TCP ->
@@ -144,14 +199,15 @@ public final class Prober {
                       // Otherwise the attempt would run for a minute, outside the concurrency
                       // limit.
                       .setTimeout((int) millis))
-              .compose(socket -> socket.close())
-              .map(closed -> true);
+              .compose(socket -> staysOpen(socket, stayOpenMillis(target)));
       case HTTP -> get(target, millis);
-      case GRPC -> grpc.isServing(target.host(), target.port(), target.path(), millis);
+      case GRPC ->
+          grpc.isServing(target.host(), target.port(), target.path(), millis)
+              .compose(serving -> require(serving, "not SERVING"));
     };
   }
 
-  private Future<Boolean> get(ProbeTarget target, long millis) {
+  private Future<Void> get(ProbeTarget target, long millis) {
     return http.request(
             new RequestOptions()
                 .setMethod(HttpMethod.GET)
@@ -167,10 +223,10 @@ public final class Prober {
   }
 
   // Only the status matters, so skip the body.
-  private static Future<Boolean> hasStatus(HttpClientResponse response, int expected) {
-    boolean matches = response.statusCode() == expected;
+  private static Future<Void> hasStatus(HttpClientResponse response, int expected) {
+    int status = response.statusCode();
     response.request().connection().close();
-    return Future.succeededFuture(matches);
+    return require(status == expected, "status " + status + " instead of " + expected);
   }
 
   private final class Turn implements ConnectionTimingWheel.Item {

@@ -12,17 +12,24 @@ import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.net.NetServer;
+import io.vertx.core.net.NetSocket;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,6 +40,8 @@ class ProberTest {
 
   private final Vertx vertx = Vertx.vertx();
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+  private final Set<String> outcomes = ConcurrentHashMap.newKeySet();
+  private final List<NetServer> servers = new ArrayList<>();
   private final List<Socket> waiting = new ArrayList<>();
 
   @AfterEach
@@ -40,6 +49,7 @@ class ProberTest {
     for (Socket socket : waiting) {
       socket.close();
     }
+    servers.forEach(NetServer::close);
     Await.completed(vertx.close());
   }
 
@@ -59,6 +69,36 @@ class ProberTest {
       assertThat(connecting(deaf.getLocalPort())).isLessThan(FAILED / 2);
       Await.completed(prober.stop());
     }
+  }
+
+  @Test
+  void shouldTellWorkingPortsFromBrokenOnesAndSayWhy() throws Exception {
+    List<ProbeTarget> targets =
+        List.of(
+            target("proxy tcp", NetSocket::close),
+            target("greets tcp", socket -> socket.end(Buffer.buffer("hi"))),
+            target("waits tcp", socket -> {}),
+            target("hangs http", socket -> {}),
+            ProbeTarget.parse("off tcp://127.0.0.1:1 interval=500ms"));
+    Await.completed(
+        new Prober(vertx, new ClientProtocolSettings.Probes(targets, 64), sink(), meters).start());
+
+    List<String> expected =
+        List.of(
+            "proxy: connection accepted but closed at once",
+            "greets: beat",
+            "waits: beat",
+            "hangs: timed out after 500 ms",
+            "off: connection refused");
+    Await.until(() -> expected.stream().filter(outcomes::contains).toList(), expected);
+    assertThat(Prober.cause(targets.get(0), new UnknownHostException())).isEqualTo("no such host");
+  }
+
+  private ProbeTarget target(String idAndScheme, Consumer<NetSocket> server) throws Exception {
+    var listening = vertx.createNetServer().connectHandler(server::accept).listen(0, "127.0.0.1");
+    servers.add(Await.completed(listening));
+    return ProbeTarget.parse(
+        idAndScheme + "://127.0.0.1:" + listening.result().actualPort() + " interval=500ms");
   }
 
   /** Fills the port's accept queue, so that the kernel drops further attempts. */
@@ -86,8 +126,13 @@ class ProberTest {
     return count;
   }
 
-  private static SessionlessBeatSink sink() {
+  private SessionlessBeatSink sink() {
     return new SessionlessBeatSink() {
+      @Override
+      public void probeFailed(ClientSpec spec, String cause) {
+        outcomes.add(spec.id() + cause.substring(cause.indexOf(": ")));
+      }
+
       @Override
       public Owner ownerOf(String id) {
         return new Owner.Here();
@@ -95,6 +140,7 @@ class ProberTest {
 
       @Override
       public Future<BeatSink.Registration> beat(ClientSpec spec, String protocol, byte[] payload) {
+        outcomes.add(spec.id() + ": beat");
         return Future.failedFuture("nobody answers");
       }
 

@@ -1,0 +1,59 @@
+package io.phial.core.registry;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.IntToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers why the latest probe of a client failed, for the reasons of its verdicts. Holds at most
+ * one entry per probed client, and none for other clients.
+ */
+final class ProbeFailures {
+  /** Applies while the client's last arrival is unchanged, so a beat need not remove it. */
+  private record Failure(String cause, long lastArrivalNanos, boolean neverAnswered) {}
+
+  private final Map<String, Failure> byId = new HashMap<>();
+  private final ClientTable clients;
+  private final IntToLongFunction lastArrivalNanos;
+
+  ProbeFailures(ClientTable clients, IntToLongFunction lastArrivalNanos) {
+    this.clients = clients;
+    this.lastArrivalNanos = lastArrivalNanos;
+  }
+
+  void put(int row, String cause, boolean isNew) {
+    byId.put(
+        clients.id(row),
+        new Failure(cause, lastArrivalNanos.applyAsLong(row), isNew || neverAnswered(row)));
+  }
+
+  void remove(int row) {
+    if (!byId.isEmpty()) {
+      byId.remove(clients.id(row));
+    }
+  }
+
+  boolean neverAnswered(int row) {
+    Failure failure = current(row);
+    return failure != null && failure.neverAnswered();
+  }
+
+  /** Adds the cause of a failed probe, if there is one, to the reason of a verdict. */
+  String explain(int row, String reason) {
+    Failure failure = current(row);
+    if (failure == null) {
+      return reason;
+    }
+    return (failure.neverAnswered() ? "no probe has succeeded yet" : reason)
+        + "; last probe of "
+        + failure.cause();
+  }
+
+  private @Nullable Failure current(int row) {
+    Failure failure = byId.isEmpty() ? null : byId.get(clients.id(row));
+    return failure != null && failure.lastArrivalNanos() == lastArrivalNanos.applyAsLong(row)
+        ? failure
+        : null;
+  }
+}
