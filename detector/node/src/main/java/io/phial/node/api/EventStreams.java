@@ -48,11 +48,6 @@ final class EventStreams {
   void open(Context context, HttpServerRequest request) {
     Map<String, String> parameters = RequestUriParser.parameters(request.query(), PARAMETERS);
     Supplier<EventJournal.Start> start = start(request, parameters.get("after"));
-    if (readers.size() >= readersMax) {
-      refused.increment();
-      throw new RequestException(
-          503, "too many event readers (limit " + readersMax + "), try again later");
-    }
     HttpServerResponse response = request.response();
     response.putHeader("content-type", "text/event-stream");
     response.putHeader("cache-control", "no-store");
@@ -60,6 +55,14 @@ final class EventStreams {
     response.putHeader("x-accel-buffering", "no");
     if (request.method().equals(HttpMethod.HEAD)) {
       response.end().onFailure(cause -> response.reset());
+      return;
+    }
+    if (readers.size() >= readersMax) {
+      refused.increment();
+      // A browser gives up for good after any status but 200. It retries a stream that ends.
+      response
+          .end(": refused: too many event readers (limit " + readersMax + ")\nretry: 5000\n\n")
+          .onFailure(cause -> response.reset());
       return;
     }
     response.setChunked(true);

@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.node.config.NodeConfig;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;
@@ -28,7 +29,6 @@ public final class HealthApi {
   private static final int LINE_BYTES_MAX = 1024;
   private static final int HEADER_BYTES_MAX = 4096;
   private static final int CONNECTIONS_MAX = 64;
-  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
 
   private final Vertx vertx;
   private final String bind;
@@ -57,7 +57,8 @@ public final class HealthApi {
     if (port == 0) {
       return Future.succeededFuture();
     }
-    HttpServerOptions options = HttpRoutes.options(LINE_BYTES_MAX, HEADER_BYTES_MAX, IDLE_TIMEOUT);
+    HttpServerOptions options =
+        HttpRoutes.options(LINE_BYTES_MAX, HEADER_BYTES_MAX, NodeConfig.Http.IDLE_TIMEOUT);
     context = vertx.getOrCreateContext();
     return DedicatedEventLoop.call(
         context, () -> routes.server(options).listen(port, bind).mapEmpty());

@@ -51,6 +51,7 @@ public final class HttpApi {
   private final EventStreams events;
   private final HttpResponses answers;
   private final HttpRoutes routes;
+  private final CrossOriginReads crossOrigin;
   private ServerSocketSetup sockets = ServerSocketSetup.plain();
   private final ConnectionLimit room;
   private volatile int tlsPort;
@@ -78,6 +79,8 @@ public final class HttpApi {
     this.events = new EventStreams(vertx, http, journal, metrics.registry());
     this.answers = new HttpResponses(vertx, meters, http.queryTimeout());
     this.routes = new HttpRoutes(vertx, meters, answers, room);
+    this.crossOrigin = new CrossOriginReads(http.corsOrigins());
+    routes.others(crossOrigin::take);
     routes.get("/v1/nodes", this::nodes);
     routes.get("/v1/view", this::view);
     routes.get("/v1/clients", this::clients);
@@ -92,7 +95,7 @@ public final class HttpApi {
    * @param taker returns true if it handles the request; runs on the API's event loop
    */
   public void others(Predicate<HttpServerRequest> taker) {
-    routes.others(taker);
+    routes.others(request -> crossOrigin.take(request) || taker.test(request));
   }
 
   /** Sets the socket configuration, which TLS requires. Call before starting. */
@@ -197,7 +200,7 @@ public final class HttpApi {
   }
 
   private void client(HttpServerRequest request) {
-    String segment = request.path().substring(request.path().lastIndexOf('/') + 1);
+    String segment = request.path().substring("/v1/clients/".length());
     Map<String, String> parameters = RequestUriParser.parameters(request.query(), Set.of("local"));
     String id = RequestUriParser.clientId(segment);
     boolean isLocal = RequestUriParser.truth("local", parameters.get("local"));

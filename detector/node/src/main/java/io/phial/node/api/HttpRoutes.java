@@ -43,7 +43,7 @@ final class HttpRoutes {
   /**
    * Adds a route.
    *
-   * @param path the path; a trailing <code>/{}</code> matches any last segment
+   * @param path the path; a trailing <code>/{}</code> matches the rest of a path, slashes included
    * @param action throws {@link RequestException} for an invalid request
    */
   void get(String path, Consumer<HttpServerRequest> action) {
@@ -103,10 +103,7 @@ final class HttpRoutes {
   }
 
   private void route(HttpServerRequest request) {
-    String route = Objects.requireNonNullElse(request.path(), "");
-    if (!routes.containsKey(route) && !route.endsWith("/")) {
-      route = route.substring(0, route.lastIndexOf('/') + 1) + "{}";
-    }
+    String route = routeOf(Objects.requireNonNullElse(request.path(), ""));
     Consumer<HttpServerRequest> action = routes.get(route);
     if (action == null) {
       throw new RequestException(404, "no such path");
@@ -116,6 +113,16 @@ final class HttpRoutes {
     }
     meters.asked(route);
     action.accept(request);
+  }
+
+  private String routeOf(String path) {
+    for (String route : routes.keySet()) {
+      int fixed = route.length() - "{}".length();
+      if (route.endsWith("{}") && path.length() > fixed && path.regionMatches(0, route, 0, fixed)) {
+        return route;
+      }
+    }
+    return path;
   }
 
   private void scrape(HttpServerRequest request, Metrics metrics) {

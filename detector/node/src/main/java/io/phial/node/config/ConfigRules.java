@@ -332,11 +332,12 @@ final class ConfigRules {
         of(Settings.HTTP_PORT),
         of(Settings.HTTP_TLS_PORT),
         DerivedLimits.HTTP_CONNECTIONS,
-        DerivedLimits.httpIdleTimeout(of(Settings.HTTP_EVENT_KEEP_ALIVE)),
+        NodeConfig.Http.IDLE_TIMEOUT,
         DerivedLimits.HTTP_CONNECTIONS,
         of(Settings.HTTP_QUERY_TIMEOUT),
         DerivedLimits.EVENT_READERS,
-        of(Settings.HTTP_EVENT_KEEP_ALIVE));
+        of(Settings.HTTP_EVENT_KEEP_ALIVE),
+        of(Settings.HTTP_CORS_ORIGINS));
   }
 
   private ClientProtocolSettings protocols() {

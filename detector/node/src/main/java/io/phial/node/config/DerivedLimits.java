@@ -43,11 +43,6 @@ final class DerivedLimits {
     return Duration.ofSeconds(Math.max(8, Math.min(60, stability.toSeconds() + 5)));
   }
 
-  /** A quiet event stream must not count as idle. */
-  static Duration httpIdleTimeout(Duration keepAlive) {
-    return Duration.ofMillis(Math.max(IDLE_TIMEOUT.toMillis(), 2 * keepAlive.toMillis()));
-  }
-
   /** Enough for all targets to time out at the default interval and timeout. */
   static int concurrentProbes(int targets) {
     return Math.max(64, targets / 4);

@@ -158,6 +158,7 @@ public record NodeConfig(
    * @param queryTimeout time until a query fails with 503
    * @param eventReadersMax maximum number of event stream readers
    * @param eventKeepAlive time between two comment lines on a quiet event stream
+   * @param corsOrigins origins whose pages may read the API, or {@code *} for all
    */
   public record Http(
       int port,
@@ -167,7 +168,36 @@ public record NodeConfig(
       int forwardsMax,
       Duration queryTimeout,
       int eventReadersMax,
-      Duration eventKeepAlive) {}
+      Duration eventKeepAlive,
+      List<String> corsOrigins) {
+    /**
+     * The idle timeout of all HTTP ports. A request that crosses the server's close is lost, so
+     * this is no common interval, and it exceeds the 60 to 600 s of load balancers.
+     */
+    public static final Duration IDLE_TIMEOUT = Duration.ofSeconds(620);
+
+    /** Creates settings that allow no other origin. */
+    public Http(
+        int port,
+        int tlsPort,
+        int connectionsMax,
+        Duration idleTimeout,
+        int forwardsMax,
+        Duration queryTimeout,
+        int eventReadersMax,
+        Duration eventKeepAlive) {
+      this(
+          port,
+          tlsPort,
+          connectionsMax,
+          idleTimeout,
+          forwardsMax,
+          queryTimeout,
+          eventReadersMax,
+          eventKeepAlive,
+          List.of());
+    }
+  }
 
   /**
    * A separate port for health checks and metrics.

@@ -143,6 +143,11 @@ public final class Settings {
               "Time between comments on a quiet event stream. Longer: less traffic. "
                   + "Shorter: proxies keep it open and readers notice a broken one sooner.");
 
+  static final Setting<List<String>> HTTP_CORS_ORIGINS =
+      option("http.cors-origins", ValueTypes.origins(64), "")
+          .help(
+              "Origins whose pages may read the API. With `*`, any page that a user in your "
+                  + "network opens can list your clients.");
   static final Setting<Integer> HEALTH_PORT =
       option("health.port", ValueTypes.integer(0, 65535), "0")
           .help("Extra port for `/livez`, `/readyz` and `/metrics` only. 0 opens none.");

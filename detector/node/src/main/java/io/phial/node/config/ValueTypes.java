@@ -217,6 +217,20 @@ final class ValueTypes {
         all -> all.stream().allMatch(ValueTypes::isUrl));
   }
 
+  /** Web origins, converted to the spelling that browsers send. */
+  static ValueType<List<String>> origins(int max) {
+    return checked(
+        "at most " + max + " of * or scheme://host[:port], separated by commas",
+        text -> words(text, max).stream().map(ValueTypes::origin).toList(),
+        all -> all.stream().allMatch(one -> one.matches("\\*|[a-z-]+://[\\w.:\\[\\]-]+")),
+        all -> String.join(",", all));
+  }
+
+  private static String origin(String text) {
+    String lower = text.toLowerCase(Locale.ROOT);
+    return lower.replaceFirst(lower.startsWith("https:") ? "(:443)?/?$" : "(:80)?/?$", "");
+  }
+
   /** Unique names of custom profiles. */
   static ValueType<List<String>> profiles(int max) {
     return list(

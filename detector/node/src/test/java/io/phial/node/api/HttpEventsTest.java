@@ -232,9 +232,10 @@ class HttpEventsTest {
     HttpResponse<InputStream> second = open("");
     HttpResponse<String> third = api.get("/v1/events");
 
-    assertThat(third.statusCode()).isEqualTo(503);
+    assertThat(third.statusCode()).isEqualTo(200);
+    assertThat(third.headers().firstValue("content-type")).contains("text/event-stream");
     assertThat(third.body())
-        .isEqualTo("{\"error\":\"too many event readers (limit 2), try again later\"}");
+        .isEqualTo(": refused: too many event readers (limit 2)\nretry: 5000\n\n");
     first.body().close();
     second.body().close();
     until(() -> api.gauge("phial.http.event.readers") == 0);

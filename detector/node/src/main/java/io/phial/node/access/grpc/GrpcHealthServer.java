@@ -49,7 +49,8 @@ public final class GrpcHealthServer {
   // Limits partially received requests.
   private static final int READING_MAX = 4096;
   private static final long ANSWER_MILLIS = 3000;
-  private static final int IDLE_SECONDS = 60;
+  // Not 60: a check that comes once a minute would cross the close.
+  private static final int IDLE_SECONDS = 75;
   private static final long PING_MILLIS = 20_000;
   private static final long AGAIN_MILLIS = 1_000;
   // Budget for one round of repeated queries: 256 clients or 4 groups.

@@ -81,9 +81,7 @@ public final class HttpIngress {
       return false;
     }
     String id = path.substring(PREFIX.length(), path.length() - SUFFIX.length());
-    if (id.indexOf('/') >= 0) {
-      return false;
-    }
+
     try {
       take(request, BeatUrlParameters.id(id));
     } catch (Unreadable e) {

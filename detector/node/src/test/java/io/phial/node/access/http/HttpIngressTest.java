@@ -173,6 +173,14 @@ class HttpIngressTest {
   }
 
   @Test
+  void shouldTakeAnIdWhoseSlashesAProxyDecoded() throws Exception {
+    send("PUT", "/v1/clients/a/b/beat/beat", "");
+    send("DELETE", "/v1/clients/a/b/beat", "");
+
+    assertThat(first.calls).containsExactly("a/b/beat 0 http ", "bye a/b");
+  }
+
+  @Test
   void shouldRefuseWhatItCannotTake() throws Exception {
     assertThat(send("PUT", "/v1/clients/a/beat", "x".repeat(17)).statusCode()).isEqualTo(413);
     assertThat(send("PUT", "/v1/clients/a%0Ab/beat", "").statusCode()).isEqualTo(400);
@@ -180,7 +188,7 @@ class HttpIngressTest {
     assertThat(send("PUT", "/v1/clients/a/beat?interval=1", "").statusCode()).isEqualTo(400);
     assertThat(send("PUT", "/v1/clients/a/beat?intervall=1s", "").statusCode()).isEqualTo(400);
     assertThat(send("GET", "/v1/clients/a/beat", "").statusCode()).isEqualTo(405);
-    assertThat(send("PUT", "/v1/clients/a/b/beat", "").statusCode()).isEqualTo(404);
+    assertThat(send("PUT", "/v1/clients/a/b", "").statusCode()).isEqualTo(404);
     first.answer = new Registration.Refused("node full", 5000);
     HttpResponse<String> full = send("PUT", "/v1/clients/a/beat", "");
     assertThat(full.statusCode()).isEqualTo(503);
