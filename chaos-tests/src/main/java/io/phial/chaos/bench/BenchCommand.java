@@ -1,6 +1,7 @@
 package io.phial.chaos.bench;
 
 import io.phial.client.ConnectionStatusListener;
+import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.Endpoint;
 import io.phial.node.cli.StopSignals;
 import io.phial.node.config.Durations;
@@ -398,7 +399,9 @@ public final class BenchCommand implements Callable<Integer> {
       return reader.apply(text);
     } catch (IllegalArgumentException e) {
       throw new ParameterException(
-          spec.commandLine(), option + " must be " + bound + ", was " + text, e);
+          spec.commandLine(),
+          option + " must be " + bound + ", was " + text + AddressCharacterException.hint(e),
+          e);
     }
   }
 

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.core.wire.Endpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -34,14 +35,17 @@ final class VerdictCounts implements AutoCloseable {
   /** Opens the stream; waits for it at most 5 s. */
   VerdictCounts(Endpoint api, String idPrefix) {
     this.idPrefix = idPrefix;
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create("http://" + api + "/v1/events")).build();
+
     HttpClient client =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(Duration.ofSeconds(5))
             .build();
     try {
+      // HttpClient rejects host names with an underscore.
+      var numeric = new Endpoint(InetAddress.getByName(api.host()).getHostAddress(), api.port());
+      HttpRequest request =
+          HttpRequest.newBuilder(URI.create("http://" + numeric + "/v1/events")).build();
       Stream<String> lines = client.send(request, BodyHandlers.ofLines()).body();
       Thread reader = new Thread(() -> read(lines), "phial-bench-verdicts");
       reader.setDaemon(true);

@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
@@ -265,15 +266,24 @@ record AgentConfig(
       try {
         return reader.apply(text(option));
       } catch (IllegalArgumentException e) {
-        refuse(option, bound);
+        refuse(option, bound, AddressCharacterException.hint(e));
         return whenWrong;
       }
     }
 
     private void refuse(AgentOption option, String bound) {
+      refuse(option, bound, "");
+    }
+
+    private void refuse(AgentOption option, String bound, String hint) {
       String value = text(option);
       problems.add(
-          option.flag() + " must be " + bound + ", was " + (value.isEmpty() ? "empty" : value));
+          option.flag()
+              + " must be "
+              + bound
+              + ", was "
+              + (value.isEmpty() ? "empty" : value)
+              + hint);
     }
 
     private static void require(boolean holds) {

@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +33,7 @@ record NodeAddress(String host, int tcpPort, int httpPort) {
   static List<NodeAddress> parse(String text) {
     List<NodeAddress> found = new ArrayList<>();
     for (String part : text.split(",", -1)) {
+      AddressCharacterException.checkHost(part.strip());
       Matcher form = FORM.matcher(part.strip());
       if (!form.matches()) {
         throw new IllegalArgumentException("malformed node address");

@@ -23,6 +23,7 @@ public record Endpoint(String host, int port) {
    * @throws IllegalArgumentException when the text has another form
    */
   public static Endpoint parse(String text) {
+    AddressCharacterException.checkHost(text);
     int colon = text.lastIndexOf(':');
     if (colon < 1) {
       throw new IllegalArgumentException("endpoint must be host:port, was " + text);

@@ -3,12 +3,13 @@ package io.phial.node.cli;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.phial.core.wire.AddressCharacterException;
+import io.phial.node.config.Url;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -22,11 +23,10 @@ final class ApiOptions {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
 
-  private final HttpClient client =
-      HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(Duration.ofSeconds(5))
-          .build();
+  private static final int CONNECT_MILLIS = 5000;
+
+  /** Longer than the largest {@code http.event-keep-alive}. */
+  private static final Duration STREAM_TIMEOUT = Duration.ofMinutes(6);
 
   @Option(
       names = "--api",
@@ -50,13 +50,8 @@ final class ApiOptions {
    * @throws IOException with a user-facing message if the request fails
    */
   JsonNode get(String path) throws IOException {
-    HttpResponse<String> response =
-        send(request(path).timeout(TIMEOUT).build(), HttpResponse.BodyHandlers.ofString());
-    if (response.statusCode() != 200) {
-      throw new IOException(error(response.statusCode(), response.body()));
-    }
-    try {
-      return MAPPER.readTree(response.body());
+    try (InputStream body = send(request(path, "application/json", TIMEOUT))) {
+      return MAPPER.readTree(body);
     } catch (JsonProcessingException e) {
       throw new IOException(api + " must be the HTTP API of a Phial node: it sent no JSON", e);
     }
@@ -64,48 +59,59 @@ final class ApiOptions {
 
   /** Opens the stream of events. */
   InputStream stream(String path, @Nullable String lastEventId) throws IOException {
-    HttpRequest.Builder request = request(path).header("accept", "text/event-stream");
+    HttpURLConnection request = request(path, "text/event-stream", STREAM_TIMEOUT);
     if (lastEventId != null) {
-      request.header("last-event-id", lastEventId);
+      request.setRequestProperty("last-event-id", lastEventId);
     }
-    HttpResponse<InputStream> response =
-        send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
-    if (response.statusCode() != 200) {
-      try (InputStream body = response.body()) {
-        throw new IOException(
-            error(
-                response.statusCode(), new String(body.readNBytes(4096), StandardCharsets.UTF_8)));
-      }
-    }
-    return response.body();
+    return send(request);
   }
 
-  private HttpRequest.Builder request(String path) {
+  // The JDK's newer HttpClient rejects host names with an underscore.
+  private HttpURLConnection request(String path, String accept, Duration timeout)
+      throws IOException {
+    var request = (HttpURLConnection) URI.create(base() + path).toURL().openConnection();
+    request.setConnectTimeout(CONNECT_MILLIS);
+    request.setReadTimeout((int) timeout.toMillis());
+    request.setInstanceFollowRedirects(false);
+    request.setRequestProperty("accept", accept);
+    return request;
+  }
+
+  private String base() {
+    String hint = "";
     try {
-      URI base = URI.create(api.replaceAll("/+$", ""));
-      if ("http".equals(base.getScheme()) && base.getHost() != null) {
-        return HttpRequest.newBuilder(URI.create(base + path)).GET();
+      if (Url.parse(api).isHttp()) {
+        return api.replaceAll("/+$", "");
       }
     } catch (IllegalArgumentException e) {
-      // Reported below.
+      hint = AddressCharacterException.hint(e);
     }
     throw new ParameterException(
-        spec.commandLine(), "--api must be a URL such as http://127.0.0.1:8080, was " + api);
+        spec.commandLine(), "--api must be a URL such as http://127.0.0.1:8080, was " + api + hint);
   }
 
-  private <T> HttpResponse<T> send(HttpRequest request, HttpResponse.BodyHandler<T> handler)
-      throws IOException {
+  private InputStream send(HttpURLConnection request) throws IOException {
+    int status;
     try {
-      return client.send(request, handler);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
+      status = request.getResponseCode();
     } catch (IOException e) {
       throw new IOException("no answer from " + api + ": " + cause(e), e);
+    }
+    if (status == 200) {
+      return request.getInputStream();
+    }
+    try (InputStream body = request.getErrorStream()) {
+      throw new IOException(
+          error(
+              status,
+              body == null ? "" : new String(body.readNBytes(4096), StandardCharsets.UTF_8)));
     }
   }
 
   private static String cause(IOException e) {
+    if (e instanceof UnknownHostException) {
+      return "no such host";
+    }
     return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
   }
 

@@ -33,6 +33,7 @@ final class WatchCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
 
   private long printed;
+  private boolean hasConnected;
   private @Nullable String lastEventId;
 
   @Override
@@ -40,21 +41,19 @@ final class WatchCommand implements Callable<Integer> {
     if (count < 0) {
       throw new ParameterException(spec.commandLine(), "--count must be 0 or more, was " + count);
     }
-    // Do not retry the first connection, so that a wrong address fails fast.
-    boolean isFirst = true;
     while (!isDone()) {
       try {
-        read(isFirst);
+        read();
         if (!isDone()) {
           note("the node ended the stream");
         }
       } catch (IOException e) {
-        if (isFirst) {
+        // Do not retry the first connection, so that a wrong address fails fast.
+        if (!hasConnected) {
           throw e;
         }
         note(String.valueOf(e.getMessage()));
       }
-      isFirst = false;
       if (!isDone()) {
         TimeUnit.SECONDS.sleep(RETRY_SECONDS);
       }
@@ -62,18 +61,21 @@ final class WatchCommand implements Callable<Integer> {
     return Main.OK;
   }
 
-  private void read(boolean isFirst) throws IOException {
+  private void read() throws IOException {
     try (BufferedReader lines =
         new BufferedReader(
             new InputStreamReader(api.stream("/v1/events", lastEventId), StandardCharsets.UTF_8))) {
-      if (!isFirst) {
+      if (hasConnected) {
         note("reconnected");
       }
+      hasConnected = true;
       String event = "";
       String line;
       while (!isDone() && (line = lines.readLine()) != null) {
         if (line.startsWith("event: ")) {
           event = line.substring(7);
+        } else if (line.startsWith(": refused: ")) {
+          note(line.substring(2));
         } else if (line.startsWith("id: ")) {
           lastEventId = line.substring(4);
         } else if (line.startsWith("data: ")) {

@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.core.wire.AddressCharacterException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -161,7 +162,10 @@ public final class ConfigLoader {
     } catch (IllegalArgumentException e) {
       String wrong = e instanceof InvalidListItemException list ? list.part() : shown;
       String from = source.equals(FLAG) || source.equals(DEFAULT) ? "" : " (" + source + ")";
-      problems.add(new Violation(name, option.bound(), wrong).message() + from);
+      problems.add(
+          new Violation(name, option.bound(), wrong).message()
+              + from
+              + AddressCharacterException.hint(e));
     }
     return new EffectiveSetting(name, shown, source);
   }

@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.ClientIds;
 import java.net.URI;
 import java.time.Duration;
@@ -53,8 +54,12 @@ public record ProbeTarget(
     if (words.length < 2 || !ClientIds.isValid(words[0])) {
       throw new IllegalArgumentException("target must be an id and a URL, was " + text);
     }
-    URI url = URI.create(words[1]);
-    Kind kind = Kind.valueOf(String.valueOf(url.getScheme()).toUpperCase(java.util.Locale.ROOT));
+    Url url = Url.parse(words[1]);
+    if (url.uri().getFragment() != null) {
+      throw new AddressCharacterException(words[1], words[1].indexOf('#'));
+    }
+    Kind kind =
+        Kind.valueOf(String.valueOf(url.uri().getScheme()).toUpperCase(java.util.Locale.ROOT));
     Duration interval = Duration.ofSeconds(5);
     @Nullable Duration timeout = null;
     int expect = 200;
@@ -70,7 +75,14 @@ public record ProbeTarget(
     }
     Duration limit = timeout == null ? shorter(interval, TIMEOUT_DEFAULT) : timeout;
     return new ProbeTarget(
-        words[0], kind, host(url), port(url, kind), path(url, kind), expect, interval, limit);
+        words[0],
+        kind,
+        url.host(),
+        port(url, kind),
+        path(url.uri(), kind),
+        expect,
+        interval,
+        limit);
   }
 
   private static Duration shorter(Duration one, Duration other) {
@@ -91,15 +103,8 @@ public record ProbeTarget(
     }
   }
 
-  private static String host(URI url) {
-    if (url.getHost() == null || url.getUserInfo() != null || url.getFragment() != null) {
-      throw new IllegalArgumentException("target must have a host, was " + url);
-    }
-    return url.getHost();
-  }
-
-  private static int port(URI url, Kind kind) {
-    return url.getPort() < 0 && kind == Kind.HTTP ? 80 : url.getPort();
+  private static int port(Url url, Kind kind) {
+    return url.port() < 0 && kind == Kind.HTTP ? 80 : url.port();
   }
 
   private static String path(URI url, Kind kind) {

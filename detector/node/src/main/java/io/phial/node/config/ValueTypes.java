@@ -1,10 +1,10 @@
 package io.phial.node.config;
 
 import io.netty.util.NetUtil;
+import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
-import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -22,7 +22,9 @@ final class ValueTypes {
   static final String UNITS = " (a number with ns, us, ms, s, m, h or d)";
 
   private static final Pattern HOST_NAME =
-      Pattern.compile("[A-Za-z0-9]([A-Za-z0-9-]{0,62})(\\.[A-Za-z0-9][A-Za-z0-9-]{0,62})*\\.?");
+      Pattern.compile("\\w[\\w-]{0,62}(\\.\\w[\\w-]{0,62})*\\.?");
+  private static final Pattern ENDS_IN_URL_PATH = Pattern.compile("://[^\\s/?]*[/?]\\S*$");
+  private static final Pattern STARTS_ITEM = Pattern.compile("$|\\s|(\\S+\\s+)?\\w+://");
 
   private ValueTypes() {}
 
@@ -73,7 +75,7 @@ final class ValueTypes {
             + " of id tcp://, http:// or grpc://host:port[/path]"
             + " [interval=5s] [timeout=1s] [expect=200], separated by commas",
         text -> {
-          List<ProbeTarget> found = words(text, max).stream().map(ProbeTarget::parse).toList();
+          List<ProbeTarget> found = itemsWithUrls(text, max, ProbeTarget::parse);
           require(found.stream().map(ProbeTarget::id).distinct().count() == found.size());
           return List.copyOf(found);
         },
@@ -211,10 +213,10 @@ final class ValueTypes {
 
   /** HTTP or HTTPS URLs. */
   static ValueType<List<String>> urls(int max) {
-    return list(
-        max,
-        "http or https addresses, separated by commas",
-        all -> all.stream().allMatch(ValueTypes::isUrl));
+    return new ValueType<>(
+        "at most " + max + " http or https addresses, separated by commas",
+        text -> itemsWithUrls(text, max, ValueTypes::httpUrl),
+        all -> String.join(",", all));
   }
 
   /** Web origins, converted to the spelling that browsers send. */
@@ -258,10 +260,35 @@ final class ValueTypes {
     return List.copyOf(found);
   }
 
-  private static boolean isUrl(String text) {
-    URI uri = URI.create(text);
-    boolean isHttp = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
-    return isHttp && uri.getHost() != null && uri.getUserInfo() == null && text.length() <= 2048;
+  /** Parses a list. A comma in a URL's path or query stays there, unless a new item follows it. */
+  private static <T> List<T> itemsWithUrls(String text, int max, Function<String, T> reader) {
+    List<String> items = new ArrayList<>();
+    for (String part : text.split(",", -1)) {
+      int last = items.size() - 1;
+      if (last >= 0
+          && !STARTS_ITEM.matcher(part).lookingAt()
+          && ENDS_IN_URL_PATH.matcher(items.get(last)).find()) {
+        items.set(last, items.get(last) + "," + part);
+      } else {
+        items.add(part);
+      }
+    }
+    items.removeIf(String::isBlank);
+    require(items.size() <= max);
+    List<T> found = new ArrayList<>();
+    for (String item : items) {
+      try {
+        found.add(reader.apply(item.strip()));
+      } catch (IllegalArgumentException e) {
+        throw new InvalidListItemException(item.strip(), e);
+      }
+    }
+    return List.copyOf(found);
+  }
+
+  private static String httpUrl(String text) {
+    require(text.length() <= 2048 && Url.parse(text).isHttp());
+    return text;
   }
 
   /** Hexadecimal digits; empty when not given. */
@@ -302,6 +329,7 @@ final class ValueTypes {
    * @param otherwise the port when none is given
    */
   static Endpoint endpoint(String text, int otherwise) {
+    AddressCharacterException.checkHost(text);
     boolean hasPort = text.indexOf(':') >= 0 && !NetUtil.isValidIpV6Address(text);
     Endpoint parsed = Endpoint.parse(hasPort ? text : text + ":" + otherwise);
     // localhost is common and needs no lookup.

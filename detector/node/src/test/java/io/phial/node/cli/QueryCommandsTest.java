@@ -202,4 +202,27 @@ class QueryCommandsTest {
     assertThat(phial.run("clients", "--api", "http://127.0.0.1:1")).isEqualTo(Main.FAILED);
     assertThat(phial.run("members", api() + "v2")).isEqualTo(Main.FAILED);
   }
+
+  @Test
+  void shouldWatchOnWhenTheFirstStreamBreaks() {
+    server.createContext(
+        "/v1/events",
+        exchange -> {
+          server.removeContext("/v1/events");
+          exchange.sendResponseHeaders(200, 0);
+          exchange.getResponseBody().write(": refused: full\n".getBytes(StandardCharsets.UTF_8));
+          exchange.getResponseBody().flush();
+          throw new IOException("drops the connection");
+        });
+
+    assertThat(phial.run("watch", api(), "--count", "1")).isZero();
+    assertThat(phial.err.toString()).contains("refused: full", "reconnected");
+  }
+
+  @Test
+  void shouldAcceptHttpsAndNameAWrongCharacter() {
+    assertThat(phial.run("members", "--api=https://127.0.0.1:1")).isEqualTo(Main.FAILED);
+    assertThat(phial.run("members", "--api=http://a_b;c")).isEqualTo(Main.MISUSED);
+    assertThat(phial.err.toString()).contains("no answer from https:", "character ';'");
+  }
 }

@@ -195,7 +195,7 @@ class ConfigLoaderTest {
           clients.dead-phi|NaN|clients.dead-phi must be 1 to 1000, was NaN
           clients.dead-phi|Infinity|clients.dead-phi must be 1 to 1000, was Infinity
           clients.suspect-phi|0.5|clients.suspect-phi must be 1 to 16, was 0.5
-          join|a,a_b:7946,c|join must be at most 64 of host or host:port, separated by commas, was a_b:7946
+          join|a,-b:7946,c|join must be at most 64 of host or host:port, separated by commas, was -b:7946
           join|10.0.0.1,10.0.0.300|join must be at most 64 of host or host:port, separated by commas, was 10.0.0.300
           join|a:0|join must be at most 64 of host or host:port, separated by commas, was a:0
           join|a:1:2|join must be at most 64 of host or host:port, separated by commas, was a:1:2
