@@ -1,9 +1,9 @@
 package io.phial.agent;
 
+import io.phial.client.NameCache;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
-import java.security.Security;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -19,9 +19,7 @@ public final class Main {
 
   /** Exit codes: 0 ok, 1 run-time failure, 2 bad usage; 143 after SIGTERM, as for any JVM. */
   public static void main(String[] args) throws InterruptedException {
-    // Pod addresses change faster than the JDK's default DNS cache time of 30 s.
-    Security.setProperty("networkaddress.cache.ttl", "2");
-    Security.setProperty("networkaddress.cache.negative.ttl", "1");
+    NameCache.shorten();
     // Keep stalled requests from blocking all others. This property, in seconds, is the only way to
     // set the JDK server's request timeout.
     System.setProperty("sun.net.httpserver.maxReqTime", "2");

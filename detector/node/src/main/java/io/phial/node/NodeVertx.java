@@ -3,6 +3,8 @@ package io.phial.node;
 import io.phial.node.config.NodeConfig;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.dns.AddressResolverOptions;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,7 +15,19 @@ final class NodeVertx {
   /** One each for TCP, gossip and the view, and one for the API, timers and the bus. */
   private static final int LOOPS_BESIDE_SHARDS = 4;
 
+  private static final int NAME_SECONDS_MAX = 5;
+
   private NodeVertx() {}
+
+  /**
+   * Vert.x would keep an address for its whole TTL, ten minutes in Docker, and /etc/hosts forever.
+   */
+  static AddressResolverOptions resolverOptions() {
+    return new AddressResolverOptions()
+        .setCacheMaxTimeToLive(NAME_SECONDS_MAX)
+        .setHostsRefreshPeriod(NAME_SECONDS_MAX)
+        .setHostsRefreshPeriodUnit(TimeUnit.SECONDS);
+  }
 
   static Vertx open(NodeConfig config) {
     NodeConfig.Node node = config.node();
@@ -21,6 +35,7 @@ final class NodeVertx {
         new VertxOptions()
             // Include the stack trace in every warning about a blocked event loop.
             .setWarningExceptionTime(1)
+            .setAddressResolverOptions(resolverOptions())
             .setEventLoopPoolSize(
                 node.eventLoops() + LOOPS_BESIDE_SHARDS + Ingresses.loops(config.protocols()))
             .setPreferNativeTransport(node.nativeTransport());

@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import io.phial.client.NameCache;
 import io.phial.node.NodeHandle;
 import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigException;
@@ -7,7 +8,6 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Version;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.security.Security;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
@@ -40,7 +40,7 @@ public final class Main {
     // Libraries format their messages in the default locale.
     Locale.setDefault(Locale.ROOT);
     widenCommonPool();
-    forgetNamesSoon();
+    NameCache.shorten();
     lookAtSocketsOften();
     PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
@@ -55,19 +55,6 @@ public final class Main {
   static void widenCommonPool() {
     int threads = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
     System.getProperties().putIfAbsent(PARALLELISM, Integer.toString(threads));
-  }
-
-  /**
-   * Caches DNS results for 2 s. Pods change faster than the JDK's defaults of 30 s, or 10 s for
-   * failed lookups. Keeps a user-defined TTL for successful lookups.
-   */
-  static void forgetNamesSoon() {
-    for (String property :
-        new String[] {"networkaddress.cache.ttl", "networkaddress.cache.negative.ttl"}) {
-      if (Security.getProperty(property) == null || property.contains("negative")) {
-        Security.setProperty(property, "2");
-      }
-    }
   }
 
   /**

@@ -138,7 +138,9 @@ public final class EventLogService {
     RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     HttpClientOptions options =
         new HttpClientOptions().setMaxRedirects(0).setDecompressionSupported(false);
-    var client = vertx.createHttpClient(options, new PoolOptions().setHttp1MaxSize(2));
+    // A busy connection would otherwise stay at the old address of a name that has moved.
+    PoolOptions pool = new PoolOptions().setHttp1MaxSize(2).setMaxLifetime(15);
+    var client = vertx.createHttpClient(options, pool);
     List<Webhook> hooks =
         settings.urls().stream()
             .map(

@@ -1,0 +1,58 @@
+package io.phial.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.internal.VertxInternal;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class MovedNameTest {
+  private volatile byte lastOctet = 1;
+
+  @Test
+  void shouldFollowANameThatMovesBeforeItsTtlEnds() throws Exception {
+    try (DatagramSocket dns = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+      new Thread(() -> answer(dns)).start();
+      var resolver = NodeVertx.resolverOptions().addServer("127.0.0.1:" + dns.getLocalPort());
+      Vertx vertx = Vertx.vertx(new VertxOptions().setAddressResolverOptions(resolver));
+      try {
+        assertThat(resolve(vertx)).isEqualTo("127.0.0.1");
+        lastOctet = 2;
+        NodeFixture.until("the new address", () -> resolve(vertx).equals("127.0.0.2"));
+      } finally {
+        NodeFixture.await(vertx.close());
+      }
+    }
+  }
+
+  private static String resolve(Vertx vertx) throws Exception {
+    return NodeFixture.await(((VertxInternal) vertx).nameResolver().resolve("my_db.test."))
+        .getHostAddress();
+  }
+
+  /** Answers each question with one A record that is valid for an hour (RFC 1035, section 4.1). */
+  private void answer(DatagramSocket dns) {
+    try {
+      while (true) {
+        DatagramPacket packet = new DatagramPacket(new byte[512], 512);
+        dns.receive(packet);
+        ByteBuffer reply = ByteBuffer.wrap(packet.getData()).position(packet.getLength());
+        reply.putShort(2, (short) 0x8180).putShort(6, (short) 1);
+        reply.putShort((short) 0xC00C).putInt(0x10001).putInt(3600);
+        reply.put(new byte[] {0, 4, 127, 0, 0, lastOctet});
+        packet.setLength(reply.position());
+        dns.send(packet);
+      }
+    } catch (IOException e) {
+      // The test closed the socket.
+    }
+  }
+}
