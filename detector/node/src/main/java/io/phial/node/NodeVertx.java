@@ -1,6 +1,9 @@
 package io.phial.node;
 
+import io.netty.channel.epoll.Epoll;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.sockets.BudgetedTransport;
+import io.phial.node.sockets.OpenFileBudget;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.dns.AddressResolverOptions;
@@ -31,19 +34,26 @@ final class NodeVertx {
 
   static Vertx open(NodeConfig config) {
     NodeConfig.Node node = config.node();
+    int healthLoops = config.health().port() == 0 ? 0 : 1;
     VertxOptions options =
         new VertxOptions()
             // Include the stack trace in every warning about a blocked event loop.
             .setWarningExceptionTime(1)
             .setAddressResolverOptions(resolverOptions())
             .setEventLoopPoolSize(
-                node.eventLoops() + LOOPS_BESIDE_SHARDS + Ingresses.loops(config.protocols()))
+                node.eventLoops()
+                    + LOOPS_BESIDE_SHARDS
+                    + healthLoops
+                    + Ingresses.loops(config.protocols()))
             .setPreferNativeTransport(node.nativeTransport());
-    Vertx opened = Vertx.vertx(options);
+    Vertx opened = BudgetedTransport.open(options);
+    OpenFileBudget.of(opened)
+        .fitToProcess(
+            config.clients().connectionsMax(), config.protocols().probes().concurrencyMax());
     if (node.nativeTransport() && !opened.isNativeTransportEnabled()) {
       LOG.info(
           "native transport is unavailable, falling back to the JDK transport: {}",
-          String.valueOf(opened.unavailableNativeTransportCause()));
+          String.valueOf(Epoll.unavailabilityCause()));
     }
     return opened;
   }

@@ -7,6 +7,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.phial.node.config.ClientProtocolSettings;
+import io.phial.node.sockets.OpenFileBudget;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -113,6 +114,7 @@ public final class PlainAndTlsListener {
     } else if (bound.isSuccess()) {
       plain = bound.channel();
       port = ((InetSocketAddress) bound.channel().localAddress()).getPort();
+      OpenFileBudget.of(vertx).addClientPort(port, counters.connectionsRefused);
       opened.complete();
     } else {
       opened.fail(bound.cause());
@@ -132,6 +134,7 @@ public final class PlainAndTlsListener {
         .map(
             listening -> {
               tlsPort = listening.actualPort();
+              OpenFileBudget.of(vertx).addClientPort(tlsPort, counters.connectionsRefused);
               sockets.follow(listening::updateSSLOptions);
               return null;
             });

@@ -4,6 +4,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;
+import io.phial.node.sockets.OpenFileBudget;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -13,11 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves only {@code /livez}, {@code /readyz} and {@code /metrics} on a separate port, for
- * supervisors and scrapers that must not reach the API. Runs on the context that calls {@link
- * #start}.
+ * supervisors and scrapers that must not reach the API. Runs on its own event loop.
  *
- * <p>{@code /livez} waits up to {@link #LIVE_TIMEOUT} for the shards' event loops, so it fails for
- * a stuck node but not for a slow one.
+ * <p>{@code /livez} waits up to {@link #LIVE_TIMEOUT} for the event loops of the API and the
+ * shards, so it fails for a stuck node but not for a slow one.
  */
 public final class HealthApi {
   /** How long {@code /livez} waits for the event loops to respond. */
@@ -35,6 +35,7 @@ public final class HealthApi {
   private final int port;
   private final HttpRoutes routes;
   private @Nullable Context context;
+  private @Nullable Context apiLoop;
 
   /**
    * Creates the server without opening the port.
@@ -48,18 +49,26 @@ public final class HealthApi {
     this.port = port;
     HttpMeters meters = new HttpMeters(metrics.registry(), "phial.health");
     HttpResponses answers = new HttpResponses(vertx, meters, ANSWER_TIMEOUT);
-    this.routes = new HttpRoutes(vertx, meters, answers, new ConnectionLimit(CONNECTIONS_MAX));
-    routes.addMonitoring(queries, metrics, LIVE_TIMEOUT);
+    this.routes =
+        new HttpRoutes(
+            vertx, meters, answers, new ConnectionLimit(CONNECTIONS_MAX, OpenFileBudget.of(vertx)));
+    routes.addMonitoring(queries, metrics, () -> live(queries), LIVE_TIMEOUT);
   }
 
-  /** Opens the port. Call once. */
+  private Future<HealthReport> live(NodeQueries queries) {
+    return DedicatedEventLoop.callIfStarted(apiLoop, Future::succeededFuture)
+        .compose(responded -> queries.live());
+  }
+
+  /** Opens the port. Call once, on the API's context. */
   public Future<Void> start() {
     if (port == 0) {
       return Future.succeededFuture();
     }
     HttpServerOptions options =
         HttpRoutes.options(LINE_BYTES_MAX, HEADER_BYTES_MAX, NodeConfig.Http.IDLE_TIMEOUT);
-    context = vertx.getOrCreateContext();
+    apiLoop = vertx.getOrCreateContext();
+    context = DedicatedEventLoop.of(vertx);
     return DedicatedEventLoop.call(
         context, () -> routes.server(options).listen(port, bind).mapEmpty());
   }

@@ -7,6 +7,7 @@ import io.phial.node.events.EventJournal;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;
+import io.phial.node.sockets.OpenFileBudget;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -75,7 +76,7 @@ public final class HttpApi {
     this.http = http;
     this.queries = queries;
     this.meters = new HttpMeters(metrics.registry(), "phial.http");
-    this.room = new ConnectionLimit(http.connectionsMax());
+    this.room = new ConnectionLimit(http.connectionsMax(), OpenFileBudget.of(vertx));
     this.events = new EventStreams(vertx, http, journal, metrics.registry());
     this.answers = new HttpResponses(vertx, meters, http.queryTimeout());
     this.routes = new HttpRoutes(vertx, meters, answers, room);
@@ -86,7 +87,7 @@ public final class HttpApi {
     routes.get("/v1/clients", this::clients);
     routes.get("/v1/clients/{}", this::client);
     routes.get("/v1/events", this::events);
-    routes.addMonitoring(queries, metrics, http.queryTimeout());
+    routes.addMonitoring(queries, metrics, queries::live, http.queryTimeout());
   }
 
   /**

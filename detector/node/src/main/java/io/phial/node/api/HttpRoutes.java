@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Read-only routes and their servers, with a connection limit. The API port and the health port
@@ -51,9 +52,13 @@ final class HttpRoutes {
   }
 
   /** Adds {@code /livez} with its own timeout, {@code /readyz} and {@code /metrics}. */
-  void addMonitoring(NodeQueries queries, Metrics metrics, Duration liveTimeout) {
+  void addMonitoring(
+      NodeQueries queries,
+      Metrics metrics,
+      Supplier<Future<HealthReport>> liveCheck,
+      Duration liveTimeout) {
     HttpResponses live = new HttpResponses(vertx, meters, liveTimeout);
-    get("/livez", request -> live.health(request, queries::live));
+    get("/livez", request -> live.health(request, liveCheck));
     get("/readyz", request -> answers.health(request, queries::ready));
     get("/metrics", request -> scrape(request, metrics));
   }

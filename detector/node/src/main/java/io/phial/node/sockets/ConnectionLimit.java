@@ -13,6 +13,12 @@ import java.util.Set;
  * port's event loop.
  */
 public final class ConnectionLimit {
+  /**
+   * Allowed even when files are short, so that concurrent health checks do not evict each other.
+   */
+  private static final int IDLE_MIN = 8;
+
+  private final OpenFileBudget files;
   private final int connectionsMax;
   private final int heldMax;
   private final LinkedHashSet<HttpConnection> idle = new LinkedHashSet<>();
@@ -22,8 +28,10 @@ public final class ConnectionLimit {
    * Creates a limit with no connections.
    *
    * @param connectionsMax 1 or more; three quarters of them can be held
+   * @param files lowers the limit while open files are short
    */
-  public ConnectionLimit(int connectionsMax) {
+  public ConnectionLimit(int connectionsMax, OpenFileBudget files) {
+    this.files = files;
     this.connectionsMax = connectionsMax;
     this.heldMax = connectionsMax - (connectionsMax + 3) / 4;
   }
@@ -35,7 +43,8 @@ public final class ConnectionLimit {
    */
   public boolean opened(HttpConnection connection) {
     idle.add(connection);
-    if (idle.size() + held.size() <= connectionsMax) {
+    if (idle.size() + held.size() <= connectionsMax
+        && (idle.size() <= IDLE_MIN || !files.isShort())) {
       return false;
     }
     HttpConnection longest = idle.iterator().next();

@@ -14,6 +14,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -89,6 +90,17 @@ class HealthApiTest {
       ApiFixture.await(none.start());
       ApiFixture.await(none.stop());
       assertThat(own.registry().get("phial.health.connections").gauge().value()).isZero();
+    }
+  }
+
+  @Test
+  void shouldAnswerWhileTheLoopOfTheApiIsBusy() throws Exception {
+    CompletableFuture<Boolean> released = new CompletableFuture<>();
+    vertx.runOnContext(nothing -> released.join());
+    try {
+      assertThat(get("/readyz").statusCode()).isEqualTo(200);
+    } finally {
+      released.complete(true);
     }
   }
 }

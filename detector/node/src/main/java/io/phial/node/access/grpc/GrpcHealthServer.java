@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;
+import io.phial.node.sockets.OpenFileBudget;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -99,7 +100,7 @@ public final class GrpcHealthServer {
     this.vertx = vertx;
     this.host = host;
     this.wantedPort = port;
-    this.room = new ConnectionLimit(connectionsMax);
+    this.room = new ConnectionLimit(connectionsMax, OpenFileBudget.of(vertx));
     this.grpc = GrpcServer.server(vertx);
     this.watchesMax = watchesMax;
     this.feed = feed;

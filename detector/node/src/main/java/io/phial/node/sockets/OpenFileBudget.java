@@ -1,0 +1,156 @@
+package io.phial.node.sockets;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.micrometer.core.instrument.Counter;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ServerChannel;
+import io.vertx.core.Vertx;
+import io.vertx.core.shareddata.Shareable;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps accepted connections from using up the process's open files. As files run short, the client
+ * ports refuse connections first. Next, the HTTP ports close an idle connection for each new one.
+ * The rest is reserved for health checks, other nodes and outgoing connections. Thread-safe.
+ *
+ * <p>Counts on the accepting thread, so a burst or unfinished TLS handshakes cannot get past it.
+ */
+public final class OpenFileBudget implements Shareable {
+  private static final Logger LOG = LoggerFactory.getLogger(OpenFileBudget.class);
+  private static final String KEY = OpenFileBudget.class.getName();
+  private static final String ADVICE =
+      "raise the limit on open files (ulimit -n, LimitNOFILE, --ulimit nofile)";
+  private static final int RESERVE_FILES = 512;
+  private static final long PAUSE_MILLIS = 50;
+  private static final long WARNING_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  private final AtomicInteger open = new AtomicInteger();
+  private final ChannelFutureListener onClosed = closed -> open.decrementAndGet();
+  private final Map<Integer, Counter> clientPorts = new ConcurrentHashMap<>();
+  private volatile long files = Long.MAX_VALUE;
+  private volatile long reserve;
+  private volatile long warnedNanos = System.nanoTime() - WARNING_NANOS;
+
+  /** Returns the budget of a Vert.x instance. It is unlimited until {@link #fitToProcess}. */
+  public static OpenFileBudget of(Vertx vertx) {
+    return vertx
+        .sharedData()
+        .<String, OpenFileBudget>getLocalMap(KEY)
+        .computeIfAbsent(KEY, key -> new OpenFileBudget());
+  }
+
+  /**
+   * Sets the budget to the files that the process can still open, and warns if they are too few.
+   *
+   * @param connectionsMax the configured limit on client connections
+   * @param probesMax the limit on concurrent probes
+   */
+  public void fitToProcess(int connectionsMax, int probesMax) {
+    if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
+        && system.getMaxFileDescriptorCount() > 0) {
+      long limit = system.getMaxFileDescriptorCount();
+      fit(limit - system.getOpenFileDescriptorCount(), probesMax);
+      if (clientsMax() < connectionsMax) {
+        LOG.warn(
+            "{} open files leave room for {} client connections, but clients.connections-max"
+                + " allows {}: lower it or {}",
+            limit,
+            clientsMax(),
+            connectionsMax,
+            ADVICE);
+      }
+    }
+  }
+
+  void fit(long freeFiles, int probesMax) {
+    files = freeFiles;
+    reserve = Math.min(freeFiles / 4, RESERVE_FILES + (long) probesMax);
+  }
+
+  /** Makes a port one of the first to refuse connections, which it counts with this counter. */
+  public void addClientPort(int port, Counter refused) {
+    clientPorts.put(port, refused);
+  }
+
+  private long clientsMax() {
+    return files - 2 * reserve;
+  }
+
+  /** Returns whether connections have begun to use the reserve. */
+  boolean isShort() {
+    return open.get() > files - reserve;
+  }
+
+  /** Counts the connections of a listening socket. */
+  void guard(ServerChannel server) {
+    server.pipeline().addFirst(new AcceptHandler());
+  }
+
+  private void warn(String problem) {
+    long nowNanos = System.nanoTime();
+    if (nowNanos - warnedNanos >= WARNING_NANOS) {
+      warnedNanos = nowNanos;
+      LOG.warn("{}, with {} connections open: {}", problem, open.get(), ADVICE);
+    }
+  }
+
+  private final class AcceptHandler extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext server, Object accepted) {
+      Channel connection = (Channel) accepted;
+      Counter refused = open.get() < clientsMax() ? null : clientPorts.get(port(server));
+      if (refused != null) {
+        // The channel has no event loop yet, which a normal close needs.
+        connection.unsafe().closeForcibly();
+        refused.increment();
+        warn("refusing clients on port " + port(server));
+        return;
+      }
+      connection.closeFuture().addListener(onClosed);
+      if (open.incrementAndGet() > files - reserve / 2) {
+        // Give the port's event loop time to close idle connections.
+        pause(server);
+      }
+      if (isShort()) {
+        warn("few open files are left for port " + port(server));
+      }
+      server.fireChannelRead(connection);
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext server, Throwable cause) {
+      if (cause instanceof IOException) {
+        warn("cannot accept on port " + port(server) + " (" + cause.getMessage() + ")");
+        pause(server);
+      } else {
+        server.fireExceptionCaught(cause);
+      }
+    }
+  }
+
+  private static int port(ChannelHandlerContext server) {
+    return ((InetSocketAddress) server.channel().localAddress()).getPort();
+  }
+
+  private static void pause(ChannelHandlerContext server) {
+    var config = server.channel().config();
+    if (config.isAutoRead()) {
+      config.setAutoRead(false);
+      var unused =
+          server
+              .executor()
+              .schedule(() -> config.setAutoRead(true), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+}
