@@ -3,6 +3,7 @@ package io.phial.node.cli;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.Phial;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.Endpoint;
 import io.phial.node.config.Durations;
 import java.io.PrintWriter;
@@ -69,7 +70,9 @@ final class ClientOptions {
       return reader.apply(text);
     } catch (IllegalArgumentException e) {
       throw new ParameterException(
-          spec.commandLine(), option + " must be " + bound + ", was " + text, e);
+          spec.commandLine(),
+          option + " must be " + bound + ", was " + text + AddressCharacterException.hint(e),
+          e);
     }
   }
 

@@ -164,8 +164,8 @@ public final class ConfigLoader {
       String from = source.equals(FLAG) || source.equals(DEFAULT) ? "" : " (" + source + ")";
       problems.add(
           new Violation(name, option.bound(), wrong).message()
-              + from
-              + AddressCharacterException.hint(e));
+              + AddressCharacterException.hint(e)
+              + from);
     }
     return new EffectiveSetting(name, shown, source);
   }

@@ -54,7 +54,7 @@ class ProbeTargetTest {
         "web tcp://h",
         "web tcp://:1",
         "web tcp://h:70000",
-        "we\u00e4b tcp://h:1",
+        "we\u0007b tcp://h:1",
         "web tcp://h:1 interval=1",
         "web tcp://h:1 interval=1s timeout=2s",
         "web tcp://h:1 often",
