@@ -164,7 +164,7 @@ final class Hurt {
     return found;
   }
 
-  private static long pid(String id) {
+  static long pid(String id) {
     Long pid = Engine.client().inspectContainerCmd(id).exec().getState().getPidLong();
     if (pid == null) {
       throw new DemoException("container " + id + " is not running");

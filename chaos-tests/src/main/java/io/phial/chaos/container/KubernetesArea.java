@@ -81,6 +81,14 @@ public final class KubernetesArea implements Area {
       claim("stopped nodes not shown as LEFT in a rolling restart", Bound.exactly(0), "nodes");
   static final Claim ROLLING_BACK =
       claim("clients not ALIVE after a rolling restart", Bound.exactly(0), "clients");
+
+  /** The bound is the chart's memory request. */
+  static final Claim WORKING_SET =
+      claim(
+          "working set of a node's pod in a rolling restart with 1,000 clients",
+          Bound.atMost(256),
+          "MiB");
+
   static final Claim METRICS =
       claim("lines of node metrics that contain a client id", Bound.exactly(0), "lines");
   static final Claim NODE_KILLED =
@@ -150,6 +158,7 @@ public final class KubernetesArea implements Area {
               ROLLING_LEFT,
               ROLLING_BACK,
               METRICS,
+              WORKING_SET,
               NODE_KILLED,
               NODE_PAUSED,
               NODE_CUT,
@@ -262,7 +271,7 @@ public final class KubernetesArea implements Area {
     step(ledger, List.of(APP_LEFT), () -> List.of(script.leave() ? 0.0 : 1.0));
     step(
         ledger,
-        List.of(ROLLING_DEAD, ROLLING_LEFT, ROLLING_BACK, METRICS),
+        List.of(ROLLING_DEAD, ROLLING_LEFT, ROLLING_BACK, METRICS, WORKING_SET),
         () -> {
           PodScript.Rolling rolling = script.rolling(FLEET);
           rolling.dead().stream().limit(5).forEach(id -> ledger.note("  DEAD: " + id));
@@ -270,7 +279,8 @@ public final class KubernetesArea implements Area {
               (double) rolling.dead().size(),
               (double) rolling.notLeft(),
               (double) rolling.notBack(),
-              (double) rolling.named());
+              (double) rolling.named(),
+              rolling.mebibytes());
         });
     step(ledger, List.of(NODE_KILLED), () -> List.of((double) script.killNode(1)));
     step(ledger, List.of(NODE_PAUSED), () -> List.of((double) script.pauseNode(2)));

@@ -176,8 +176,9 @@ final class PodScript {
    * @param notLeft nodes whose leave was not shown as LEFT by another one
    * @param notBack clients not ALIVE afterwards
    * @param named lines of the nodes' metrics that name one of the clients
+   * @param mebibytes the largest working set of a node, read before each stop and at the end
    */
-  record Rolling(Set<String> dead, long notLeft, long notBack, long named) {}
+  record Rolling(Set<String> dead, long notLeft, long notBack, long named, double mebibytes) {}
 
   Rolling rolling(int clients) throws InterruptedException {
     List<Phial> fleet = new ArrayList<>();
@@ -188,17 +189,32 @@ final class PodScript {
       awaitFleet(0, clients);
       letCanaryDie();
       long[] read = eventsSoFar();
+      double mebibytes = 0;
       for (int i = 0; i < PodCluster.NODES; i++) {
+        mebibytes = Math.max(mebibytes, largestWorkingSet());
         Hurt.stop(pods.nodeId(i), pods.nodeGraceSeconds());
         Hurt.start(pods.nodeId(i));
         pods.awaitReady();
       }
       int last = PodCluster.NODES - 1;
       awaitFleet(last, clients);
-      return judge(read, Math.max(0, clients - alive(0)), metricsWith("fleet-"));
+      return judge(
+          read,
+          Math.max(0, clients - alive(0)),
+          metricsWith("fleet-"),
+          Math.max(mebibytes, largestWorkingSet()));
     } finally {
       fleet.parallelStream().forEach(Phial::close);
     }
+  }
+
+  /** Returns NaN if the host hides its cgroups, which fails only the claim about memory. */
+  private double largestWorkingSet() {
+    double most = 0;
+    for (int i = 0; i < PodCluster.NODES; i++) {
+      most = Math.max(most, WorkingSet.mebibytes(Hurt.pid(pods.nodeId(i))));
+    }
+    return most;
   }
 
   private void awaitFleet(int node, int clients) throws InterruptedException {
@@ -299,7 +315,7 @@ final class PodScript {
     return event.path("id").asText();
   }
 
-  private Rolling judge(long[] read, long notBack, long named) {
+  private Rolling judge(long[] read, long notBack, long named, double mebibytes) {
     Set<String> dead = new TreeSet<>();
     Set<String> left = new TreeSet<>();
     for (int i = 0; i < PodCluster.NODES; i++) {
@@ -315,7 +331,7 @@ final class PodScript {
     }
     // Another node may report a canary's death slightly later.
     dead.removeIf(id -> id.startsWith(CANARY));
-    return new Rolling(dead, PodCluster.NODES - left.size(), notBack, named);
+    return new Rolling(dead, PodCluster.NODES - left.size(), notBack, named, mebibytes);
   }
 
   /** Pauses a node until it is DEAD, then resumes it. Returns milliseconds to UNREACHABLE. */
