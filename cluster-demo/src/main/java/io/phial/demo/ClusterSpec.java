@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodes how many node processes, {@value #NODES_MIN} to {@value #NODES_MAX}
  * @param javaHome the Java installation that runs the nodes
  * @param jvmArgs JVM options for the nodes, which override the demo's own
- * @param nodeArgs arguments of {@code phial node}, after the demo's own; {@code {id}} in them is
+ * @param nodeArgs arguments of {@code phial node}, after the demo's own; {@code {node}} in them is
  *     each node's name
  * @param link the loss and jitter for UDP clients
  * @param interval how often clients beat

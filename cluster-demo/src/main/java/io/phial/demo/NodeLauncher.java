@@ -181,7 +181,7 @@ final class NodeLauncher {
     args.addAll(List.of("--http-port", Integer.toString(ports.http())));
     args.addAll(List.of("--join", gossip(all)));
     args.addAll(List.of("--view", "hazelcast", "--print-events"));
-    spec.nodeArgs().forEach(arg -> args.add(arg.replace("{id}", node.id())));
+    spec.nodeArgs().forEach(arg -> args.add(arg.replace("{node}", node.id())));
     return args;
   }
 

@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Tests partitions and the simultaneous loss of all nodes, or all but one. */
 public final class OutageArea implements Area {
-  private static final Duration RUN_LIMIT = Duration.ofMinutes(12);
+  private static final Duration RUN_LIMIT = Duration.ofMinutes(15);
 
   @Override
   public String name() {
@@ -27,6 +27,7 @@ public final class OutageArea implements Area {
   public List<Claim> claims(Plan plan) {
     List<Claim> claims = new ArrayList<>(OutageClaims.restart());
     if (!plan.quick()) {
+      claims.addAll(MissedJobs.CLAIMS);
       claims.addAll(OutageClaims.last());
       claims.addAll(OutageClaims.UNEVEN.all());
       claims.addAll(OutageClaims.EVEN.all());
@@ -48,6 +49,7 @@ public final class OutageArea implements Area {
   private static void play(Steps steps, long seed, boolean quick) throws InterruptedException {
     steps.script(OutageClaims.restart(), sheet -> new WholeRestart(seed).measure(sheet));
     if (!quick) {
+      steps.script(MissedJobs.CLAIMS, sheet -> MissedJobs.measure(seed, sheet));
       steps.script(OutageClaims.last(), sheet -> new LastNode(seed).measure(sheet));
       steps.script(OutageClaims.UNEVEN.all(), new Partition(5, OutageClaims.UNEVEN)::measure);
       steps.script(OutageClaims.EVEN.all(), new Partition(4, OutageClaims.EVEN)::measure);

@@ -67,7 +67,7 @@ final class WholeRestart {
             .withSeed(seed)
             .withSettings(
                 List.of(
-                    "node.data-dir=" + data.resolve("{id}"),
+                    "node.data-dir=" + data.resolve("{node}"),
                     "cluster.checkpoint=" + CHECKPOINT_SECONDS + "s"));
     try (DemoCluster cluster = new DemoCluster(spec)) {
       for (int node = 1; node <= 3; node++) {
@@ -197,7 +197,7 @@ final class WholeRestart {
     }
   }
 
-  private static void delete(Path directory) throws IOException {
+  static void delete(Path directory) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
