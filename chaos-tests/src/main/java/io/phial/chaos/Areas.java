@@ -1,5 +1,6 @@
 package io.phial.chaos;
 
+import io.phial.chaos.broker.BrokerArea;
 import io.phial.chaos.claim.Area;
 import io.phial.chaos.claim.Plan;
 import io.phial.chaos.clients.ClientsArea;
@@ -22,6 +23,7 @@ final class Areas {
           new ViewArea(),
           new OutageArea(),
           new ClientsArea(),
+          new BrokerArea(),
           new KubernetesArea());
 
   private Areas() {}

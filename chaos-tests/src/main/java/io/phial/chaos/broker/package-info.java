@@ -1,0 +1,3 @@
+/** Claims about devices that publish through an MQTT broker. */
+@org.jspecify.annotations.NullMarked
+package io.phial.chaos.broker;
