@@ -291,17 +291,22 @@ final class Takeover {
     return record.verdict() == Verdict.DEAD || record.verdict() == Verdict.LEFT;
   }
 
+  /** A batch shares one instant. Pairing it with a later wall-clock time would end jobs early. */
+  private static long epochMillisAt(long nanos) {
+    return System.currentTimeMillis() - (System.nanoTime() - nanos) / 1_000_000 - 1;
+  }
+
   private void restore(ClientShard shard, ClientRecord record, long nowNanos) {
     String id = record.spec().id();
     if (shard.shard().rowOf(id) != Shard.NONE) {
       shard.histories().merge(record, shard.shard());
       if (record.spec().isJob()) {
         // After a partition or a restart, the record may have a later beat.
-        shard.shard().restore(record, 0, nowNanos, System.currentTimeMillis());
+        shard.shard().restore(record, 0, nowNanos, epochMillisAt(nowNanos));
       }
       return;
     }
-    if (shard.shard().restore(record, spreadNanos, nowNanos, System.currentTimeMillis())
+    if (shard.shard().restore(record, spreadNanos, nowNanos, epochMillisAt(nowNanos))
         == Shard.NONE) {
       return;
     }
