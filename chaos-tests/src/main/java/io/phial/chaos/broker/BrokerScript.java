@@ -31,8 +31,8 @@ final class BrokerScript implements AutoCloseable {
   private static final Pattern CONNECTED = Pattern.compile("^phial_broker_connected");
   private static final int VICTIMS = 4;
 
-  /** A silent client is DEAD after four intervals, so a false verdict shows within five. */
-  private static final int WATCHED_INTERVALS = 5;
+  /** Longer than the four silent intervals that a client is allowed. */
+  private static final int AWAY_INTERVALS = 5;
 
   private final Sheet sheet;
   private final Duration interval;
@@ -85,10 +85,11 @@ final class BrokerScript implements AutoCloseable {
     killDevices();
     killHolder();
     long position = cluster.verdicts().position();
-    restartBroker();
+    List<Device> unseen = devices.subList(devices.size() - 4, devices.size() - 2);
+    long restarted = restartBroker(unseen);
     StatusAudit.Subscriber late = audit.subscribe("late", broker);
     StatusAudit.Subscriber lateBridged = audit.subscribe("late-bridged", bridge);
-    watchAfterFault();
+    watchAfterFault(unseen, restarted);
     put(BrokerArea.RESTART_FALSE, falseDeaths(position));
     put(BrokerArea.WRONG, wrongVerdicts());
     sheet.put(BrokerArea.WILL, willMillisMax);
@@ -186,21 +187,22 @@ final class BrokerScript implements AutoCloseable {
         holder().orElseThrow(() -> new DemoException("no node is connected to the broker"));
     long killed = cluster.kill(holder);
     sheet.note("killed " + holder + " at " + killed);
-    // No node sees these two die, one with and one without a will. They must be DEAD in the end.
-    devices.subList(devices.size() - 2, devices.size()).forEach(Device::kill);
+    List<Device> unseen = devices.subList(devices.size() - 2, devices.size());
+    unseen.forEach(Device::kill);
     await(
         "another node connects to the broker",
         () -> holder().filter(node -> !node.equals(holder)).isPresent());
     sheet.put(BrokerArea.TAKEOVER, System.currentTimeMillis() - killed);
-    watchAfterFault();
+    watchAfterFault(unseen, killed);
     put(BrokerArea.TAKEOVER_FALSE, falseDeaths(0));
   }
 
-  private void restartBroker() throws IOException, InterruptedException {
+  /** Kills the given devices while the broker is away. Returns the time of its restart. */
+  private long restartBroker(List<Device> unseen) throws IOException, InterruptedException {
     audit.brokerStops();
     broker.stop();
     sheet.note("stopped the broker at " + System.currentTimeMillis());
-    Thread.sleep(WATCHED_INTERVALS * interval.toMillis());
+    Thread.sleep(AWAY_INTERVALS * interval.toMillis());
     Map<String, ClientRow> rows = rows();
     List<String> wrong = new ArrayList<>();
     for (Device device : devices) {
@@ -212,17 +214,22 @@ final class BrokerScript implements AutoCloseable {
       }
     }
     put(BrokerArea.AWAY, wrong);
+    unseen.forEach(Device::kill);
+    long restarted = System.currentTimeMillis();
     broker.start(cluster);
     audit.brokerStarted(broker);
     await("a node reconnects to the broker", () -> holder().isPresent());
+    return restarted;
   }
 
-  /** Waits for false verdicts. Real deaths show that detection and publishing still work. */
-  private void watchAfterFault() throws InterruptedException {
-    long watched = System.currentTimeMillis() + WATCHED_INTERVALS * interval.toMillis();
+  /** Waits until the devices that died unseen are DEAD. False verdicts would be due by then. */
+  private void watchAfterFault(List<Device> unseen, long sinceMillis) throws InterruptedException {
     Thread.sleep(interval.toMillis() * 3 / 2);
     killWithWill();
-    long end = Math.max(watched, System.currentTimeMillis() + StatusAudit.LAG_MILLIS_MAX + 1_000);
+    for (Device device : unseen) {
+      millisToDeath(device.id(), sinceMillis);
+    }
+    long end = System.currentTimeMillis() + StatusAudit.LAG_MILLIS_MAX + 1_000;
     await("all subscribers are connected and compared", () -> audit.comparedAllAfter(end));
   }
 
