@@ -11,6 +11,7 @@ import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.access.grpc.HealthClient;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
+import io.phial.node.sockets.ConnectFailures;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -26,7 +27,6 @@ import io.vertx.core.net.ConnectOptions;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
-import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -154,7 +154,7 @@ public final class Prober {
       return "timed out after " + target.timeout().toMillis() + " ms";
     }
     String text = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
-    if (failure instanceof ConnectException && text.contains("refused")) {
+    if (ConnectFailures.isRefused(failure)) {
       return "connection refused";
     }
     // The message may quote what the target sent.
