@@ -76,6 +76,8 @@
     <!-- Hazelcast needs these. Netty needs the last one on newer JDKs. -->
     <jvm.opens>--add-modules java.se --add-exports java.base/jdk.internal.ref=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --add-opens java.management/sun.management=ALL-UNNAMED --add-opens jdk.management/com.sun.management.internal=ALL-UNNAMED --enable-native-access=ALL-UNNAMED</jvm.opens>
     <surefire.jvm/>
+    <!-- Otherwise a second build shades the shaded jar, which keeps old classes of other modules. -->
+    <maven.jar.forceCreation>true</maven.jar.forceCreation>
     <!-- Modules that use sockets or processes retry a failed test once and report it as flaky. The core never retries. -->
     <surefire.rerun>0</surefire.rerun>
   </properties>
