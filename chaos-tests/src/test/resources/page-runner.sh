@@ -1,10 +1,11 @@
 # Functions for the script that DocumentedCommandsIT makes from a page. The test's timeout ends all waiting.
+set -o pipefail
 ip link set lo up
 ln -s "$ROOT"/{bin,detector,cluster-demo,chaos-tests,docs,image} .
 cp -r "$ROOT/helm" .
 
-# Maven cannot rebuild the jars that are under test, so CI must run the very same command.
-mvn() { grep -qF "mvn $*" "$ROOT/.ci/run"; }
+# Maven cannot rebuild the jars that are under test, so CI must run the command instead.
+mvn() { grep -qF "mvn $* " "$ROOT/.ci/run"; }
 
 # Unlike set -e, this trap does not reach background loops, which must outlive a refused connection.
 once() {
@@ -14,7 +15,9 @@ once() {
 }
 
 expect() {
-  until (eval "$1") 2>&1 | tee output | tr '\n' ' ' | grep -E -- "$2" >/dev/null; do
+  while :; do
+    (set -e; eval "$1") >output 2>&1 # not as a condition, where bash ignores set -e
+    [ $? -eq 0 ] && [[ $(<output) =~ $2 ]] && break
     sleep 1
   done
   cat output
@@ -23,7 +26,7 @@ expect() {
 stop_at() {
   : >output
   set -m
-  (eval "$1") >output 2>&1 &
+  (set -e; eval "$1") >output 2>&1 &
   set +m
   until grep -qE -- "$2" output; do
     kill -0 $! || exit 1

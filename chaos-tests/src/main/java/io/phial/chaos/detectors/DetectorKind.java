@@ -6,7 +6,7 @@ import io.phial.core.phi.PhiOptions;
 
 /** The available detectors, with their display names and units. */
 public enum DetectorKind {
-  /** Ours; the threshold is phi. */
+  /** Phial's detector. Its threshold is phi. */
   CALIBRATED_PHI("calibrated-phi", "phi"),
   /** Hayashibara 2004; the threshold is phi. */
   NORMAL_PHI("normal-phi", "phi"),

@@ -11,7 +11,7 @@ final class OutageClaims {
   /** A majority of three nodes is split from the other two. */
   static final SplitClaims UNEVEN = SplitClaims.of("a 3:2 partition");
 
-  /** Two nodes and two: no side has a majority. */
+  /** A 2:2 partition, in which neither side has a majority. */
   static final SplitClaims EVEN = SplitClaims.of("a 2:2 partition");
 
   /** One node and its clients are split from the other two nodes. */

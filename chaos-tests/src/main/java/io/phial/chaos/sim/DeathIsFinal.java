@@ -13,7 +13,7 @@ final class DeathIsFinal implements Invariant {
 
   @Override
   public String sentence() {
-    return "nobody returns from DEAD without a new incarnation";
+    return "a DEAD node returns only with a new incarnation";
   }
 
   @Override

@@ -25,6 +25,6 @@ interface Invariant {
   /** A node has processed an input. */
   default void after(SimNode node) {}
 
-  /** Every fault is over and time to settle has passed. */
+  /** Called after all faults have ended and the cluster has settled. */
   default void atEnd() {}
 }

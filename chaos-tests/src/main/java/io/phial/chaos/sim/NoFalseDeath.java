@@ -22,7 +22,7 @@ final class NoFalseDeath implements Invariant {
 
   @Override
   public String sentence() {
-    return "no node is DEAD that a majority can reach and that answers";
+    return "a responsive node that a majority can reach is never declared DEAD";
   }
 
   /** How many wrong verdicts there were. */

@@ -16,8 +16,8 @@ final class SeedSweep {
   /**
    * Plays seeds {@code first} to {@code first + count - 1}.
    *
-   * @param each gets every result, in order, as soon as it and all before it are there
-   * @throws InterruptedException when interrupted; the rest is not played
+   * @param each gets every result, in order, as soon as it is available
+   * @throws InterruptedException when interrupted; the remaining seeds are skipped
    */
   static List<SeedResult> play(
       long first,

@@ -23,10 +23,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs the {@code sh} blocks of each page in one shell, against the packaged jars. Each page gets
  * its own network and process namespaces, so default ports are free and no process is left behind.
  *
- * <p>Every command must succeed, unless an HTML comment follows its block:
+ * <p>Every foreground command must succeed. An HTML comment after a block changes how it runs:
  *
  * <ul>
- *   <li>{@code expect: REGEX} repeats the block until its output matches.
+ *   <li>{@code expect: REGEX} repeats the block until it succeeds and its output matches.
  *   <li>{@code stop at: REGEX} runs the block until a line matches, then stops it.
  *   <li>{@code needs: a cluster} skips commands that need Kubernetes.
  * </ul>

@@ -40,7 +40,7 @@ final class HealthServer {
 
   private void live(HttpExchange exchange) throws IOException {
     boolean turns = sinceTurnNanos.getAsLong() < stuckNanos;
-    send(exchange, turns ? 200 : 503, turns ? "ok\n" : "the watch is stuck\n");
+    send(exchange, turns ? 200 : 503, turns ? "ok\n" : "the check loop is stuck\n");
   }
 
   private void metrics(HttpExchange exchange) throws IOException {

@@ -152,7 +152,7 @@ final class NodeAddresses {
     lookedUp.accept(node);
   }
 
-  /** The address after the last one, or the first when that one is gone. */
+  /** Returns the next address. Starts over if the previous one is no longer listed. */
   private void turn(int node) {
     List<InetSocketAddress> choice = all.get(node);
     if (!choice.isEmpty()) {

@@ -128,7 +128,7 @@ public final class Phial implements AutoCloseable {
    */
   public boolean quietUntil(Instant until) {
     if (manual) {
-      throw new IllegalStateException("beats must not be manual, id=" + id);
+      throw new IllegalStateException("quietUntil() does not work with manual beats, id=" + id);
     }
     Duration left = Duration.between(Instant.now(), until);
     if (left.compareTo(Duration.ofMillis(BeatCodec.SILENCE_MILLIS_MAX)) > 0) {
@@ -215,7 +215,7 @@ public final class Phial implements AutoCloseable {
 
   private void requireManual() {
     if (!manual) {
-      throw new IllegalStateException("beats must be manual, id=" + id);
+      throw new IllegalStateException("this method requires manual beats, id=" + id);
     }
   }
 

@@ -19,7 +19,7 @@ final class ReachableShare {
     call.want(sinceNanos, nowNanos);
   }
 
-  /** True when a reachability check since then has found more than half of the roster. */
+  /** True if a check after the given time reached a majority of the roster. */
   boolean isMajoritySince(long nanos, long nowNanos) {
     return call.isMajoritySince(nanos, nowNanos) && hasMajority(nowNanos);
   }

@@ -115,7 +115,7 @@ public final class AesGcmSeal implements FrameSeal {
     }
     // Reject replays before decrypting. Record a new frame only after authenticating it.
     if (!guard.isNew(life, number)) {
-      throw new MalformedFrameException(Kind.REPLAYED, "seen before");
+      throw new MalformedFrameException(Kind.REPLAYED, "replayed frame");
     }
     ByteBuffer body = decrypt(key, frame, frameStart, in, life, number);
     guard.see(life, number);
@@ -136,7 +136,7 @@ public final class AesGcmSeal implements FrameSeal {
       int plainLength = cipher.doFinal(sealed, 0, length, plain, 0);
       return ByteBuffer.wrap(plain, 0, plainLength);
     } catch (AEADBadTagException e) {
-      throw new MalformedFrameException(Kind.WRONG_KEY, "broken seal");
+      throw new MalformedFrameException(Kind.WRONG_KEY, "authentication failed");
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("decryption failed", e);
     }

@@ -39,7 +39,7 @@ final class ChecksumSeal implements FrameSeal {
       throw new MalformedFrameException("truncated");
     }
     if (frame.getInt(bodyEnd) != tag(frame, frameStart, bodyEnd)) {
-      throw new MalformedFrameException("broken seal");
+      throw new MalformedFrameException("authentication failed");
     }
     return frame.slice(bodyStart, bodyEnd - bodyStart);
   }

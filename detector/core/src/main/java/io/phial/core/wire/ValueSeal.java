@@ -97,7 +97,7 @@ public final class ValueSeal {
       addClear(cipher, place, sealed);
       return cipher.doFinal(sealed, CLEAR_BYTES, sealed.length - CLEAR_BYTES);
     } catch (AEADBadTagException e) {
-      throw new MalformedFrameException(Kind.WRONG_KEY, "broken seal");
+      throw new MalformedFrameException(Kind.WRONG_KEY, "authentication failed");
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("decryption failed", e);
     }
@@ -112,7 +112,7 @@ public final class ValueSeal {
   public synchronized byte[] openOnce(String place, byte[] sealed, ReplayGuard seen)
       throws MalformedFrameException {
     if (sealed.length >= OVERHEAD_BYTES && !seen.isNew(salt(sealed), counter(sealed))) {
-      throw new MalformedFrameException(Kind.REPLAYED, "seen before");
+      throw new MalformedFrameException(Kind.REPLAYED, "replayed frame");
     }
     byte[] value = open(place, sealed);
     seen.see(salt(sealed), counter(sealed));

@@ -122,7 +122,7 @@ final class ClientsCommand implements Callable<Integer> {
             "%d of %d clients%s%n",
             answer.path("clients").size(),
             answer.path("total").asLong(),
-            answer.path("partial").asBoolean() ? "; some nodes did not answer" : "");
+            answer.path("partial").asBoolean() ? "; the list may be incomplete" : "");
   }
 
   private static String explanation(JsonNode client) {

@@ -510,7 +510,11 @@ final class ClientShard extends VerticleBase {
     if (own != null) {
       int steps = own.onSecond(nowNanos, shard.pacing().reachNanos());
       if (steps != loadStepsSeen) {
-        LOG.info("load steps={} before={} busy={}", steps, loadStepsSeen, own.busy());
+        LOG.info(
+            "overload level changed level={} previous={} busy={}",
+            steps,
+            loadStepsSeen,
+            own.busy());
       }
       shard.pacing().loadSteps(steps);
       loadStepsSeen = steps;

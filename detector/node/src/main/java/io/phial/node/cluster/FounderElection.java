@@ -71,7 +71,10 @@ final class FounderElection {
     }
     if (waited) {
       long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
-      LOG.info("cluster turn node={} waitedMs={}", options.nodeId(), millis);
+      LOG.info(
+          "waited for another node to start the cluster node={} waitedMs={}",
+          options.nodeId(),
+          millis);
     }
   }
 

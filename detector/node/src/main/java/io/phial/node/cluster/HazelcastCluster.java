@@ -172,7 +172,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
       throw ClusterException.away("start");
     }
     LOG.info(
-        "cluster joined node={} cluster={} members={} ms={}",
+        "joined the shared store node={} cluster={} members={} ms={}",
         options.nodeId(),
         options.clusterName(),
         opened.memberCount(),
@@ -343,7 +343,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
       return rejoining;
     }
     meters.rejoins.increment();
-    LOG.warn("cluster rejoins node={} reason={}", options.nodeId(), reason);
+    LOG.warn("rejoining the shared store node={} reason={}", options.nodeId(), reason);
     HazelcastSession old = link;
     link = null;
     state = State.AWAY;
@@ -420,7 +420,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     writer.flush(FLUSH_MILLIS_MAX, last::isRunning);
     link = null;
     last.leave();
-    LOG.info("cluster left node={} unwritten={}", options.nodeId(), queue.size());
+    LOG.info("left the shared store node={} unwritten={}", options.nodeId(), queue.size());
   }
 
   /** True if joined, not merging, and an operation succeeded within the last 3 s. */

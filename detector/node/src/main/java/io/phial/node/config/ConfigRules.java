@@ -60,7 +60,7 @@ final class ConfigRules {
     if (!of(Settings.WEBHOOKS_URLS).isEmpty()
         && of(Settings.WEBHOOKS_SECRET).length == 0
         && of(Settings.WEBHOOKS_SECRET_FILE).isEmpty()) {
-      violated(Settings.WEBHOOKS_URLS, "empty when no webhooks.secret is given");
+      violated(Settings.WEBHOOKS_URLS, "used together with webhooks.secret or its file");
     }
     if (of(Settings.GOSSIP_SEAL) != SealKind.PLAIN && !hasKeys() && expectsOthers()) {
       violated(

@@ -92,7 +92,7 @@ final class ProfileSettings {
           "load-priority",
           ValueTypes.integer(0, 7),
           List.of("2", "1", "0", "0"),
-          "Overload steps before its intervals are doubled. Higher: other profiles slow"
+          "Overload level above which its intervals grow. Higher: other profiles slow"
               + " down first. Lower: this one does.");
   static final Key<List<String>> IDS =
       key(

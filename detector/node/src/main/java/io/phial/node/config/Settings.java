@@ -318,9 +318,7 @@ public final class Settings {
 
   static final Setting<List<String>> WEBHOOKS_URLS =
       option("webhooks.urls", ValueTypes.urls(16), "")
-          .help(
-              "URLs that get every event, in order and at least once. Give all nodes the "
-                  + "same list.");
+          .help("URLs that get every event at least once. Give all nodes the " + "same list.");
   static final Setting<byte[]> WEBHOOKS_SECRET =
       option("webhooks.secret", ValueTypes.hex(), "")
           .secret()

@@ -176,7 +176,7 @@ final class ValueTypes {
   /** A file path. Does not check that the file is readable. */
   static ValueType<String> path() {
     return text(
-        "the path of a file, at most 4096 characters",
+        "a path of at most 4096 characters",
         path -> path.length() <= 4096 && path.indexOf('\0') < 0);
   }
 

@@ -67,7 +67,7 @@ public final class Webhook {
 
   /** Stores the position of the last delivery. */
   public interface Marks {
-    /** The mark; empty when there is none. */
+    /** Reads the saved delivery position, if any. */
     Future<Optional<byte[]>> read();
 
     /** Writes the mark. */

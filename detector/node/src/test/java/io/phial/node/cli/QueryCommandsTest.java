@@ -154,7 +154,7 @@ class QueryCommandsTest {
     assertThat(phial.out.toString())
         .startsWith("ID  VERDICT  PHI   VIA  INTERVAL  SILENCE  BEATS  HOME  REASON\n")
         .contains("c1  ALIVE    0.10  UDP  1000 ms   12 ms    3      n1    beat 12 ms ago\n")
-        .endsWith("2 of 10005 clients; some nodes did not answer\n");
+        .endsWith("2 of 10005 clients; the list may be incomplete\n");
     assertThat(asked).containsExactly("/v1/clients?limit=1000&local=true");
   }
 

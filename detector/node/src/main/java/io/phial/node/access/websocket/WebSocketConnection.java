@@ -329,7 +329,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     later(
         () -> {
           client = null;
-          close(TAKEN_OVER, "another connection speaks for " + claim.spec().id());
+          close(TAKEN_OVER, "another connection has the id " + claim.spec().id());
         });
   }
 

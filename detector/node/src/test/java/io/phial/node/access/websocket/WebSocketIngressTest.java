@@ -155,7 +155,7 @@ class WebSocketIngressTest {
   void shouldSayWhyItCloses() throws Exception {
     Talk over = connect("id=a");
     sink.listeners.get(0).takenOver();
-    Await.until(() -> over.heard, List.of("4001 another connection speaks for a"));
+    Await.until(() -> over.heard, List.of("4001 another connection has the id a"));
     Talk full = connect("id=b");
     sink.listeners.get(1).refused(sink.specs.get(1), new Refused("no room", 1500));
     Await.until(() -> full.heard, List.of("1013 no room, retry after 1500 ms"));
