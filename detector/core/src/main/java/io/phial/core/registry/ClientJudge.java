@@ -411,7 +411,7 @@ final class ClientJudge {
       int row, Verdict to, Evidence evidence, String reason, long localNanos, long nowNanos) {
     Verdict from = verdict(row);
     Evidence before = RowFlags.evidence(records.flags(row));
-    if (!isLegal(from, to)) {
+    if (!from.mayBecome(to)) {
       throw new IllegalStateException("id=" + clients.id(row) + " from=" + from + " to=" + to);
     }
     ArrivalModel model = model(row);
@@ -430,16 +430,6 @@ final class ClientJudge {
     }
     sink.onVerdict(
         row, new VerdictChange(clients.id(row), from, to, evidence, before, phi, reason, nowNanos));
-  }
-
-  private static boolean isLegal(Verdict from, Verdict to) {
-    return switch (from) {
-      case UNKNOWN -> to != Verdict.UNKNOWN;
-      case ALIVE -> to != Verdict.ALIVE;
-      case SUSPECT -> to != Verdict.SUSPECT;
-      case DEAD -> to == Verdict.ALIVE || to == Verdict.LEFT;
-      case LEFT -> to == Verdict.ALIVE;
-    };
   }
 
   ClientReasonText.Numbers numbers(int row, long localNanos) {

@@ -2,7 +2,7 @@ package io.phial.core.registry;
 
 /** The cluster's assessment of a client. */
 public enum Verdict {
-  /** The node cannot decide yet because it has just taken over the client or is impaired. */
+  /** The node cannot decide yet, for example after a takeover or while the MQTT broker is away. */
   UNKNOWN,
   /** The client's beats arrive as expected. */
   ALIVE,
@@ -14,5 +14,15 @@ public enum Verdict {
    */
   DEAD,
   /** The client said goodbye. */
-  LEFT
+  LEFT;
+
+  boolean mayBecome(Verdict to) {
+    return switch (this) {
+      case UNKNOWN -> to != UNKNOWN;
+      case ALIVE -> to != ALIVE;
+      case SUSPECT -> to != SUSPECT;
+      case DEAD -> to == ALIVE || to == LEFT;
+      case LEFT -> to == ALIVE;
+    };
+  }
 }
