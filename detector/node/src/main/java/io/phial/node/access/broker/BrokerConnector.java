@@ -66,6 +66,7 @@ public final class BrokerConnector {
   private long ticks;
   private long retryTick;
   private long warnTick;
+  private String warnedReason = "";
 
   /**
    * Creates the connector without connecting.
@@ -228,7 +229,9 @@ public final class BrokerConnector {
 
     @Override
     public void onFailed(String reason) {
-      if (ticks >= warnTick) {
+      // A new reason is logged sooner: a broker may come back and refuse the password.
+      if (ticks >= warnTick - (reason.equals(warnedReason) ? 0 : WARN_TICKS - 2 * RETRY_TICKS)) {
+        warnedReason = reason;
         warnTick = ticks + WARN_TICKS;
         LOG.warn(
             "the MQTT broker is away, so its clients are UNKNOWN; retrying mqtt.broker.url={}: {}",
