@@ -34,6 +34,10 @@ class TcpBeaterTest {
   }
 
   private TcpBeater beater(long seed, boolean manual) {
+    return beater(seed, manual, 0);
+  }
+
+  private TcpBeater beater(long seed, boolean manual, long graceMillis) {
     List<Endpoint> nodes = List.of(new Endpoint("127.0.0.1", 1), new Endpoint("127.0.0.1", 2));
     TcpBeaterActions outbox =
         new TcpBeaterActions() {
@@ -64,7 +68,7 @@ class TcpBeaterTest {
         };
     BeaterOptions usual = BeaterOptions.of("a", nodes, Transport.TCP, SECOND, 5);
     return new TcpBeater(
-        usual.with(manual, usual.usage(), usual.backgroundNanosMax(), 1),
+        usual.with(manual, usual.usage().withGrace(graceMillis), usual.backgroundNanosMax(), 1),
         recorder,
         new SplittableRandom(seed),
         outbox);
@@ -495,5 +499,18 @@ class TcpBeaterTest {
       now = beater.wakeAtNanos();
       beater.onWake(now);
     }
+  }
+
+  @Test
+  void shouldNotRepeatTheDeliveredBeatOfAJob() {
+    beater = beater(1, true, 5_000);
+    beater.start(now);
+    beater.beat("", now);
+    beater.onConnected(now);
+    bytes("ACK\n");
+    beater.onDisconnected("closed", now);
+    drain();
+    beater.onWake(now + 900 * MILLI);
+    assertThat(drain()).isEmpty();
   }
 }

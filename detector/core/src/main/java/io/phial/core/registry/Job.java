@@ -1,6 +1,5 @@
 package io.phial.core.registry;
 
-import java.util.concurrent.TimeUnit;
 
 /**
  * The schedule of a client that declared a grace. It is SUSPECT when half of the grace has passed
@@ -42,8 +41,8 @@ final class Job {
     long last =
         Math.max(
             Math.min(record.lastSeenEpochMillis(), nowEpochMillis), record.quietUntilEpochMillis());
-    long agoNanos = TimeUnit.MILLISECONDS.toNanos(nowEpochMillis - Math.max(0, last));
-    agoNanos = Math.max(-BeatHandler.QUIET_NANOS_MAX, agoNanos);
+    long agoMillis = nowEpochMillis - Math.max(0, last);
+    long agoNanos = Math.max(-BeatHandler.QUIET_NANOS_MAX / 1_000_000, agoMillis) * 1_000_000;
     beat(nowNanos - agoNanos);
     if (interval < FREQUENT_NANOS || agoNanos >= interval + graceNanos) {
       holdUntil(nowNanos + retryNanos + (interval <= AWAITED_NANOS_MAX ? interval : 0));

@@ -273,7 +273,11 @@ final class ClientShard extends VerticleBase {
 
   /** Builds the record of a row, with its history. Shard thread only. */
   ClientRecord record(int row, String home, long nowNanos) {
-    ClientRecord record = shard.record(row, home, nowNanos, System.currentTimeMillis());
+    long epochMillis =
+        shard.jobs().contains(row)
+            ? JobBeatWriter.epochMillisAt(nowNanos)
+            : System.currentTimeMillis();
+    ClientRecord record = shard.record(row, home, nowNanos, epochMillis);
     return record.withHistory(histories.of(record.spec().id()));
   }
 

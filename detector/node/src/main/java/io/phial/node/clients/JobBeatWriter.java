@@ -57,4 +57,12 @@ final class JobBeatWriter {
       store.putRecords(List.of(record));
     }
   }
+
+  /**
+   * Returns the wall-clock time that belongs to a task's timestamp. Tasks of a batch share one
+   * timestamp, so the current time would shift a job's deadline by the age of the batch.
+   */
+  static long epochMillisAt(long nowNanos) {
+    return System.currentTimeMillis() - Math.max(0, System.nanoTime() - nowNanos) / 1_000_000;
+  }
 }

@@ -291,23 +291,19 @@ final class Takeover {
     return record.verdict() == Verdict.DEAD || record.verdict() == Verdict.LEFT;
   }
 
-  /** A batch shares one instant. Pairing it with a later wall-clock time would end jobs early. */
-  private static long epochMillisAt(long nanos) {
-    return System.currentTimeMillis() - (System.nanoTime() - nanos) / 1_000_000 - 1;
-  }
-
   private void restore(ClientShard shard, ClientRecord record, long nowNanos) {
     String id = record.spec().id();
+    // Round down, so that no job ends early.
+    long epochMillis = JobBeatWriter.epochMillisAt(nowNanos) - 1;
     if (shard.shard().rowOf(id) != Shard.NONE) {
       shard.histories().merge(record, shard.shard());
       if (record.spec().isJob()) {
         // After a partition or a restart, the record may have a later beat.
-        shard.shard().restore(record, 0, nowNanos, epochMillisAt(nowNanos));
+        shard.shard().restore(record, 0, nowNanos, epochMillis);
       }
       return;
     }
-    if (shard.shard().restore(record, spreadNanos, nowNanos, epochMillisAt(nowNanos))
-        == Shard.NONE) {
+    if (shard.shard().restore(record, spreadNanos, nowNanos, epochMillis) == Shard.NONE) {
       return;
     }
     shard.histories().put(id, record.history());
