@@ -99,7 +99,7 @@ final class ValueTypes {
 
   /** A user name or a password. */
   static ValueType<String> credential() {
-    return text("at most 4096 characters", text -> text.length() <= 4096);
+    return text("at most 4096 characters", text -> text.length() <= 4096 && text.indexOf('\0') < 0);
   }
 
   /** Topic patterns of beats or of last wills. */
