@@ -2,9 +2,12 @@ package io.phial.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.node.sockets.UnpooledRequest;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
-import io.vertx.core.internal.VertxInternal;
+import io.vertx.core.http.HttpClientAgent;
+import io.vertx.core.http.RequestOptions;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -15,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class MovedNameTest {
-  private volatile byte lastOctet = 1;
+  private volatile byte lastOctet = 2;
 
   @Test
   void shouldFollowANameThatMovesBeforeItsTtlEnds() throws Exception {
@@ -24,18 +27,23 @@ class MovedNameTest {
       var resolver = NodeVertx.resolverOptions().addServer("127.0.0.1:" + dns.getLocalPort());
       Vertx vertx = Vertx.vertx(new VertxOptions().setAddressResolverOptions(resolver));
       try {
-        assertThat(resolve(vertx)).isEqualTo("127.0.0.1");
-        lastOctet = 2;
-        NodeFixture.until("the new address", () -> resolve(vertx).equals("127.0.0.2"));
+        var client = vertx.createHttpClient();
+        var server = vertx.createHttpServer().requestHandler(request -> request.response().end());
+        NodeFixture.await(server.listen(0, "127.0.0.1"));
+        assertThat(isReached(client, server.actualPort())).isFalse();
+        lastOctet = 1;
+        NodeFixture.until("the new address", () -> isReached(client, server.actualPort()));
       } finally {
         NodeFixture.await(vertx.close());
       }
     }
   }
 
-  private static String resolve(Vertx vertx) throws Exception {
-    return NodeFixture.await(((VertxInternal) vertx).nameResolver().resolve("my_db.test."))
-        .getHostAddress();
+  private static boolean isReached(HttpClientAgent client, int port) throws Exception {
+    var options = new RequestOptions().setAbsoluteURI("http://my_web.test:" + port);
+    Future<Void> sent =
+        UnpooledRequest.send(client, options, 5000, request -> request.send().mapEmpty());
+    return NodeFixture.await(sent.map(true).otherwise(false));
   }
 
   /** Answers each question with one A record that is valid for an hour (RFC 1035, section 4.1). */

@@ -12,7 +12,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientOptions;
-import io.vertx.core.http.PoolOptions;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.List;
@@ -138,9 +137,8 @@ public final class EventLogService {
     RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     HttpClientOptions options =
         new HttpClientOptions().setMaxRedirects(0).setDecompressionSupported(false);
-    // A busy connection would otherwise stay at the old address of a name that has moved.
-    PoolOptions pool = new PoolOptions().setHttp1MaxSize(2).setMaxLifetime(15);
-    var client = vertx.createHttpClient(options, pool);
+    var client =
+        vertx.createHttpClient(options.setConnectTimeout((int) settings.timeout().toMillis()));
     List<Webhook> hooks =
         settings.urls().stream()
             .map(

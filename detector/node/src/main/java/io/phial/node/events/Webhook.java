@@ -3,9 +3,10 @@ package io.phial.node.events;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.sockets.UnpooledRequest;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
@@ -36,7 +37,7 @@ public final class Webhook {
   private final String url;
   private final byte[] secret;
   private final NodeConfig.Webhooks settings;
-  private final HttpClient client;
+  private final HttpClientAgent client;
   private final EventJournal journal;
   private final Marks marks;
   private final RandomGenerator random;
@@ -83,7 +84,7 @@ public final class Webhook {
   public Webhook(
       String url,
       NodeConfig.Webhooks settings,
-      HttpClient client,
+      HttpClientAgent client,
       EventJournal journal,
       Marks marks,
       RandomGenerator random,
@@ -196,21 +197,16 @@ public final class Webhook {
             .setMethod(HttpMethod.POST)
             .setAbsoluteURI(url)
             .setFollowRedirects(false)
-            .setConnectTimeout(settings.timeout().toMillis())
             .putHeader("content-type", "application/json")
             .putHeader(WebhookSignature.TIMESTAMP_HEADER, timestamp)
             .putHeader(
                 WebhookSignature.SIGNATURE_HEADER,
                 WebhookSignature.of(secret, timestamp, body.getBytes()));
-    return client
-        .request(options)
-        .compose(
-            request ->
-                request
-                    .send(body)
-                    .compose(Webhook::check)
-                    .timeout(settings.timeout().toMillis(), TimeUnit.MILLISECONDS)
-                    .onFailure(cause -> request.reset()));
+    return UnpooledRequest.send(
+        client,
+        options,
+        settings.timeout().toMillis(),
+        request -> request.send(body).compose(Webhook::check));
   }
 
   private static Future<Void> check(HttpClientResponse response) {

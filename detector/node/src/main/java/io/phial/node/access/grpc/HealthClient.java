@@ -28,11 +28,17 @@ public final class HealthClient {
 
   /** Creates a client without connecting. */
   public HealthClient(Vertx vertx) {
+    this(vertx, HttpClientOptions.DEFAULT_CONNECT_TIMEOUT);
+  }
+
+  /** Creates a client that abandons connection attempts after this time. */
+  public HealthClient(Vertx vertx, int connectMillis) {
     client =
         vertx.createHttpClient(
             new HttpClientOptions()
                 .setProtocolVersion(HttpVersion.HTTP_2)
                 .setIdleTimeout(IDLE_SECONDS_MAX)
+                .setConnectTimeout(connectMillis)
                 .setHttp2ClearTextUpgrade(false));
   }
 

@@ -13,15 +13,15 @@ import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.sockets.ConnectFailures;
 import io.phial.node.sockets.DedicatedEventLoop;
+import io.phial.node.sockets.UnpooledRequest;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.ConnectOptions;
 import io.vertx.core.net.NetClient;
@@ -49,7 +49,7 @@ public final class Prober {
   private final Vertx vertx;
   private final ClientProtocolSettings.Probes config;
   private final SessionlessBeatSink sink;
-  private final HttpClient http;
+  private final HttpClientAgent http;
   private final NetClient tcp;
   private final HealthClient grpc;
   private final Counter succeeded;
@@ -72,13 +72,14 @@ public final class Prober {
     this.vertx = vertx;
     this.config = config;
     this.sink = sink;
+    int longestMillis =
+        config.targets().stream().mapToInt(t -> (int) t.timeout().toMillis()).max().orElse(0);
     // Each probe opens a new connection, to verify that the target still accepts connections.
     this.http =
         vertx.createHttpClient(
-            new HttpClientOptions().setKeepAlive(false),
-            new PoolOptions().setHttp1MaxSize(config.concurrencyMax()));
+            new HttpClientOptions().setKeepAlive(false).setConnectTimeout(longestMillis));
     this.tcp = vertx.createNetClient(new NetClientOptions());
-    this.grpc = new HealthClient(vertx);
+    this.grpc = new HealthClient(vertx, longestMillis);
     this.succeeded = meters.counter("phial_probes", "outcome", "succeeded");
     this.failed = meters.counter("phial_probes", "outcome", "failed");
     this.leftOut = meters.counter("phial_probes", "outcome", "left_out");
@@ -208,24 +209,25 @@ public final class Prober {
   }
 
   private Future<Void> get(ProbeTarget target, long millis) {
-    return http.request(
-            new RequestOptions()
-                .setMethod(HttpMethod.GET)
-                .setHost(target.host())
-                .setPort(target.port())
-                .setURI(target.path())
-                .setConnectTimeout(millis)
-                .setTimeout(millis)
-                .putHeader("user-agent", "phial-probe")
-                .putHeader("connection", "close"))
-        .compose(request -> request.send())
-        .compose(response -> hasStatus(response, target.expect()));
+    RequestOptions options =
+        new RequestOptions()
+            .setMethod(HttpMethod.GET)
+            .setHost(target.host())
+            .setPort(target.port())
+            .setURI(target.path())
+            .putHeader("user-agent", "phial-probe")
+            .putHeader("connection", "close");
+    return UnpooledRequest.send(
+        http,
+        options,
+        millis,
+        request -> request.send().compose(response -> hasStatus(response, target.expect())));
   }
 
   // Only the status matters, so skip the body.
   private static Future<Void> hasStatus(HttpClientResponse response, int expected) {
     int status = response.statusCode();
-    response.request().connection().close();
+    response.exceptionHandler(bodyCutOff -> {});
     return require(status == expected, "status " + status + " instead of " + expected);
   }
 

@@ -33,6 +33,8 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class ProberTest {
@@ -53,14 +55,19 @@ class ProberTest {
     Await.completed(vertx.close());
   }
 
-  @Test
-  void shouldGiveUpConnectingWithTheProbe() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"tcp", "http", "grpc"})
+  void shouldGiveUpConnectingWithTheProbe(String scheme) throws Exception {
     assumeTrue(Files.isReadable(Path.of("/proc/net/tcp")), "Linux tells who is connecting");
     try (ServerSocket deaf = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       fill(deaf.getLocalPort());
       ProbeTarget target =
           ProbeTarget.parse(
-              "db tcp://127.0.0.1:" + deaf.getLocalPort() + " interval=100ms timeout=100ms");
+              "db "
+                  + scheme
+                  + "://127.0.0.1:"
+                  + deaf.getLocalPort()
+                  + " interval=100ms timeout=100ms");
       Prober prober =
           new Prober(vertx, new ClientProtocolSettings.Probes(List.of(target), 64), sink(), meters);
       Await.completed(prober.start());
