@@ -130,11 +130,13 @@ final class RegistrationHandler {
         (spec.incarnation() != 0 && spec.incarnation() != clients.incarnation(row))
             || clients.is(row, RowFlags.TCP) != (spec.transport() == Transport.TCP);
     boolean wasDeclared = clients.is(row, RowFlags.DECLARED);
+    boolean wasScheduled = clients.jobs().intervalNanos(row) > 0;
     judge.removed(row);
     clients.declare(
         row, judge.verdict(row) == Verdict.LEFT ? spec : clients.jobs().completed(row, spec));
     judge.added(row);
-    if (fresh || wasDeclared != clients.is(row, RowFlags.DECLARED)) {
+    boolean scheduleEnded = wasScheduled && clients.jobs().intervalNanos(row) == 0;
+    if (fresh || scheduleEnded || wasDeclared != clients.is(row, RowFlags.DECLARED)) {
       start(row, spec);
     } else {
       long interval = spec.intervalNanos() > 0 ? spec.intervalNanos() : intervalNanos;

@@ -117,4 +117,12 @@ class JobTest {
     assertAllDieIn(80 * SECOND);
     assertThat(f.shard.rowOf("j")).isLessThan(row);
   }
+
+  @Test
+  void shouldForgetTheIntervalOfARetiredJob() {
+    f.shard.onGoodbye(f.register(job("j").withProfile(0, DAY)), f.now);
+    int back = f.register(ShardFixture.tcp("j", false, 0));
+    int fresh = f.register(ShardFixture.tcp("new", false, 0));
+    assertThat(f.shard.spec(back).intervalNanos()).isEqualTo(f.shard.spec(fresh).intervalNanos());
+  }
 }
