@@ -346,8 +346,15 @@ final class ConnectionOwnership {
     }
     ClientSpec spec = shard.shard().spec(row);
     return spec.transport() == Transport.TCP
-        && (doubt.incarnation() == 0 || spec.incarnation() <= doubt.incarnation())
+        && isSameLifeOrLater(shard.record(row, slotOwners.selfId(), nowNanos), doubt)
         && !isOver(shard, id, row);
+  }
+
+  // Incarnations come from the client's clock, so only the nodes' clocks can order two lives.
+  private static boolean isSameLifeOrLater(ClientRecord here, VerdictEvent end) {
+    return end.incarnation() == 0
+        || end.incarnation() == here.spec().incarnation()
+        || end.atEpochMillis() > here.lastSeenEpochMillis();
   }
 
   private static boolean isGoodbyeOfJob(ClientShard shard, int row, VerdictEvent event) {

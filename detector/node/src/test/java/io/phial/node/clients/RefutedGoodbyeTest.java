@@ -116,4 +116,29 @@ class RefutedGoodbyeTest {
     node.pass(Duration.ofSeconds(2));
     assertThat(refuted).hasSize(1);
   }
+
+  private void leftElsewhere(long incarnation, Duration ago) {
+    long at = System.currentTimeMillis() - ago.toMillis();
+    VerdictEvent left =
+        new VerdictEvent(at, VerdictEvent.Kind.CLIENT, ID, "ALIVE", "LEFT", "bye", 0, incarnation);
+    node.clientRouter.claims().onDoubt("n2", left, refuted -> {});
+    node.pass(Duration.ofSeconds(40));
+  }
+
+  @Test
+  void shouldReportACrashDespiteALateGoodbyeWithAHigherIncarnation() {
+    connect(5).closed();
+    leftElsewhere(900, Duration.ofSeconds(10));
+    assertThat(node.told(ID)).endsWith("SUSPECT DEAD");
+  }
+
+  @Test
+  void shouldRetireAJobAfterAGoodbyeWithALowerIncarnation() {
+    ClientSpec job = life(Transport.TCP, 900).withGrace(Duration.ofHours(1).toNanos());
+    node.clientRouter.connect(job, (spec, refusal) -> {}).closed();
+    node.pass(Duration.ofMinutes(1));
+    expect(Verdict.ALIVE);
+    leftElsewhere(5, Duration.ZERO);
+    assertThat(node.holds(ID)).isFalse();
+  }
 }
