@@ -9,14 +9,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.node.cli.CommandLineFixture;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -115,5 +120,21 @@ class ScheduledJobsTest {
     long passedMillis = System.currentTimeMillis() - beatMillis;
     assertThat(json(node, "/v1/clients/a").path("silenceMs").asLong())
         .isGreaterThan(passedMillis / 2);
+  }
+
+  @Test
+  void shouldReportToTheNextNodeWhenTheFirstHangsDuringTheRun() throws Exception {
+    try (ServerSocket hanging = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+      String nodes = "127.0.0.1:" + hanging.getLocalPort() + "," + node.info().tcp();
+      CompletableFuture<Integer> exitCode =
+          CompletableFuture.supplyAsync(
+              () -> phial("run j --every 24h --grace 1h --nodes " + nodes + " -- sleep 0.5"));
+      hanging.setSoTimeout(60_000);
+      try (Socket client = hanging.accept()) {
+        client.getOutputStream().write("ACK\n".getBytes(StandardCharsets.US_ASCII));
+        assertThat(exitCode.get()).isZero();
+      }
+    }
+    assertDeadAfterHours("j", 25);
   }
 }

@@ -25,7 +25,8 @@ import picocli.CommandLine.Spec;
     })
 final class RunCommand implements Callable<Integer> {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  private static final Duration REPORT_LIMIT = Duration.ofSeconds(5);
+  // The client waits five seconds for a node that hangs, and then needs time to reach another.
+  private static final Duration REPORT_LIMIT = Duration.ofSeconds(10);
   private static final long BEAT_MILLIS_MAX = 10_000;
   private static final int NOT_STARTED = 127;
   private static final int SIGTERM = 15;
