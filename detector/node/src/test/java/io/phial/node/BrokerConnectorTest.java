@@ -8,16 +8,23 @@ import static io.phial.node.NodeFixture.metric;
 import static io.phial.node.NodeFixture.told;
 import static io.phial.node.NodeFixture.until;
 import static io.phial.node.NodeFixture.untilLast;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.client.Phial;
 import io.phial.core.registry.Transport;
+import io.phial.node.config.LogFormat;
+import io.phial.node.config.LogLevel;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.logging.Logging;
 import io.vertx.core.Future;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -162,5 +169,46 @@ class BrokerConnectorTest {
     settings.put("mqtt.broker.url", "mqtts://localhost:" + port);
     untilConnected(node(settings));
     assertThat(metric(wrongHost, "phial_broker_connected")).isZero();
+  }
+
+  @Test
+  void shouldStayConnectedWhenMessagesAreHuge() throws Exception {
+    broker("allow_anonymous true");
+    Files.write(dir.resolve("film"), new byte[17 << 20]);
+    publish("tele/old -r -f film");
+    PhialNode node = node(Map.of());
+    untilConnected(node);
+    publish("tele/camera -f film");
+    publish("tele/plug -m 1");
+    untilLast(node, "camera", "ALIVE");
+    untilLast(node, "plug", "ALIVE");
+    assertThat(told(node, "camera")).containsExactly("UNKNOWN ALIVE");
+  }
+
+  @Test
+  void shouldLogMissingPermissionsButNeverThePassword() throws Exception {
+    Files.writeString(dir.resolve("acl"), "user phial\ntopic read #\n");
+    broker("allow_anonymous true\nacl_file acl");
+    Path file = Files.writeString(dir.resolve("password"), "sesame");
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    try (Logging logging =
+        Logging.configure(
+            new NodeConfig.Log(LogFormat.TEXT, LogLevel.DEBUG, LogLevel.DEBUG), log)) {
+      untilConnected(
+          node(
+              Map.of(
+                  "mqtt.broker.username", "phial", "mqtt.broker.password-file", file.toString())));
+      logging.flush();
+      String bytes = Arrays.toString("sesame".getBytes(UTF_8));
+      assertThat(
+              log.toString(UTF_8)
+                  .lines()
+                  .filter(line -> line.contains("sesame") || line.contains(bytes)))
+          .isEmpty();
+      until("the warning", () -> log.toString(UTF_8).contains("read and write phial/#"));
+    } finally {
+      Logging.configure(new NodeConfig.Log(LogFormat.TEXT, LogLevel.INFO, LogLevel.WARN), log)
+          .close();
+    }
   }
 }

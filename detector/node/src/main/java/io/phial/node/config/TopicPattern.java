@@ -40,6 +40,8 @@ public record TopicPattern(List<String> levels, Duration interval, Duration grac
     ValueTypes.require(Collections.frequency(levels, ID) == 1 && text.length() <= 1024);
     ValueTypes.require(
         grace.isZero() ? interval.compareTo(Duration.ofDays(1)) <= 0 : !interval.isZero());
+    // Messages of a shared subscription arrive without this prefix and would never match.
+    ValueTypes.require(!levels.get(0).equals("$share"));
     for (int i = 0; i < levels.size(); i++) {
       String level = levels.get(i);
       ValueTypes.require(

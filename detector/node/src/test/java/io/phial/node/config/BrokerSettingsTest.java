@@ -29,6 +29,7 @@ class BrokerSettingsTest {
     "topics,tele/#",
     "topics,#/{id}",
     "topics,a{id}",
+    "topics,$share/group/tele/{id}",
     "topics,{id} grace=1h",
     "topics,{id} interval=2d",
     "topics,{id} payload=x",

@@ -20,7 +20,6 @@ final class BrokerConnection {
   /** Counted in ticks, so that a pause of this node is not blamed on the broker. */
   private static final int SILENT_TICKS_MAX = 20;
 
-  private static final int MESSAGE_BYTES_MAX = 16 << 20;
   private static final int SUBSCRIPTION_REFUSED = 0x80;
 
   /** Receives the events of a connection until it ends. */
@@ -49,7 +48,7 @@ final class BrokerConnection {
     this.listener = listener;
     MqttClientOptions options = new MqttClientOptions();
     options.setClientId(clientId).setAutoKeepAlive(false);
-    options.setMaxMessageSize(MESSAGE_BYTES_MAX);
+    options.setMaxMessageSize(2 * PacketTruncator.BYTES_MAX);
     options.setConnectTimeout(SILENT_TICKS_MAX * BrokerConnector.TICK_MILLIS);
     options.getWillOptions().setTopic(RetainedStatuses.AVAILABILITY).setRetain(true);
     options.getWillOptions().setMessageBytes(Buffer.buffer(RetainedStatuses.OFFLINE));
@@ -84,20 +83,22 @@ final class BrokerConnection {
     client.publishHandler(
         message -> {
           if (!closed) {
-            silentTicks = 0;
             listener.onMessage(message.topicName(), message.payload(), message.isRetain());
           }
         });
     client.pingResponseHandler(
         pong -> {
           if (!closed) {
-            silentTicks = 0;
             listener.onPong(++pongs);
           }
         });
     Future.succeededFuture(settings.address())
         .compose(address -> client.connect(address.port(), address.host()))
-        .compose(accepted -> client.subscribe(qos))
+        .compose(
+            accepted -> {
+              PacketTruncator.install(client, () -> silentTicks = 0);
+              return client.subscribe(qos);
+            })
         .onFailure(e -> fail(describe(e)));
   }
 

@@ -42,6 +42,7 @@ public final class BrokerConnector {
   static final int TICK_MILLIS = 250;
 
   private static final Logger LOG = LoggerFactory.getLogger(BrokerConnector.class);
+  private static final int ECHO_PONGS_MAX = 12;
   private static final int RETRY_TICKS = 4;
   private static final int WARN_TICKS = 240;
 
@@ -184,6 +185,8 @@ public final class BrokerConnector {
   }
 
   private final class Events implements BrokerConnection.Listener {
+    private boolean echoed;
+
     @Override
     public void onSubscribed() {
       LOG.info("connected to the MQTT broker {}", settings.url());
@@ -194,6 +197,7 @@ public final class BrokerConnector {
 
     @Override
     public void onMessage(String topic, Buffer payload, boolean retained) {
+      echoed |= !retained && topic.equals(RetainedStatuses.AVAILABILITY);
       Item item =
           statuses.take(topic, payload) ? null : interpret(topic.split("/", -1), payload, retained);
       if (item == null) {
@@ -216,6 +220,13 @@ public final class BrokerConnector {
 
     @Override
     public void onPong(long pongs) {
+      // Mosquitto accepts forbidden subscriptions and messages, and then delivers nothing.
+      if (pongs == ECHO_PONGS_MAX && !echoed) {
+        LOG.warn(
+            "the MQTT broker {} does not deliver this node's messages; check that"
+                + " mqtt.broker.username may read your topics, and read and write phial/#",
+            settings.url());
+      }
       warnTick = 0;
       for (HeldWill will : List.copyOf(wills.values())) {
         if (will.pings() < pongs) {
@@ -224,7 +235,7 @@ public final class BrokerConnector {
         }
       }
       reports.toAll(Kind.CONNECTED);
-      statuses.step(Objects.requireNonNull(connection));
+      statuses.step(Objects.requireNonNull(connection)::retain);
     }
 
     @Override

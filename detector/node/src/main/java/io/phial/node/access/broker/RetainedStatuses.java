@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -46,6 +47,10 @@ final class RetainedStatuses {
   /** What is known about one status topic. */
   private static final class Topic {
     String retainedVerdict = "";
+
+    /** The last verdict of this node that the broker held. */
+    String deliveredVerdict = "";
+
     boolean announced;
     long seenInSweep;
     long eventInSweep = -1;
@@ -53,7 +58,7 @@ final class RetainedStatuses {
 
   private final Context loop;
   private final StatusFeed feed;
-  private final BooleanSupplier mayClear;
+  private final BooleanSupplier viewConfirmed;
   private final boolean discovery;
   private final Counter dropped;
 
@@ -71,10 +76,14 @@ final class RetainedStatuses {
   private long nextSweepNanos = System.nanoTime();
 
   RetainedStatuses(
-      Context loop, StatusFeed feed, BooleanSupplier mayClear, boolean discovery, Counter dropped) {
+      Context loop,
+      StatusFeed feed,
+      BooleanSupplier viewConfirmed,
+      boolean discovery,
+      Counter dropped) {
     this.loop = loop;
     this.feed = feed;
-    this.mayClear = mayClear;
+    this.viewConfirmed = viewConfirmed;
     this.discovery = discovery;
     this.dropped = dropped;
   }
@@ -90,6 +99,7 @@ final class RetainedStatuses {
         .forEach(
             topic -> {
               topic.retainedVerdict = "";
+              topic.deliveredVerdict = "";
               topic.announced = false;
             });
   }
@@ -109,6 +119,8 @@ final class RetainedStatuses {
     if (topic != null) {
       Matcher verdict = VERDICT.matcher(payload.toString());
       topic.retainedVerdict = verdict.find() ? verdict.group(1) : "";
+      // Another holder that clears a status also removes its entity.
+      topic.announced &= payload.length() > 0;
     }
     return true;
   }
@@ -126,10 +138,10 @@ final class RetainedStatuses {
   }
 
   /** Writes a batch. Call it once per answered ping, so that a slow broker slows the writing. */
-  void step(BrokerConnection broker) {
+  void step(BiConsumer<String, String> retain) {
     if (!online) {
       online = true;
-      broker.retain(AVAILABILITY, "online");
+      retain.accept(AVAILABILITY, "online");
     }
     StatusFeed.Changes changes = feed.read(position, PAGE);
     position = changes.next();
@@ -142,7 +154,7 @@ final class RetainedStatuses {
     for (String key : unwritten.keySet().stream().limit(WRITES_PER_STEP).toList()) {
       unwritten
           .remove(key)
-          .ifPresentOrElse(status -> write(broker, key, status), () -> clear(broker, key));
+          .ifPresentOrElse(status -> write(retain, key, status), () -> clear(retain, key));
     }
   }
 
@@ -156,7 +168,12 @@ final class RetainedStatuses {
     }
     topic.seenInSweep = sweep;
     topic.eventInSweep = isEvent ? sweep : -1;
-    if (topic.retainedVerdict.equals(status.verdict()) && topic.announced == discovery) {
+    // Each side of a partition has a holder. If both insisted, the topic would flip every second.
+    boolean yields =
+        !viewConfirmed.getAsBoolean() && topic.deliveredVerdict.equals(status.verdict());
+    if (yields
+        || (topic.retainedVerdict.equals(status.verdict()) && topic.announced == discovery)) {
+      topic.deliveredVerdict = status.verdict();
       unwritten.remove(key);
     } else {
       unwritten.put(key, Optional.of(status));
@@ -178,7 +195,7 @@ final class RetainedStatuses {
       return;
     }
     // One sweep can miss a client that is moving between nodes.
-    if (whole && lastSweepWhole && mayClear.getAsBoolean()) {
+    if (whole && lastSweepWhole && viewConfirmed.getAsBoolean()) {
       topics.forEach(
           (key, topic) -> {
             if (topic.seenInSweep < sweep - 1) {
@@ -192,24 +209,25 @@ final class RetainedStatuses {
         System.nanoTime() + Math.max(SWEEP_PAUSE_NANOS_MIN, listed * SWEEP_PAUSE_NANOS_PER_CLIENT);
   }
 
-  private void write(BrokerConnection broker, String key, StatusFeed.Status status) {
+  private void write(BiConsumer<String, String> retain, String key, StatusFeed.Status status) {
     Topic topic = Objects.requireNonNull(topics.get(key));
     if (discovery && !topic.announced) {
       topic.announced = true;
-      broker.retain(discoveryTopic(key), entity(key, status.id()).encode());
+      retain.accept(discoveryTopic(key), entity(key, status.id()).encode());
     }
     topic.retainedVerdict = status.verdict();
+    topic.deliveredVerdict = status.verdict();
     JsonObject json = new JsonObject().put("id", status.id()).put("verdict", status.verdict());
-    broker.retain(statusTopic(key), json.put("reason", status.reason()).encode());
+    retain.accept(statusTopic(key), json.put("reason", status.reason()).encode());
   }
 
-  private void clear(BrokerConnection broker, String key) {
+  private void clear(BiConsumer<String, String> retain, String key) {
     topics.remove(key);
     // The status goes last: the next holder finds the entity only through it.
     if (discovery) {
-      broker.retain(discoveryTopic(key), "");
+      retain.accept(discoveryTopic(key), "");
     }
-    broker.retain(statusTopic(key), "");
+    retain.accept(statusTopic(key), "");
   }
 
   private static JsonObject entity(String key, String id) {
