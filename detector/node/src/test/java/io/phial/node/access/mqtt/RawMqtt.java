@@ -1,6 +1,5 @@
 package io.phial.node.access.mqtt;
 
-
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
