@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.ResourceBundle;
 import java.util.TreeMap;
@@ -37,7 +38,8 @@ class MetricsReferenceTest {
             rows.keySet().stream()
                 .map(name -> name.replaceAll("_(total|seconds|seconds_max)$", "")))
         .as("the node's metrics and the keys of help.properties")
-        .hasSameElementsAs(ResourceBundle.getBundle("io.phial.node.metrics.help").keySet());
+        .hasSameElementsAs(
+            ResourceBundle.getBundle("io.phial.node.metrics.help", Locale.ROOT).keySet());
     String header = "| Metric | Type | Labels | Meaning |\n|---|---|---|---|\n";
     ReferencePage.check("metrics.md", "metrics", header + String.join("", rows.values()));
   }

@@ -8,6 +8,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.domain.JavaMethod;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.phial.node.config.NodeConfig;
@@ -89,6 +90,9 @@ class NodeLayeringTest {
     for (JavaClass settings : classes) {
       if (settings.getName().startsWith(NodeConfig.class.getName())) {
         for (JavaField component : settings.getFields()) {
+          if (component.getModifiers().contains(JavaModifier.STATIC)) {
+            continue;
+          }
           JavaMethod accessor = settings.getMethod(component.getName());
           boolean isRead =
               accessor.getAccessesToSelf().stream()

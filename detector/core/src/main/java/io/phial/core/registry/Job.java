@@ -1,6 +1,5 @@
 package io.phial.core.registry;
 
-
 /**
  * The schedule of a client that declared a grace. It is SUSPECT when half of the grace has passed
  * and DEAD when all of it has. Times use the real monotonic clock, not the {@link PauseAwareClock},

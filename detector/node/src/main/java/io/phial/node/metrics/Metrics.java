@@ -16,6 +16,7 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.List;
+import java.util.Locale;
 import java.util.ResourceBundle;
 
 /**
@@ -76,7 +77,8 @@ public final class Metrics implements AutoCloseable {
 
   /** Takes each meter's description from {@code help.properties}. */
   private static final class HelpFilter implements MeterFilter {
-    private final ResourceBundle help = ResourceBundle.getBundle("io.phial.node.metrics.help");
+    private final ResourceBundle help =
+        ResourceBundle.getBundle("io.phial.node.metrics.help", Locale.ROOT);
 
     @Override
     public Meter.Id map(Meter.Id id) {
