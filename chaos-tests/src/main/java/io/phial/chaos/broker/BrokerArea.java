@@ -68,7 +68,7 @@ public final class BrokerArea implements Area {
 
   @Override
   public Duration limit(Plan plan) {
-    return Duration.ofMinutes(8).multipliedBy(plan.runs());
+    return Duration.ofMinutes(10).multipliedBy(plan.runs());
   }
 
   @Override

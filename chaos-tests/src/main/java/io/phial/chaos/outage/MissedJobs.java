@@ -80,7 +80,7 @@ final class MissedJobs {
   }
 
   private void play() throws IOException, InterruptedException {
-    awaitDeaths(PLAIN, schedule("plain-", 5));
+    awaitDeaths(PLAIN, schedule("plain-", 15));
 
     Map<String, Long> deadlines = schedule("restarted-", 45);
     long killed = System.currentTimeMillis();
@@ -146,7 +146,13 @@ final class MissedJobs {
       long delay = death.readMillis() - job.getValue();
       boolean isEarly = death.event().atMillis() < job.getValue();
       if (isEarly || !claim.bound().holds((double) delay)) {
-        sheet.note("due at " + job.getValue() + ", but " + death);
+        sheet.note(
+            "due at "
+                + job.getValue()
+                + ", but "
+                + death
+                + "; logs in "
+                + cluster.keepLogs().orElseThrow());
       }
       early += isEarly ? 1 : 0;
       latest = Math.max(latest, delay);
