@@ -2,6 +2,7 @@ package io.phial.node.cli;
 
 import io.phial.node.events.EventLine;
 import io.phial.node.events.VerdictEvent;
+import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -87,7 +88,11 @@ final class WatchCommand implements Callable<Integer> {
 
   private void data(String event, String data) {
     if (event.equals("missed")) {
-      note(data + " changes were missed: this reader is too slow");
+      Long missed = new JsonObject(data).getLong("missed");
+      note(
+          missed == null
+              ? "changes may have been missed: the node cannot resume where the stream ended"
+              : missed + " changes were missed: the node no longer has them");
     } else if (event.equals("verdict")) {
       spec.commandLine().getOut().println(api.isJson() ? data : text(EventLine.decode(data)));
       spec.commandLine().getOut().flush();

@@ -101,7 +101,11 @@ class QueryCommandsTest {
     String event = EventLine.encode(PuppetNode.event(id == null ? "first" : "after " + id));
     try (OutputStream body = exchange.getResponseBody()) {
       body.write(
-          (": hello\n\nevent: missed\ndata: 3\n\nevent: verdict\nid: x-1\ndata: " + event + "\n\n")
+          (": hello\n\nevent: missed\ndata: {\"missed\":"
+                  + (id == null ? "3" : "null")
+                  + "}\n\nevent: verdict\nid: x-1\ndata: "
+                  + event
+                  + "\n\n")
               .getBytes(StandardCharsets.UTF_8));
     }
   }
@@ -186,7 +190,11 @@ class QueryCommandsTest {
                 + EventLine.encode(PuppetNode.event("after x-1"))
                 + "\n");
     assertThat(phial.err.toString())
-        .contains("3 changes were missed", "the node ended the stream", "reconnected");
+        .contains(
+            "3 changes were missed",
+            "changes may have been missed",
+            "the node ended the stream",
+            "reconnected");
   }
 
   @Test
