@@ -62,12 +62,13 @@ public final class Profiles {
 
   private int ofId(String id) {
     int best = 0;
-    int length = 0;
+    int length = -1;
     for (int i = 1; i < profiles.size(); i++) {
       for (String prefix : profiles.get(i).idPrefixes()) {
-        if (prefix.length() > length && ClientIds.hasPrefix(id, prefix)) {
+        int fixed = prefix.length() - (prefix.endsWith("*") ? 1 : 0);
+        if (fixed > length && ClientIds.hasPrefix(id, prefix)) {
           best = i;
-          length = prefix.length();
+          length = fixed;
         }
       }
     }

@@ -119,4 +119,17 @@ class ProfilesTest {
     }
     assertThat(java.util.Arrays.stream(perSecond).boxed()).allMatch(n -> n >= 330 && n <= 337);
   }
+
+  @Test
+  void shouldNotCountAStarInTheLengthOfAPrefix() {
+    Profiles profiles =
+        ShardFixture.OPTIONS
+            .withProfiles(
+                List.of(
+                    profile("wide", 3, List.of("*", "ESP*")),
+                    profile("narrow", 3, List.of("ESP-"))))
+            .allProfiles();
+    assertThat(profiles.choose("", "ESP-1")).isEqualTo(2);
+    assertThat(profiles.choose("", "other")).isEqualTo(1);
+  }
 }
