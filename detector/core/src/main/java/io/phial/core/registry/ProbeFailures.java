@@ -45,7 +45,7 @@ final class ProbeFailures {
     if (failure == null) {
       return reason;
     }
-    return (failure.neverAnswered() ? "no probe has succeeded yet" : reason)
+    return (failure.neverAnswered() ? VerdictChange.NEVER_ANSWERED : reason)
         + "; last probe of "
         + failure.cause();
   }

@@ -21,6 +21,9 @@ public record VerdictChange(
     double phi,
     String reason,
     long atNanos) {
+  /** Begins every reason of a probed client that has never answered. */
+  public static final String NEVER_ANSWERED = "no probe has succeeded yet";
+
   /**
    * Returns whether this change only reflects the takeover of a healthy client: ALIVE to UNKNOWN,
    * or back to ALIVE on its first beat. Such changes come in large bursts.

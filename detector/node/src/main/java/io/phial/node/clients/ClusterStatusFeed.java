@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * verdicts from queries to all nodes.
  */
 final class ClusterStatusFeed implements StatusFeed {
+  private static final int UNKNOWN_CLIENTS_MAX = 100;
+
   private final EventJournal journal;
   private final ClusterQueries queries;
 
@@ -69,13 +71,22 @@ final class ClusterStatusFeed implements StatusFeed {
         .compose(
             heard ->
                 heard.statuses().isEmpty() && heard.isWhole()
-                    ? present(new ClientsQuery(Verdict.UNKNOWN, 1, "", false, prefix))
+                    ? presumedAlive(prefix)
                     : Future.succeededFuture(heard));
   }
 
   @Override
   public Future<Present> first(String prefix) {
     return present(new ClientsQuery(null, 1, "", false, prefix));
+  }
+
+  private Future<Present> presumedAlive(String prefix) {
+    return present(new ClientsQuery(Verdict.UNKNOWN, UNKNOWN_CLIENTS_MAX, "", false, prefix))
+        .map(
+            page ->
+                new Present(
+                    page.statuses().stream().filter(one -> !one.neverAnswered()).limit(1).toList(),
+                    page.isWhole()));
   }
 
   private Future<Present> present(ClientsQuery query) {

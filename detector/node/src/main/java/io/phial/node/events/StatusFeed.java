@@ -1,5 +1,6 @@
 package io.phial.node.events;
 
+import io.phial.core.registry.VerdictChange;
 import io.vertx.core.Future;
 import java.util.List;
 
@@ -15,6 +16,11 @@ public interface StatusFeed {
    * @param reason one sentence
    */
   record Status(String id, String verdict, long atEpochMillis, double phi, String reason) {
+    /** True for a probed client that is listed only because its probes fail. */
+    public boolean neverAnswered() {
+      return reason.startsWith(VerdictChange.NEVER_ANSWERED);
+    }
+
     /**
      * Maps UNKNOWN to ALIVE for subscribers that will only see changes. A client is UNKNOWN after a
      * takeover, and its next beat produces no event.
@@ -65,7 +71,9 @@ public interface StatusFeed {
    */
   Future<Present> page(String after, int limit);
 
-  /** Finds the first ALIVE client with this id prefix, or else the first UNKNOWN one, if any. */
+  /**
+   * Finds the first ALIVE client with this id prefix, or else an UNKNOWN one that was alive before.
+   */
   Future<Present> alive(String prefix);
 
   /** Finds the first client with this id prefix, whatever its verdict. */

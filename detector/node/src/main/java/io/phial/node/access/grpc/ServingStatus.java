@@ -34,6 +34,9 @@ enum ServingStatus {
   }
 
   static ServingStatus of(Status status) {
+    if (status.neverAnswered()) {
+      return NOT_SERVING;
+    }
     return switch (status.lasting().verdict()) {
       case "ALIVE", "SUSPECT" -> SERVING;
       case "DEAD", "LEFT" -> NOT_SERVING;
