@@ -15,6 +15,7 @@ import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -191,6 +192,23 @@ class ConnectionFleetTest {
     try (Fleet fleet = named(protocol, "moved-" + protocol, moving)) {
       fleet.start();
       until(() -> lookups.get() > 1 && fleet.totals().registered() == 10);
+    }
+  }
+
+  @Test
+  void shouldSayGoodbyeWhenTheCommandStops() throws Exception {
+    List<String> command =
+        new ArrayList<>(
+            BenchLauncher.command(
+                64, List.of(node.info().udp()), List.of("--clients=1", "--id-prefix=stopped-")));
+    command.remove("--abandon");
+    Process bench = new ProcessBuilder(command).start();
+    try {
+      until(() -> idsDeclared("ALIVE").contains("stopped-0"));
+      bench.toHandle().destroy();
+      until(() -> idsDeclared("LEFT").contains("stopped-0"));
+    } finally {
+      bench.destroyForcibly();
     }
   }
 }

@@ -38,10 +38,13 @@ class AwaitRegisteredTest {
       while (true) {
         try (Socket connection = node.accept()) {
           connection.getOutputStream().write("ACK\n".getBytes(StandardCharsets.US_ASCII));
-          if (phial.awaitRegistered(Duration.ofMillis(900))) {
-            assertThat(phial.status().registered()).isTrue();
-            phial.abandon();
-            return;
+          // Short waits, so that some begin while the listener runs.
+          for (int i = 0; i < 45; i++) {
+            if (phial.awaitRegistered(Duration.ofMillis(20))) {
+              assertThat(phial.status().registered()).isTrue();
+              phial.abandon();
+              return;
+            }
           }
         }
       }

@@ -25,32 +25,34 @@ final class NodeVertx {
   /**
    * Vert.x would keep an address for its whole TTL, ten minutes in Docker, and /etc/hosts forever.
    */
-  static AddressResolverOptions resolverOptions() {
+  private static AddressResolverOptions resolverOptions() {
     return new AddressResolverOptions()
         .setCacheMaxTimeToLive(NAME_SECONDS_MAX)
         .setHostsRefreshPeriod(NAME_SECONDS_MAX)
         .setHostsRefreshPeriodUnit(TimeUnit.SECONDS);
   }
 
-  static Vertx open(NodeConfig config) {
+  static VertxOptions options(NodeConfig config) {
     NodeConfig.Node node = config.node();
     int healthLoops = config.health().port() == 0 ? 0 : 1;
-    VertxOptions options =
-        new VertxOptions()
-            // Include the stack trace in every warning about a blocked event loop.
-            .setWarningExceptionTime(1)
-            .setAddressResolverOptions(resolverOptions())
-            .setEventLoopPoolSize(
-                node.eventLoops()
-                    + LOOPS_BESIDE_SHARDS
-                    + healthLoops
-                    + Ingresses.loops(config.protocols()))
-            .setPreferNativeTransport(node.nativeTransport());
-    Vertx opened = BudgetedTransport.open(options);
+    return new VertxOptions()
+        // Include the stack trace in every warning about a blocked event loop.
+        .setWarningExceptionTime(1)
+        .setAddressResolverOptions(resolverOptions())
+        .setEventLoopPoolSize(
+            node.eventLoops()
+                + LOOPS_BESIDE_SHARDS
+                + healthLoops
+                + Ingresses.loops(config.protocols()))
+        .setPreferNativeTransport(node.nativeTransport());
+  }
+
+  static Vertx open(NodeConfig config) {
+    Vertx opened = BudgetedTransport.open(options(config));
     OpenFileBudget.of(opened)
         .fitToProcess(
             config.clients().connectionsMax(), config.protocols().probes().concurrencyMax());
-    if (node.nativeTransport() && !opened.isNativeTransportEnabled()) {
+    if (config.node().nativeTransport() && !opened.isNativeTransportEnabled()) {
       LOG.info(
           "native transport is unavailable, falling back to the JDK transport: {}",
           String.valueOf(Epoll.unavailabilityCause()));

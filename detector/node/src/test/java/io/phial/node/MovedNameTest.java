@@ -13,6 +13,7 @@ import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -24,8 +25,9 @@ class MovedNameTest {
   void shouldFollowANameThatMovesBeforeItsTtlEnds() throws Exception {
     try (DatagramSocket dns = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       new Thread(() -> answer(dns)).start();
-      var resolver = NodeVertx.resolverOptions().addServer("127.0.0.1:" + dns.getLocalPort());
-      Vertx vertx = Vertx.vertx(new VertxOptions().setAddressResolverOptions(resolver));
+      VertxOptions options = NodeVertx.options(NodeFixture.config("n1", Map.of()));
+      options.getAddressResolverOptions().addServer("127.0.0.1:" + dns.getLocalPort());
+      Vertx vertx = Vertx.vertx(options);
       try {
         var client = vertx.createHttpClient();
         var server = vertx.createHttpServer().requestHandler(request -> request.response().end());

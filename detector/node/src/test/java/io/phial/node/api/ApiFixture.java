@@ -48,6 +48,8 @@ public final class ApiFixture implements AutoCloseable {
       journal.caughtUp(0);
     }
     api = new HttpApi(vertx, "127.0.0.1", settings, queries, journal, metrics);
+    // A real node also takes beats on this port.
+    api.others(request -> false);
     port = await(api.start());
   }
 
