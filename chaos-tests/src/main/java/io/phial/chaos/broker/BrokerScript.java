@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
  * devices.
  */
 final class BrokerScript implements AutoCloseable {
-  private static final Duration LIMIT = Duration.ofSeconds(120);
+  private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final Pattern CONNECTED = Pattern.compile("^phial_broker_connected");
   private static final int VICTIMS = 4;
 

@@ -6,6 +6,7 @@ import io.phial.demo.DemoException;
 import io.phial.demo.NodePorts;
 import io.phial.demo.Poll;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.channels.SocketChannel;
@@ -50,7 +51,7 @@ final class Mosquitto {
   }
 
   InetSocketAddress address() {
-    return new InetSocketAddress(NodePorts.HOST, port);
+    return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }
 
   /** Returns the command line of one of Mosquitto's clients for this broker. */

@@ -96,8 +96,8 @@ class SimTest {
     world.onEvent(one, event(two, 5, MemberState.ALIVE));
     world.onEvent(one, event(two, 4, MemberState.SUSPECT));
     assertThat(world.violations())
-        .anyMatch(line -> line.contains("no node is DEAD that a majority can reach"))
-        .anyMatch(line -> line.contains("nobody returns from DEAD"))
+        .anyMatch(line -> line.contains("a majority can reach is never declared DEAD"))
+        .anyMatch(line -> line.contains("a DEAD node returns only"))
         .anyMatch(line -> line.contains("incarnations never go back"));
   }
 

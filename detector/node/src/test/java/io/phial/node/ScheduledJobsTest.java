@@ -124,7 +124,7 @@ class ScheduledJobsTest {
 
   @Test
   void shouldReportToTheNextNodeWhenTheFirstHangsDuringTheRun() throws Exception {
-    try (ServerSocket hanging = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+    try (ServerSocket hanging = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String nodes = "127.0.0.1:" + hanging.getLocalPort() + "," + node.info().tcp();
       CompletableFuture<Integer> exitCode =
           CompletableFuture.supplyAsync(

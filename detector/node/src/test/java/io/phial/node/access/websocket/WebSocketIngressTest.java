@@ -322,8 +322,15 @@ class WebSocketIngressTest {
   void shouldReadAGoodbyeThatPrecedesAReset() throws Exception {
     try (Socket client = new Socket(InetAddress.getLoopbackAddress(), ingress.port())) {
       String upgrade =
-          "GET /v1/beat?id=hasty HTTP/1.1\r\nhost: a\r\nupgrade: websocket\r\n"
-              + "connection: upgrade\r\nsec-websocket-version: 13\r\nsec-websocket-key: a\r\n\r\n";
+          """
+          GET /v1/beat?id=hasty HTTP/1.1\r
+          host: a\r
+          upgrade: websocket\r
+          connection: upgrade\r
+          sec-websocket-version: 13\r
+          sec-websocket-key: a\r
+          \r
+          """;
       client.getOutputStream().write(upgrade.getBytes(StandardCharsets.US_ASCII));
       Await.until(() -> sink.calls, List.of("connect hasty"));
       byte[] ping = HexFormat.of().parseHex("898000000000");
