@@ -2,10 +2,14 @@
 set -o pipefail
 ip link set lo up
 ln -s "$ROOT"/{bin,detector,cluster-demo,chaos-tests,docs,image} .
+trap 'find . -maxdepth 1 -type l -delete' EXIT
 cp -r "$ROOT/helm" .
 
 # Maven cannot rebuild the jars that are under test, so CI must run the command instead.
 mvn() { grep -qF "mvn $* " "$ROOT/.ci/run"; }
+
+# As root, Mosquitto switches to its own user, which this namespace lacks. So run it as an unmapped user.
+mosquitto() { unshare --user mosquitto "$@"; }
 
 # Unlike set -e, this trap does not reach background loops, which must outlive a refused connection.
 once() {
