@@ -188,6 +188,8 @@ final class ClientsScript {
                 stage.ports(index).webSocket()));
     stage.awaitAll("redirected", "ALIVE", 0);
     stage.awaitAll("redirected-ws", "ALIVE", 0);
+    // The target started after the nodes, so an earlier DEAD was correct.
+    long leftAt = System.currentTimeMillis();
     stage.cluster().leave(leaving);
     mqtt.exit();
     socket.exit();
@@ -206,7 +208,7 @@ final class ClientsScript {
                   .filter(row -> row.verdict().equals("ALIVE") && !row.home().equals(leaving.id()))
                   .isPresent());
     }
-    stage.put(ClientsClaims.PROBED_DEAD, stage.events("probed", "DEAD", 0).size());
+    stage.put(ClientsClaims.PROBED_DEAD, stage.events("probed", "DEAD", leftAt).size());
   }
 
   private DemoNode ownerOfTarget() throws InterruptedException {
