@@ -1,7 +1,6 @@
 package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
-import io.phial.core.phi.CalibratedModel;
 import java.util.function.IntConsumer;
 
 /**
@@ -41,6 +40,7 @@ public final class Shard {
   private final BrokerClients broker;
   private final JobStallCorrection jobStalls;
   private final RegistrationHandler registrations;
+  private final ClientReader reader;
   private final TimingWheel.Due onDue = this::onDue;
   private final ClientTable.Moved onMoved;
 
@@ -61,6 +61,7 @@ public final class Shard {
     this.beats = new BeatHandler(clock, clients, judge, pacing);
     this.registrations = new RegistrationHandler(options, clock, clients, judge, pacing, beats);
     this.broker = new BrokerClients(clock, clients, judge, beats);
+    this.reader = new ClientReader(clock, clients, judge, pacing);
     this.onMoved = judge::moved;
     this.jobStalls = new JobStallCorrection(clients.jobs(), judge, clock);
   }
@@ -321,14 +322,7 @@ public final class Shard {
 
   /** Returns a client's current phi, which is finite and not negative. Does not allocate. */
   public double phi(int row, long nowNanos) {
-    records.check(row);
-    clock.input(nowNanos);
-    long[] page = records.page(row);
-    int at = records.at(row);
-    long localNanos = clock.localNanos();
-    return CalibratedModel.isEarly(page, at, localNanos)
-        ? 0
-        : judge.model(row).phi(page, at, localNanos);
+    return reader.phi(row, nowNanos);
   }
 
   /**
@@ -337,36 +331,12 @@ public final class Shard {
    * @param threshold phi, above 0
    */
   public long deadlineNanos(int row, double threshold, long nowNanos) {
-    records.check(row);
-    clock.input(nowNanos);
-    long local = judge.model(row).deadlineNanos(records.page(row), records.at(row), threshold);
-    return local - clock.localNanos() + nowNanos;
+    return reader.deadlineNanos(row, threshold, nowNanos);
   }
 
   /** Returns a client's current state. */
   public ClientSnapshot snapshot(int row, long nowNanos) {
-    records.check(row);
-    clock.input(nowNanos);
-    ClientReasonText.Numbers numbers = judge.numbers(row, clock.localNanos());
-    Verdict verdict = judge.verdict(row);
-    boolean isFinal = verdict == Verdict.DEAD || verdict == Verdict.LEFT;
-    long suspectIn = judge.dueNanos(row, Verdict.ALIVE) - clock.localNanos();
-    long deadIn = judge.dueNanos(row, Verdict.SUSPECT) - clock.localNanos();
-    if (verdict == Verdict.SUSPECT && clients.is(row, RowFlags.CLOSED)) {
-      deadIn = records.deadline(row) - clock.localNanos();
-    }
-    boolean suspected = verdict == Verdict.SUSPECT || isFinal;
-    return new ClientSnapshot(
-        clients.spec(row, numbers.intervalNanos()),
-        verdict,
-        numbers.phi(),
-        numbers.silenceNanos(),
-        records.beats(row),
-        numbers.lossRate(),
-        suspected ? Math.min(suspectIn, -1) : suspectIn,
-        isFinal ? Math.min(deadIn, -1) : deadIn,
-        judge.explain(row, numbers),
-        pacing.explain(row, numbers.lossRate()));
+    return reader.snapshot(row, nowNanos);
   }
 
   /** Returns the clients that declared a grace. */
@@ -386,26 +356,7 @@ public final class Shard {
 
   /** Returns the record needed for a takeover. An undeclared interval is 0 in its spec. */
   public ClientRecord record(int row, String home, long nowNanos, long nowEpochMillis) {
-    records.check(row);
-    clock.input(nowNanos);
-    long[] page = records.page(row);
-    int at = records.at(row);
-    ArrivalModel model = judge.model(row);
-    boolean declared = clients.is(row, RowFlags.DECLARED);
-    boolean known = declared || RowFlags.cadence(records.flags(row)) >= IntervalLearner.KNOWN;
-    Job job = jobs().of(row);
-    long quiet =
-        job != null
-            ? job.lastNanos - nowNanos
-            : model.lastArrivalNanos(page, at) - clock.localNanos();
-    long silence = Math.max(0, -quiet);
-    return new ClientRecord(
-        clients.spec(row, declared ? model.intervalNanos(page, at) : jobs().intervalNanos(row)),
-        home,
-        judge.verdict(row),
-        nowEpochMillis - silence / 1_000_000,
-        known ? model.exported(page, at) : new byte[0],
-        quiet > 0 ? nowEpochMillis + quiet / 1_000_000 : 0);
+    return reader.record(row, home, nowNanos, nowEpochMillis);
   }
 
   /** Visits every row in use; the visitor may drop the row it is given. */
@@ -439,17 +390,7 @@ public final class Shard {
 
   /** Returns whether any client's beat arrived within this time. May scan all clients. */
   public boolean isAnyHeardWithin(long nanos, long nowNanos) {
-    clock.input(nowNanos);
-    for (int row = 0; row < records.rowsBound(); row++) {
-      if (records.isInUse(row) && !clients.is(row, RowFlags.UNHEARD)) {
-        long last = judge.lastArrivalNanos(row);
-        long silence = clock.localNanos() - last;
-        if (silence >= 0 && silence < nanos && !judge.probes().neverAnswered(row)) {
-          return true;
-        }
-      }
-    }
-    return false;
+    return reader.isAnyHeardWithin(nanos, nowNanos);
   }
 
   /** Returns the number of clients. */
