@@ -89,6 +89,7 @@ final class ClientShard extends VerticleBase {
   private final VerdictHistories histories;
   private final EarlyBeats earlyBeats;
   private final DuplicateIds duplicates;
+  private final ShardGauges gauges = new ShardGauges();
   private final ShardBeatBatch beats = new ShardBeatBatch();
   private final ArrayDeque<VerdictChange> changes = new ArrayDeque<>();
   private final MpscArrayQueue<Task> inbox;
@@ -96,14 +97,6 @@ final class ClientShard extends VerticleBase {
   private final Counter overflow;
   private volatile @Nullable Loop loop;
   private volatile boolean started;
-  private volatile int sizeSeen;
-  private volatile long heldBackSeen;
-  private volatile long commonCausesSeen;
-  private volatile long repeatedSeen;
-  private volatile int loadStepsSeen;
-  private volatile double busySeen;
-  private volatile long intervalsChangedSeen;
-  private @Nullable EventLoopLoad load;
   private long sweptNanos = System.nanoTime();
   private long nothingWaitedNanos = System.nanoTime();
   private boolean behind;
@@ -194,44 +187,8 @@ final class ClientShard extends VerticleBase {
     return beats;
   }
 
-  /** Number of clients at the last tick. Thread-safe. */
-  int sizeSeen() {
-    return sizeSeen;
-  }
-
-  /** DEAD verdicts deferred for a common cause, as of the last tick. Thread-safe. */
-  long heldBackSeen() {
-    return heldBackSeen;
-  }
-
-  /** How often many clients fell silent together, as of the last tick. Thread-safe. */
-  long commonCausesSeen() {
-    return commonCausesSeen;
-  }
-
-  /** Datagrams rejected for a reused sequence number, as of the last tick. Thread-safe. */
-  long repeatedSeen() {
-    return repeatedSeen;
-  }
-
-  /** Overload level of this event loop. Thread-safe. */
-  int loadStepsSeen() {
-    return loadStepsSeen;
-  }
-
-  /** Fraction of the last second that this event loop was busy. Thread-safe. */
-  double busySeen() {
-    return busySeen;
-  }
-
-  /** Number of interval changes, updated every second. Thread-safe. */
-  long intervalsChangedSeen() {
-    return intervalsChangedSeen;
-  }
-
-  /** Makes the shard lengthen client intervals under overload. Call before the start. */
-  void watchLoad(double busyMax) {
-    load = new EventLoopLoad(busyMax);
+  ShardGauges gauges() {
+    return gauges;
   }
 
   void loading(int change) {
@@ -455,9 +412,7 @@ final class ClientShard extends VerticleBase {
             millis,
             id -> {
               long lateNanos = System.nanoTime() - wantedNanos;
-              if (load != null) {
-                load.late(lateNanos);
-              }
+              gauges.late(lateNanos);
               if (lateNanos > PAUSE_NANOS) {
                 // Yield first: a later timer may read the beats that arrived during the pause.
                 context.runOnContext(v -> tickAndArm());
@@ -497,34 +452,13 @@ final class ClientShard extends VerticleBase {
       return;
     }
     run((clients, now) -> clients.shard.onTick(now), nowNanos);
-    sizeSeen = shard.size();
-    heldBackSeen = shard.deadHeldBack();
-    commonCausesSeen = shard.commonCauses();
-    repeatedSeen = shard.repeated();
+    gauges.onTick(shard);
     if (nowNanos - sweptNanos > SWEEP_NANOS) {
       sweptNanos = nowNanos;
       words.sweep(id -> shard.rowOf(id) != Shard.NONE);
       histories.sweep(id -> shard.rowOf(id) != Shard.NONE);
-      lookAtLoad(nowNanos);
+      gauges.onSecond(shard, nowNanos);
     }
-  }
-
-  private void lookAtLoad(long nowNanos) {
-    EventLoopLoad own = load;
-    if (own != null) {
-      int steps = own.onSecond(nowNanos, shard.pacing().reachNanos());
-      if (steps != loadStepsSeen) {
-        LOG.info(
-            "overload level changed level={} previous={} busy={}",
-            steps,
-            loadStepsSeen,
-            own.busy());
-      }
-      shard.pacing().loadSteps(steps);
-      loadStepsSeen = steps;
-      busySeen = own.busy();
-    }
-    intervalsChangedSeen = shard.pacing().changes();
   }
 
   private final class EventLoop implements Loop {

@@ -88,12 +88,12 @@ final class ClientShards {
 
   /** Number of clients as of each shard's last tick. Thread-safe. */
   int size() {
-    return shards.stream().mapToInt(ClientShard::sizeSeen).sum();
+    return shards.stream().mapToInt(s -> s.gauges().sizeSeen()).sum();
   }
 
   /** Lengthens intervals when an event loop is busy for more than this share of the time. */
   void watchLoad(double busyMax) {
-    shards.forEach(shard -> shard.watchLoad(busyMax));
+    shards.forEach(shard -> shard.gauges().watchLoad(busyMax));
   }
 
   void meter(MeterRegistry meters) {
@@ -101,32 +101,32 @@ final class ClientShards {
     Gauge.builder(
             "phial.load.steps",
             this,
-            c -> c.shards.stream().mapToInt(ClientShard::loadStepsSeen).max().orElse(0))
+            c -> c.shards.stream().mapToInt(s -> s.gauges().loadStepsSeen()).max().orElse(0))
         .register(meters);
     Gauge.builder(
             "phial.load.busy",
             this,
-            c -> c.shards.stream().mapToDouble(ClientShard::busySeen).max().orElse(0))
+            c -> c.shards.stream().mapToDouble(s -> s.gauges().busySeen()).max().orElse(0))
         .register(meters);
     FunctionCounter.builder(
             "phial.intervals.changed",
             this,
-            c -> c.shards.stream().mapToLong(ClientShard::intervalsChangedSeen).sum())
+            c -> c.shards.stream().mapToLong(s -> s.gauges().intervalsChangedSeen()).sum())
         .register(meters);
     FunctionCounter.builder(
             "phial.beats.repeated",
             this,
-            c -> c.shards.stream().mapToLong(ClientShard::repeatedSeen).sum())
+            c -> c.shards.stream().mapToLong(s -> s.gauges().repeatedSeen()).sum())
         .register(meters);
     FunctionCounter.builder(
             "phial.verdicts.common.cause.episodes",
             this,
-            c -> c.shards.stream().mapToLong(ClientShard::commonCausesSeen).sum())
+            c -> c.shards.stream().mapToLong(s -> s.gauges().commonCausesSeen()).sum())
         .register(meters);
     FunctionCounter.builder(
             "phial.verdicts.common.cause.held",
             this,
-            c -> c.shards.stream().mapToLong(ClientShard::heldBackSeen).sum())
+            c -> c.shards.stream().mapToLong(s -> s.gauges().heldBackSeen()).sum())
         .register(meters);
   }
 

@@ -64,7 +64,7 @@ class SessionsTest {
       node.turn();
     }
     assertThat(node.verdict(ID)).as("recorded beats hide no death").isEqualTo(Verdict.DEAD);
-    assertThat(node.clients.ofId(ID).repeatedSeen()).isPositive();
+    assertThat(node.clients.ofId(ID).gauges().repeatedSeen()).isPositive();
   }
 
   @Test
