@@ -89,6 +89,7 @@ final class ClientShard extends VerticleBase {
   private final VerdictHistories histories;
   private final EarlyBeats earlyBeats;
   private final DuplicateIds duplicates;
+  private final PendingRefutations refutations = new PendingRefutations();
   private final ShardGauges gauges = new ShardGauges();
   private final ShardBeatBatch beats = new ShardBeatBatch();
   private final ArrayDeque<VerdictChange> changes = new ArrayDeque<>();
@@ -185,6 +186,10 @@ final class ClientShard extends VerticleBase {
   /** Returns the reusable batch, which is empty between tasks. Shard thread only. */
   ShardBeatBatch beats() {
     return beats;
+  }
+
+  PendingRefutations refutations() {
+    return refutations;
   }
 
   ShardGauges gauges() {
@@ -457,6 +462,7 @@ final class ClientShard extends VerticleBase {
       sweptNanos = nowNanos;
       words.sweep(id -> shard.rowOf(id) != Shard.NONE);
       histories.sweep(id -> shard.rowOf(id) != Shard.NONE);
+      refutations.sweep(shard);
       gauges.onSecond(shard, nowNanos);
     }
   }

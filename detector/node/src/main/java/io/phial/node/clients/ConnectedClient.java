@@ -121,6 +121,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
           int row = clients.shard().rowOf(spec.id());
           if (row != Shard.NONE && clients.connections().get(spec.id()) == this) {
             clients.shard().onQuiet(row, -1, nowNanos + millis * 1_000_000L, nowNanos);
+            clients.refutations().onBeat(clients, spec.id());
             claims.saveClaimed(clients, spec, nowNanos);
           }
         });
@@ -133,6 +134,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
           int row = clients.shard().rowOf(spec.id());
           if (row != Shard.NONE && clients.connections().get(spec.id()) == this) {
             clients.shard().onInterval(row, -1, intervalMillis * 1_000_000L, nowNanos);
+            clients.refutations().onBeat(clients, spec.id());
             claims.saveClaimed(clients, spec, nowNanos);
           }
         });
@@ -226,6 +228,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
       }
       if (!spec.anonymous()) {
         claims.claim(clients, spec.id(), record);
+        clients.refutations().onBeat(clients, spec.id());
       }
     }
     if (before != null && before.listener != listener) {
@@ -258,6 +261,7 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
         clients.shard().onBeat(row, -1, nowNanos);
       }
       pace(clients, row, nowNanos);
+      clients.refutations().onBeat(clients, spec.id());
     }
   }
 

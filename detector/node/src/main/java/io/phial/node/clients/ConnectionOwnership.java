@@ -265,8 +265,8 @@ final class ConnectionOwnership {
 
   /**
    * Handles another node's verdict. If the client is connected here and ALIVE, this node refutes
-   * SUSPECT or DEAD and asks that node to drop the client. It refutes LEFT if the client beats
-   * again. If it is not connected here, this node avoids publishing the same DEAD or LEFT again.
+   * SUSPECT or DEAD and asks that node to drop the client. It refutes LEFT at the client's next
+   * beat. If it is not connected here, this node avoids publishing the same DEAD or LEFT again.
    *
    * @param refute publishes the better verdict
    */
@@ -283,17 +283,19 @@ final class ConnectionOwnership {
               if (endedElsewhere(shard, doubt, now)) {
                 forget(shard, doubt.id());
               }
-              if (!isAliveHere(shard, doubt.id())) {
-                return;
-              }
               ClientShard.Task objection =
                   (asked, at) -> refute.accept(reclaim(asked, node, doubt, at));
-              if (doubted) {
+              if (doubted && isAliveHere(shard, doubt.id())) {
                 objection.run(shard, now);
-              } else {
-                ifStillBeating(shard, doubt.id(), now, objection);
+              } else if (!doubted && isConnectionClient(shard.shard(), doubt.id())) {
+                shard.refutations().put(doubt.id(), objection);
               }
             });
+  }
+
+  private static boolean isConnectionClient(Shard shard, String id) {
+    int row = shard.rowOf(id);
+    return row != Shard.NONE && shard.spec(row).transport() == Transport.TCP;
   }
 
   private static boolean isAliveHere(ClientShard shard, String id) {
@@ -303,23 +305,9 @@ final class ConnectionOwnership {
         && shard.shard().verdict(row) == Verdict.ALIVE;
   }
 
-  // An open connection alone does not refute a goodbye, because it may be half-open.
-  private static void ifStillBeating(
-      ClientShard shard, String id, long sinceNanos, ClientShard.Task task) {
-    Shard rows = shard.shard();
-    long intervalMillis = rows.spec(rows.rowOf(id)).intervalNanos() / 1_000_000;
-    shard.later(
-        intervalMillis * 3 / 2,
-        (asked, now) -> {
-          if (isAliveHere(asked, id)
-              && rows.snapshot(rows.rowOf(id), now).silenceNanos() < now - sinceNanos) {
-            task.run(asked, now);
-          }
-        });
-  }
-
   /** Takes a client back from the node that misjudged it, and returns the correcting event. */
   private VerdictEvent reclaim(ClientShard shard, String node, VerdictEvent doubt, long nowNanos) {
+    shard.refutations().cancel(doubt.id());
     tellMoved(node, doubt.id());
     save(shard, doubt.id(), nowNanos);
     return new VerdictEvent(

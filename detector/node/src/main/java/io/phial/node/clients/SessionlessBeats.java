@@ -88,6 +88,7 @@ final class SessionlessBeats implements SessionlessBeatSink {
     int toTellMillis = 0;
     if (row != Shard.NONE && isKnown(shard, row, spec)) {
       shard.shard().onBeat(row, -1, nowNanos);
+      shard.refutations().onBeat(shard, spec.id());
       toTellMillis = clientRouter.toTellMillis(shard, row, nowNanos);
     } else {
       Registration.Refused later =

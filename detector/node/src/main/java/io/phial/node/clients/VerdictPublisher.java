@@ -338,6 +338,7 @@ final class VerdictPublisher implements ClientShard.Sinks {
   private void publish(
       ClientShard shard, VerdictChange change, long incarnation, boolean partial, long nowNanos) {
     if (!change.isHandover()) {
+      shard.refutations().cancel(change.id());
       Objects.requireNonNull(told.get(change.to())).increment();
     }
     long at = System.currentTimeMillis() - (nowNanos - change.atNanos()) / 1_000_000;

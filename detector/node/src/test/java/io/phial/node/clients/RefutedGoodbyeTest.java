@@ -141,4 +141,55 @@ class RefutedGoodbyeTest {
     leftElsewhere(5, Duration.ZERO);
     assertThat(node.holds(ID)).isFalse();
   }
+
+  private List<VerdictEvent> refutationsOfGoodbye() {
+    List<VerdictEvent> refuted = new ArrayList<>();
+    VerdictEvent left =
+        new VerdictEvent(1, VerdictEvent.Kind.CLIENT, ID, "ALIVE", "LEFT", "bye", 0, 1);
+    node.clientRouter.claims().onDoubt("n2", left, refuted::add);
+    node.turn();
+    assertThat(refuted).isEmpty();
+    return refuted;
+  }
+
+  @Test
+  void shouldRefuteAGoodbyeAtAnotherNodeOnceWithTheNextSignOfLife() {
+    BeatSink.Connected connection = connect(2);
+    List<Runnable> signs =
+        List.of(
+            connection::beat,
+            () -> http.beat(life(Transport.UDP, 2), "http", new byte[0]),
+            () -> connection.keeps(2000),
+            () -> connection.silent(1000),
+            () -> connect(2));
+    for (Runnable sign : signs) {
+      List<VerdictEvent> refuted = refutationsOfGoodbye();
+      sign.run();
+      sign.run();
+      node.turn();
+      assertThat(refuted).extracting(VerdictEvent::to).containsExactly("ALIVE");
+    }
+  }
+
+  @Test
+  void shouldRefuteAGoodbyeAtAnotherNodeAfterAnAnnouncedSilence() {
+    BeatSink.Connected connection = connect(2);
+    connection.silent(30_000);
+    List<VerdictEvent> refuted = refutationsOfGoodbye();
+    node.pass(Duration.ofSeconds(20));
+    assertThat(refuted).isEmpty();
+    connection.beat();
+    node.turn();
+    assertThat(refuted).hasSize(1);
+  }
+
+  @Test
+  void shouldNotRefuteAGoodbyeThatANewerVerdictReplaced() {
+    BeatSink.Connected connection = connect(2);
+    List<VerdictEvent> refuted = refutationsOfGoodbye();
+    connection.beat();
+    connection.goodbye();
+    expect(Verdict.LEFT);
+    assertThat(refuted).isEmpty();
+  }
 }
