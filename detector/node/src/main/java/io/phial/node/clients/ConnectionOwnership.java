@@ -340,9 +340,12 @@ final class ConnectionOwnership {
 
   // Incarnations come from the client's clock, so only the nodes' clocks can order two lives.
   private static boolean isSameLifeOrLater(ClientRecord here, VerdictEvent end) {
-    return end.incarnation() == 0
-        || end.incarnation() == here.spec().incarnation()
-        || end.atEpochMillis() > here.lastSeenEpochMillis();
+    // Incarnation 0 names no life. It counts only if the record lacks the time of the last beat.
+    boolean sameLife =
+        end.incarnation() == 0
+            ? here.verdict() == Verdict.UNKNOWN || here.quietUntilEpochMillis() > 0
+            : end.incarnation() == here.spec().incarnation();
+    return sameLife || end.atEpochMillis() > here.lastSeenEpochMillis();
   }
 
   private static boolean isGoodbyeOfJob(ClientShard shard, int row, VerdictEvent event) {

@@ -192,4 +192,20 @@ class RefutedGoodbyeTest {
     expect(Verdict.LEFT);
     assertThat(refuted).isEmpty();
   }
+
+  @Test
+  void shouldReportACrashDespiteAnEarlierGoodbyeWithoutAnIncarnation() {
+    for (long incarnation : new long[] {0, 5}) {
+      connect(incarnation).closed();
+      leftElsewhere(0, Duration.ofSeconds(10));
+      assertThat(node.told(ID)).endsWith("SUSPECT DEAD");
+    }
+  }
+
+  @Test
+  void shouldAcceptALaterGoodbyeWithoutAnIncarnation() {
+    connect(0).moving();
+    leftElsewhere(0, Duration.ofMinutes(-1));
+    assertThat(node.told(ID)).containsExactly("UNKNOWN ALIVE");
+  }
 }
