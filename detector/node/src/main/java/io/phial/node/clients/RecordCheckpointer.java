@@ -10,6 +10,8 @@ import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Periodically rewrites the records of live clients, so that a takeover finds recent estimates and
@@ -27,6 +29,7 @@ final class RecordCheckpointer {
   private final ClientShards clients;
   private final ClusterStore store;
   private final String selfId;
+  private final Map<ClientShard, RecordRepairer> repairers = new ConcurrentHashMap<>();
   private int slice;
   private double credit;
 
@@ -109,7 +112,12 @@ final class RecordCheckpointer {
     boolean over = record.verdict() == Verdict.DEAD || record.verdict() == Verdict.LEFT;
     boolean elsewhere = spec.transport() == Transport.TCP && asked.connection(spec.id()) == null;
     boolean claimed = asked.claiming().containsKey(spec.id());
-    if (!spec.anonymous() && !over && !elsewhere && !claimed) {
+    if (spec.anonymous() || over || claimed) {
+      return;
+    }
+    if (elsewhere) {
+      repairers.computeIfAbsent(asked, own -> new RecordRepairer(own, store, selfId)).check(record);
+    } else {
       records.add(record);
     }
   }

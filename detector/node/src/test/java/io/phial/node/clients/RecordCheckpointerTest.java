@@ -6,6 +6,7 @@ import static io.phial.node.clients.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.View;
+import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
@@ -124,5 +125,46 @@ class RecordCheckpointerTest {
     own.writeAll();
     late.turn();
     assertThat(List.of(store.records.get(moving).home())).containsExactly("n3");
+  }
+
+  private ClientSpec disconnectedJob(String id) {
+    ClientSpec job = tcp(id).withGrace(Duration.ofHours(1).toNanos());
+    parts.clientRouter.connect(job, (client, refused) -> {}).closed();
+    parts.turn();
+    return job;
+  }
+
+  private void round() {
+    for (int i = 0; i < SLICES; i++) {
+      step();
+    }
+  }
+
+  @Test
+  void shouldRestoreLostRecordsOfDisconnectedJobsAndQuietClients() {
+    disconnectedJob("backup");
+    var sleeper = parts.clientRouter.connect(tcp("sleeper"), (client, refused) -> {});
+    sleeper.silent(60_000);
+    sleeper.closed();
+    parts.clientRouter.connect(tcp("moving"), (client, refused) -> {}).moving();
+    parts.turn();
+    store.records.clear();
+    store.failing = true;
+    round();
+    assertThat(store.records).isEmpty();
+    store.failing = false;
+    round();
+    assertThat(store.records).containsOnlyKeys("backup", "sleeper");
+  }
+
+  @Test
+  void shouldReplaceOnlyAnOlderRecordOfADisconnectedJob() {
+    long later = System.currentTimeMillis() + 600_000;
+    store.records.put("stale", record(disconnectedJob("stale"), "n2", Verdict.ALIVE));
+    ClientSpec moved = disconnectedJob("moved");
+    store.records.put("moved", new ClientRecord(moved, "n2", Verdict.ALIVE, later, new byte[0]));
+    round();
+    assertThat(store.records.get("stale").home()).isEqualTo("n1");
+    assertThat(store.records.get("moved").home()).isEqualTo("n2");
   }
 }
