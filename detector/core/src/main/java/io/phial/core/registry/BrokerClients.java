@@ -16,12 +16,16 @@ public final class BrokerClients {
   /** Messages within this time are one burst. It is also the shortest learned interval. */
   private static final long BURST_NANOS = 5_000_000_000L;
 
-  private static final long LEARNED_NANOS_MAX = 86_400_000_000_000L;
+  static final long LEARNED_NANOS_MAX = 86_400_000_000_000L;
+
+  /** How long the next message may take if the interval is unknown or was learned wrongly. */
+  static final long AWAITED_NANOS = LEARNED_NANOS_MAX + 3_600_000_000_000L;
+
   private static final long MILLI = 1_000_000L;
   private static final long RECHECK_NANOS = 100 * MILLI;
 
   /** A pause within this share of the interval is regular. */
-  private static final double TOLERANCE = 0.1;
+  static final double TOLERANCE = 0.1;
 
   /** The interval shrinks to this share after {@link #MEMORY_INTERVALS} without a longer pause. */
   private static final double SHRINK = 0.55;
@@ -84,10 +88,13 @@ public final class BrokerClients {
     }
   }
 
-  /** Reschedules a due row and returns true if its silence may be the broker's fault. */
+  /** Reschedules a due row and returns true if it is too early to judge or forget it. */
   boolean postpones(int row) {
-    if (!judge.isBehindBroker(row) || !isLiving(row)) {
+    if (!judge.isBehindBroker(row)) {
       return false;
+    }
+    if (!isLiving(row)) {
+      return keepsForLearning(row);
     }
     Verdict verdict = judge.verdict(row);
     long now = clock.localNanos();
@@ -118,6 +125,20 @@ public final class BrokerClients {
     return true;
   }
 
+  /** A device that is forgotten between its messages could never correct its interval. */
+  private boolean keepsForLearning(int row) {
+    long left = judge.lastArrivalNanos(row) + AWAITED_NANOS - clock.localNanos();
+    boolean keeps =
+        left > 0
+            && !isDeclared(row)
+            && judge.verdict(row) == Verdict.DEAD
+            && RowFlags.evidence(records.flags(row)) == Evidence.SILENCE;
+    if (keeps) {
+      judge.recheck(row, left);
+    }
+    return keeps;
+  }
+
   private void forEachLiving(IntConsumer visitor) {
     for (int row = 0; row < records.rowsBound(); row++) {
       if (records.isInUse(row) && isLiving(row) && judge.isBehindBroker(row)) {
@@ -136,7 +157,9 @@ public final class BrokerClients {
    */
   public void onRetainedWill(int row) {
     records.check(row);
-    if (isLiving(row) && !judge.isJob(row) && link.missedNanos(judge.lastArrivalNanos(row)) > 0) {
+    if (isLiving(row)
+        && !judge.isJob(row)
+        && link.outages().isAnyAfter(judge.lastArrivalNanos(row))) {
       clients.set(row, RowFlags.CLOSED, true);
     }
   }
@@ -160,14 +183,14 @@ public final class BrokerClients {
     long last = judge.lastArrivalNanos(row);
     long gap = clock.localNanos() - last;
     boolean interrupted =
-        judge.verdict(row) == Verdict.UNKNOWN
+        (judge.verdict(row) == Verdict.UNKNOWN && link.isAway())
             || clients.is(row, RowFlags.CLOSED | RowFlags.UNHEARD);
     ClientReasonText.Numbers before =
         interrupted || judge.verdict(row) != Verdict.ALIVE
             ? judge.numbers(row, clock.localNanos())
             : null;
     beats.count(row);
-    if (interrupted || judge.isJob(row) || gap < 0 || link.missedNanos(last) > 0) {
+    if (interrupted || judge.isJob(row) || gap < 0 || isSpoiled(row, last, gap)) {
       judge.expect(row, judge.intervalNanos(row));
     } else if (clients.is(row, RowFlags.DECLARED)) {
       arrive(row, gap);
@@ -180,6 +203,18 @@ public final class BrokerClients {
     if (before != null) {
       beats.heard(row, Evidence.BEAT, before);
     }
+  }
+
+  /**
+   * True if a pause says nothing because an outage may have hidden a message. A client without a
+   * usable interval learns across short outages, because each of its pauses may contain one.
+   */
+  private boolean isSpoiled(int row, long last, long gap) {
+    boolean needed =
+        !isDeclared(row)
+            && (RowFlags.cadence(records.flags(row)) < IntervalLearner.KNOWN
+                || judge.verdict(row) == Verdict.DEAD);
+    return link.outages().missedNanos(last) > (needed ? TOLERANCE * gap : 0);
   }
 
   /** Only regular pauses enter the statistics, which other clients share. */

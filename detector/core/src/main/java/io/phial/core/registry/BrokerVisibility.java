@@ -14,12 +14,20 @@ final class BrokerVisibility {
   /** Long enough for another node to take over the connection. */
   private static final long UNCONFIRMED_NANOS_MAX = 15_000_000_000L;
 
+  private final BrokerOutages outages;
   private boolean enabled;
   private boolean away;
   private long confirmedNanos;
   private long confirmedBeforeNanos;
   private long settledNanos;
-  private long resumedNanos;
+
+  BrokerVisibility(long reconnectNanos) {
+    outages = new BrokerOutages(reconnectNanos);
+  }
+
+  BrokerOutages outages() {
+    return outages;
+  }
 
   void enable(long localNanos) {
     enabled = true;
@@ -35,7 +43,7 @@ final class BrokerVisibility {
   /** Records that messages arrive again, after some may have been missed. */
   void resume(long localNanos) {
     away = false;
-    resumedNanos = localNanos;
+    outages.add(confirmedBeforeNanos, localNanos);
     settledNanos = localNanos + SETTLE_NANOS;
   }
 
@@ -71,8 +79,14 @@ final class BrokerVisibility {
     return confirmedBeforeNanos - localNanos >= 0;
   }
 
-  /** Returns how much of the silence since a client's last message does not count. */
-  long missedNanos(long lastNanos) {
-    return Math.max(0, resumedNanos - lastNanos);
+  /** Moves a deadline. A client that {@code mayBeDaily} gets the time of the slowest device. */
+  long dueNanos(long usual, long last, long interval, long grace, boolean mayBeDaily) {
+    long due = outages.postponed(usual, last, interval, grace);
+    if (!mayBeDaily) {
+      return due;
+    }
+    long day = BrokerClients.LEARNED_NANOS_MAX;
+    long awaited = BrokerClients.AWAITED_NANOS;
+    return due + Math.max(0, outages.postponed(last + awaited, last, day, awaited - day) - due);
   }
 }

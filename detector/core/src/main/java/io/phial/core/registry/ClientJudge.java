@@ -25,7 +25,7 @@ final class ClientJudge {
   private final ProbeFailures probes;
   private final CommonCauseDetector commonCause;
   private final PartitionVisibility sight = new PartitionVisibility();
-  private final BrokerVisibility broker = new BrokerVisibility();
+  private final BrokerVisibility broker;
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
   private boolean impaired;
 
@@ -45,6 +45,7 @@ final class ClientJudge {
     this.cohorts = new CohortModels(profiles);
     this.probes = new ProbeFailures(clients, this::lastArrivalNanos);
     this.commonCause = new CommonCauseDetector(profiles);
+    this.broker = new BrokerVisibility(CROWD_GRACES * options.reconnectGraceNanos());
   }
 
   Profiles profiles() {
@@ -328,16 +329,15 @@ final class ClientJudge {
 
   /** When the next verdict of a silent client is due. */
   long dueNanos(int row, Verdict verdict) {
+    long usual = usualDueNanos(row, verdict);
     if (!isBehindBroker(row)) {
-      return usualDueNanos(row, verdict);
+      return usual;
     }
     Job job = clients.jobs().of(row);
-    long missed =
-        broker.missedNanos(
-            job == null ? lastArrivalNanos(row) : job.lastNanos - clock.stalledNanos());
-    // After a restart of the broker, all of its clients have to reconnect.
-    long extra = missed == 0 ? 0 : missed + CROWD_GRACES * options.reconnectGraceNanos();
-    return usualDueNanos(row, verdict) + extra;
+    long last = job == null ? lastArrivalNanos(row) : job.lastNanos - clock.stalledNanos();
+    boolean learning = job == null && origin(records.flags(row)) == ClientReasonText.Origin.ASSUMED;
+    boolean daily = learning && verdict == Verdict.SUSPECT;
+    return broker.dueNanos(usual, last, intervalNanos(row), clients.jobs().graceNanos(row), daily);
   }
 
   private long usualDueNanos(int row, Verdict verdict) {

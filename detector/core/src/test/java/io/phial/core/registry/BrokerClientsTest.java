@@ -15,7 +15,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients behind an MQTT broker, in virtual time. */
 class BrokerClientsTest {
-  private final ShardFixture f = new ShardFixture();
+  private static final int HOUR = 3600;
+  private static final int DAY = 24 * HOUR;
+
+  private final ShardFixture f = new ShardFixture(slowTicks(), 1_000);
   private final BrokerClients broker = f.shard.broker();
   private long stream = 1;
 
@@ -25,6 +28,32 @@ class BrokerClientsTest {
     connected(1);
   }
 
+  /** Tolerates four ticks a second, so that days pass quickly. */
+  private static ShardOptions slowTicks() {
+    ShardOptions o = ShardFixture.OPTIONS;
+    return new ShardOptions(
+        o.clientsMax(),
+        SECOND / 10,
+        SECOND,
+        o.suspectPhi(),
+        o.deadPhi(),
+        o.graceIntervals(),
+        o.graceNanosMin(),
+        o.reconnectGraceNanos(),
+        o.learnIntervalNanosMax(),
+        o.deadRetentionNanos());
+  }
+
+  /** Each round has an outage of ten seconds that begins at the given second. */
+  private void restarts(int rounds, int roundSeconds, int atSecond) {
+    for (int i = 0; i < rounds; i++) {
+      connected(atSecond);
+      broker.onAway();
+      f.pass(10 * SECOND);
+      connected(roundSeconds - atSecond - 10);
+    }
+  }
+
   private static ClientSpec spec(int seconds) {
     return new ClientSpec("plug", 0, 0, Transport.UDP, seconds * SECOND, false)
         .withTerms(IntervalPreferences.BROKER);
@@ -32,7 +61,8 @@ class BrokerClientsTest {
 
   private void connected(int seconds) {
     for (int i = 0; i < 4 * seconds; i++) {
-      f.pass(SECOND / 4);
+      f.now += SECOND / 4;
+      f.shard.onTick(f.now);
       broker.onConnected(stream, f.now);
     }
   }
@@ -135,6 +165,84 @@ class BrokerClientsTest {
     assertThat(f.verdicts("plug")).containsExactly(ALIVE, SUSPECT);
     connected(2);
     assertThat(f.last().to()).isEqualTo(DEAD);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, HOUR})
+  void shouldFindADeadDailyDeviceDespiteDailyRestarts(int grace) {
+    f.register(spec(DAY).withGrace(grace * SECOND));
+    restarts(grace == 0 ? 10 : 2, DAY, 23 * HOUR);
+    connected(60);
+    assertThat(f.last().to()).isEqualTo(DEAD);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 60})
+  void shouldExcuseEveryMessageThatWasScheduledInAnOutage(int grace) {
+    f.register(spec(HOUR).withGrace(grace * SECOND));
+    connected(5);
+    restarts(20, HOUR, HOUR - 10);
+    connected(HOUR);
+    assertThat(f.verdicts("plug")).doesNotContain(DEAD);
+    connected(10 * HOUR);
+    assertThat(f.last().to()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldAllowForAnEarlyMessageInAnOutage() {
+    f.register(spec(HOUR).withGrace(60 * SECOND));
+    restarts(1, HOUR + 1000, 1000);
+    assertThat(f.verdicts("plug")).containsExactly(ALIVE, UNKNOWN);
+  }
+
+  @Test
+  void shouldAccuseNobodyWhileTheBrokerKeepsCrashing() {
+    f.register(spec(10));
+    restarts(50, 50, 0);
+    assertThat(f.verdicts("plug")).doesNotContain(DEAD);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {HOUR, DAY})
+  void shouldLearnALongIntervalWithoutADeathDespiteRestarts(int interval) {
+    int row = f.register(spec(0));
+    publish(row, 1, 10);
+    for (int i = 0; i < 2; i++) {
+      restarts(1, interval, 200);
+      broker.onMessage(row, f.now);
+    }
+    assertThat(f.verdicts("plug")).doesNotContain(DEAD);
+    assertThat(f.shard.spec(row).intervalNanos()).isEqualTo(interval * SECOND);
+  }
+
+  @Test
+  void shouldBeDeadADayAfterItsOnlyMessage() {
+    f.register(spec(0));
+    connected(25 * HOUR - 1);
+    assertThat(f.last().to()).isEqualTo(SUSPECT);
+    connected(2);
+    assertThat(f.last().to()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldRememberADeadDeviceLongEnoughToLearnThatItSlowedDown() {
+    int row = f.register(spec(0));
+    publish(row, 6, 10, 10, 10, HOUR);
+    assertThat(f.verdicts("plug")).filteredOn(DEAD::equals).hasSize(2);
+    connected(25 * HOUR + 1);
+    assertThat(f.shard.size()).isZero();
+  }
+
+  @Test
+  void shouldGiveACrowdWithWillsTimeToReconnect() {
+    for (int i = 0; i < 30; i++) {
+      ClientSpec plug = new ClientSpec("plug-" + i, 0, 0, Transport.UDP, 0, false);
+      broker.onWill(f.register(plug.withTerms(IntervalPreferences.BROKER)), f.now);
+    }
+    connected(14);
+    assertThat(f.shard.count(SUSPECT)).isEqualTo(30);
+    connected(31);
+    assertThat(f.shard.count(DEAD)).isEqualTo(30);
   }
 
   @Test
