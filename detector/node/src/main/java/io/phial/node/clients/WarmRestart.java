@@ -52,6 +52,7 @@ final class WarmRestart {
   private static final long CHUNK_MILLIS = 200;
   private static final long BUSY_MILLIS = 50;
   private static final long WRITTEN_MILLIS_MAX = 10_000;
+  private static final long RETRY_MILLIS = 500;
   private static final long ERA_MILLIS = 1_000;
   private static final String ERA_MARK = "era";
 
@@ -61,6 +62,7 @@ final class WarmRestart {
   private final ClusterStore store;
   private final Supplier<GossipLoop.Snapshot> gossip;
   private final boolean enabled;
+  private final long startNanosMax;
   private final SnapshotFile nodesFile;
   private final SnapshotFile clientsFile;
   private final JobSnapshots jobs;
@@ -110,6 +112,7 @@ final class WarmRestart {
     this.gossip = gossip;
     this.selfId = config.node().id();
     String dataDir = config.node().dataDir();
+    this.startNanosMax = config.cluster().startTimeout().toNanos();
     this.enabled = !dataDir.isEmpty();
     Path directory = Path.of(enabled ? dataDir : ".");
     this.nodesFile = new SnapshotFile(directory.resolve("nodes.snapshot"), Placement.NODES_MAX + 1);
@@ -166,16 +169,30 @@ final class WarmRestart {
     if (!enabled) {
       return Future.succeededFuture(false);
     }
+    return reviveUntil(System.nanoTime() + startNanosMax)
+        .otherwise(
+            e -> {
+              LOG.warn("cannot restore the client snapshot: {}", e.toString());
+              return false;
+            });
+  }
+
+  // A store that has just formed may time out or merge. Giving up would lose the saved clients,
+  // because the next snapshot overwrites them.
+  private Future<Boolean> reviveUntil(long endNanos) {
     return currentEra()
         .compose(
             now -> {
               era = now;
               return now.equals(memory.era()) ? Future.succeededFuture(false) : give();
             })
-        .otherwise(
+        .recover(
             e -> {
-              LOG.warn("cannot restore the client snapshot: {}", e.toString());
-              return false;
+              if (System.nanoTime() - endNanos >= 0) {
+                return Future.failedFuture(e);
+              }
+              LOG.warn("warm restart is waiting for the store: {}", e.toString());
+              return vertx.timer(RETRY_MILLIS).compose(waited -> reviveUntil(endNanos));
             });
   }
 

@@ -104,6 +104,17 @@ class SnapshotRoundsTest {
   }
 
   @Test
+  void shouldRestoreTheClientsWhenTheStoreFailsAtFirst() throws Exception {
+    written();
+    store.records.clear();
+    store.failing = true;
+    var revived = restarted().revive();
+    store.failing = false;
+    assertThat(await(revived)).isTrue();
+    assertThat(store.records).hasSize(5);
+  }
+
+  @Test
   void shouldTellTheOthersOnlyWhenTheyCanSeeTheRecords() throws Exception {
     written();
     store.records.clear();

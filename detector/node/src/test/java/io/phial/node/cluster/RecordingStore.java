@@ -38,7 +38,7 @@ public final class RecordingStore implements ClusterStore {
   public boolean away;
 
   /** Makes operations fail while the store appears healthy. */
-  public boolean failing;
+  public volatile boolean failing;
 
   public boolean holding;
   public boolean lasting;
