@@ -4,8 +4,9 @@ import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
 import java.util.Collection;
-import java.util.LinkedHashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -22,12 +23,16 @@ public final class PreJoinDiscovery {
   /** A reply that the id is taken expires after this long unless repeated. */
   static final long TAKEN_NANOS = 5 * PAUSE_NANOS;
 
+  /** Forget a node after this many silent rounds. Unlike time, rounds exclude our own pauses. */
+  static final int SILENT_ROUNDS_MAX = 25;
+
   private static final int FOUND_MAX = 1_024;
 
   private final NodeInfo self;
   private final Frame.Speaker speaker;
   private final BiConsumer<Endpoint, Frame> send;
-  private final Set<Endpoint> found = new LinkedHashSet<>();
+  private final Map<Endpoint, Long> heardInRound = new HashMap<>();
+  private long round;
   private List<Endpoint> seeds = List.of();
   private boolean asked;
   private long askedNanos;
@@ -64,6 +69,8 @@ public final class PreJoinDiscovery {
     }
     asked = true;
     askedNanos = nowNanos;
+    round++;
+    heardInRound.values().removeIf(heard -> round - heard > SILENT_ROUNDS_MAX);
     seeds.forEach(seed -> send.accept(seed, new Frame.Inquiry(speaker, self)));
   }
 
@@ -85,8 +92,8 @@ public final class PreJoinDiscovery {
   }
 
   private void find(NodeInfo node) {
-    if (found.size() < FOUND_MAX) {
-      found.add(node.gossip());
+    if (heardInRound.size() < FOUND_MAX || heardInRound.containsKey(node.gossip())) {
+      heardInRound.put(node.gossip(), round);
     }
   }
 
@@ -102,9 +109,9 @@ public final class PreJoinDiscovery {
     return order < 0 || (order == 0 && own.compareTo(other.node().gossip().toString()) < 0);
   }
 
-  /** Gossip addresses of the nodes discovered so far. */
+  /** Gossip addresses of the discovered nodes that still answer. */
   public Set<Endpoint> found() {
-    return Set.copyOf(found);
+    return Set.copyOf(heardInRound.keySet());
   }
 
   /** The live node at another address that has this node's id, or null if none was reported. */

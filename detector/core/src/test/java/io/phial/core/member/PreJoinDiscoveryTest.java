@@ -90,6 +90,24 @@ final class PreJoinDiscoveryTest {
   }
 
   @Test
+  void shouldForgetASilentNodeButNotBecauseOfItsOwnPause() {
+    takesPart(node("n1", 1), 5);
+    takesPart(node("n2", 2), 5);
+    PreJoinDiscovery third = starts(node("n3", 3), 6, node("n1", 1), node("n2", 2));
+    tick(third);
+    members.remove(node("n1", 1).gossip());
+
+    nowNanos += 60 * SECOND;
+    tick(third);
+    assertThat(third.found()).hasSize(2);
+
+    for (int i = 0; i < PreJoinDiscovery.SILENT_ROUNDS_MAX; i++) {
+      tick(third);
+    }
+    assertThat(third.found()).containsExactly(node("n2", 2).gossip());
+  }
+
+  @Test
   void shouldFindMembersWithoutBeingTakenIn() {
     takesPart(node("n1", 1), 5);
     PreJoinDiscovery second = starts(node("n2", 2), 6, node("n1", 1), node("n2", 2));

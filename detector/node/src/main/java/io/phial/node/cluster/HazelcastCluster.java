@@ -158,7 +158,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
     }
     HazelcastSeedResolver names = new HazelcastSeedResolver(options.members(), isPeer);
     Config config = HazelcastSettings.config(options, incarnation.getAsLong(), seal, hints, names);
-    HazelcastSession opened = HazelcastSession.open(config, seal, hints, this::onLost);
+    HazelcastSession opened = HazelcastSession.open(config, isPeer, seal, hints, this::onLost);
     opened.openBus(options, seal.bus(), handlers, meters);
     synchronized (this) {
       if (state != State.STOPPED) {

@@ -2,7 +2,6 @@ package io.phial.node.cluster;
 
 import com.hazelcast.cluster.Member;
 import com.hazelcast.config.Config;
-import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.core.LifecycleEvent.LifecycleState;
 import com.hazelcast.core.LifecycleService;
@@ -12,6 +11,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.eventbus.EventBusOptions;
 import io.vertx.core.file.FileSystemOptions;
+import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -20,6 +20,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,11 +65,12 @@ final class HazelcastSession {
    */
   static HazelcastSession open(
       Config config,
+      Predicate<InetSocketAddress> isPeer,
       ClusterSeal seal,
       ViewChangeNotifier hints,
       Consumer<HazelcastSession> onLost) {
     AsyncThreadLimit.install();
-    HazelcastInstance hazelcast = Hazelcast.newHazelcastInstance(config);
+    HazelcastInstance hazelcast = PeerJoiner.start(config, isPeer);
     LifecycleService lifecycle = hazelcast.getLifecycleService();
     try {
       HazelcastSession link = new HazelcastSession(hazelcast, seal);

@@ -85,6 +85,7 @@ final class PreJoinPhase {
       return;
     }
     discovery.onTick(nowNanos);
+    found = discovery.found();
     NodeInfo holder = discovery.holder(nowNanos);
     long waited = nowNanos - begunNanos;
     if (holder != null) {

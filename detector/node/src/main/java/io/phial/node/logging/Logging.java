@@ -15,6 +15,8 @@ public final class Logging implements AutoCloseable {
   private static final String OWN = "io.phial";
   private static final String HAZELCAST = "com.hazelcast";
   private static final String HAZELCAST_SYSTEM = "com.hazelcast.system";
+  // Hazelcast logs under the name of our subclass.
+  private static final String HAZELCAST_JOINER = "io.phial.node.cluster.PeerJoiner";
   private static final String CONNECTIONS = "io.vertx.core.net.impl.ConnectionBase";
   private static final String APPENDER = "phial";
   private static final Duration FLUSH_MAX = Duration.ofSeconds(1);
@@ -56,6 +58,7 @@ public final class Logging implements AutoCloseable {
       // The broker connector reports failed attempts itself, at a bounded rate.
       context.getLogger("io.vertx.mqtt").setLevel(Level.OFF);
     }
+    context.getLogger(HAZELCAST_JOINER).setLevel(context.getLogger(HAZELCAST).getEffectiveLevel());
     // At INFO, this logger prints the Hazelcast cluster name, which would let anyone join.
     context.getLogger(HAZELCAST_SYSTEM).setLevel(Level.WARN);
     context.getLogger(OWN).setLevel(level(settings.level()));
