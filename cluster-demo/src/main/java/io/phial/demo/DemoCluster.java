@@ -215,7 +215,7 @@ public final class DemoCluster implements AutoCloseable {
     restart(List.of(node));
   }
 
-  /** Restarts exited nodes and waits until all nodes see each other. */
+  /** Restarts exited nodes together and waits until all nodes see each other. */
   public void restart(List<DemoNode> ended) throws IOException, InterruptedException {
     NodeLauncher launcher =
         new NodeLauncher(spec, identity, started(logs), started(warden), verdicts, children::add);
@@ -224,7 +224,7 @@ public final class DemoCluster implements AutoCloseable {
         if (node.process().isRunning()) {
           throw new IllegalStateException("node=" + node + " is still running");
         }
-        launcher.begin(node, nodes);
+        launcher.spawn(node, nodes);
       }
       for (DemoNode node : ended) {
         launcher.awaitReady(node, nodes);

@@ -87,6 +87,15 @@ final class NodeLauncher {
    */
   void begin(DemoNode node, List<DemoNode> all)
       throws IOException, InterruptedException, PortClash {
+    spawn(node, all);
+    await(
+        node,
+        "connected to the shared store",
+        () -> node.api().nodes().map(NodesView::usable).orElse(false));
+  }
+
+  /** Starts a node without waiting. */
+  void spawn(DemoNode node, List<DemoNode> all) throws IOException {
     List<String> command =
         JavaCommand.node(
             spec.javaHome(), spec.jvmArgs(), arguments(spec, identity.name(), node, all));
@@ -101,10 +110,6 @@ final class NodeLauncher {
         ChildProcess.start(node.id(), command, environment, log, lines(node), warden);
     started.accept(process);
     node.process(process);
-    await(
-        node,
-        "connected to the shared store",
-        () -> node.api().nodes().map(NodesView::usable).orElse(false));
   }
 
   /** Waits until the node is ready and all running nodes see each other as ALIVE. */
