@@ -3,6 +3,7 @@ package io.phial.chaos;
 import io.phial.chaos.bench.BenchCommand;
 import io.phial.chaos.qos.QosCommand;
 import io.phial.chaos.sim.SimCommand;
+import io.phial.client.NameCache;
 import java.util.Locale;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -36,6 +37,7 @@ public final class Main {
   public static void main(String[] args) {
     // Libraries format their messages in the default locale.
     Locale.setDefault(Locale.ROOT);
+    NameCache.shorten();
     System.exit(commandLine().execute(args));
   }
 

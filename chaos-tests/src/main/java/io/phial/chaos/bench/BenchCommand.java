@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.security.Security;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -171,9 +170,6 @@ public final class BenchCommand implements Callable<Integer> {
     Duration lasts = duration("--duration", duration);
     // By default Netty runs tasks for up to a second before it reads the answers.
     System.getProperties().putIfAbsent("io.netty.eventLoop.maxTaskProcessingQuantumMs", "100");
-    // By default the JDK keeps the address of a replaced node for 30 s.
-    Security.setProperty("networkaddress.cache.ttl", "1");
-    Security.setProperty("networkaddress.cache.negative.ttl", "1");
     Fleet fleet = fleet();
     signals.install(TimeUnit.SECONDS.toMillis(10));
     try (VerdictCounts heard = api == null ? null : verdicts(api)) {

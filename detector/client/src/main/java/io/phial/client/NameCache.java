@@ -3,7 +3,8 @@ package io.phial.client;
 import java.security.Security;
 
 /**
- * Configures the JVM-wide cache of host names. The agent and the node use this; the SDK does not.
+ * Configures the JVM-wide cache of host names. Phial's own programs use this. The SDK leaves the
+ * call to your program, because it affects every lookup in the JVM.
  */
 public final class NameCache {
   private NameCache() {}

@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves a client's node addresses. Each attempt resolves the host name again in the background,
- * at most every five seconds. Attempts rotate through a name's addresses and do not wait for DNS if
- * one is cached. Confined to the loop thread.
+ * at most once a second. Attempts rotate through a name's addresses and do not wait for DNS if one
+ * is cached. Confined to the loop thread.
  */
 final class NodeAddresses {
-  private static final long LOOKUP_AGAIN_NANOS = 5_000_000_000L;
+  private static final long LOOKUP_AGAIN_NANOS = 1_000_000_000L;
   // One slow DNS lookup must not block the others.
   private static final int LOOKUPS_MAX = 4;
   private static final int LOOKUPS_WAITING_MAX = 1_024;

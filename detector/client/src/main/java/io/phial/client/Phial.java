@@ -276,6 +276,7 @@ public final class Phial implements AutoCloseable {
     /**
      * Sets 1 to 64 nodes, the preferred one first. Required. Use each node's port for the chosen
      * transport. Host names are resolved in the background, and their addresses are tried in turn.
+     * The JVM caches them for 30 s unless your program calls {@link NameCache#shorten} first.
      */
     public Builder nodes(List<Endpoint> value) {
       nodes = List.copyOf(value);

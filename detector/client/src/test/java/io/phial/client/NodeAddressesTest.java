@@ -17,6 +17,20 @@ class NodeAddressesTest {
   private final Semaphore lookedUp = new Semaphore(0);
 
   @Test
+  void shouldLookUpAgainAfterASecondOfFailedAttempts() throws Exception {
+    NodeAddresses addresses =
+        new NodeAddresses(BeatLoop.shared(), NODES, node -> lookedUp.release(), lookups::add);
+    addresses.refresh(0, 0);
+    lookups.remove().run();
+    assertThat(lookedUp.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+
+    addresses.refresh(0, SECOND / 2);
+    assertThat(lookups).isEmpty();
+    addresses.refresh(0, SECOND);
+    assertThat(lookups).hasSize(1);
+  }
+
+  @Test
   void shouldNotWaitForALookUpWhereAnAddressIsKnown() throws Exception {
     NodeAddresses addresses =
         new NodeAddresses(BeatLoop.shared(), NODES, node -> lookedUp.release(), lookups::add);
