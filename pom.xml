@@ -49,6 +49,7 @@
     <micrometer.version>1.17.0</micrometer.version>
     <slf4j.version>2.0.18</slf4j.version>
     <logback.version>1.5.32</logback.version>
+    <uplot.version>1.6.30</uplot.version>
     <jspecify.version>1.0.0</jspecify.version>
 
     <junit.version>6.1.3</junit.version>
@@ -59,6 +60,8 @@
     <testcontainers.version>2.0.5</testcontainers.version>
     <helm-java.version>0.0.21</helm-java.version>
     <kubernetes-model.version>27.0.0</kubernetes-model.version>
+    <selenium.version>4.53.0</selenium.version>
+    <axe.version>4.11.1</axe.version>
     <jmh.version>1.37</jmh.version>
     <jol.version>0.17</jol.version>
 
@@ -339,6 +342,28 @@
         <groupId>io.kubernetes</groupId>
         <artifactId>client-java-api</artifactId>
         <version>${kubernetes-model.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.seleniumhq.selenium</groupId>
+        <artifactId>selenium-chrome-driver</artifactId>
+        <version>${selenium.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.deque.html.axe-core</groupId>
+        <artifactId>selenium</artifactId>
+        <version>${axe.version}</version>
+        <!-- The tests use only its axe.min.js. -->
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
     </dependencies>
   </dependencyManagement>
