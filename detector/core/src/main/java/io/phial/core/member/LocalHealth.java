@@ -11,22 +11,24 @@ final class LocalHealth {
   /** The kind of impairment. Beats carry its code. */
   enum Ill {
     /** The node is healthy. */
-    NONE(0),
+    NONE(0, "this node"),
     /** The node has just started and has received too few beats. */
-    STARTING(1),
+    STARTING(1, "this node has just started and is waiting for heartbeats from other nodes"),
     /** The node stalled or was cut off, and must complete round trips with most observers. */
-    RECOVERING(2),
+    RECOVERING(2, "this node stalled or was cut off and is waiting for other nodes to answer"),
     /** The node hears none of the peers it observes. */
-    DEAF(3),
+    DEAF(3, "this node hears none of the nodes that it observes"),
     /** The node loses more than half of its incoming beats. */
-    LOSSY(4),
+    LOSSY(4, "this node loses more than half of the heartbeats from other nodes"),
     /** Fewer than half of the observers that the node hears echo its beats. */
-    MUTE(5);
+    MUTE(5, "this node hears other nodes, but most of them do not hear it");
 
     final int code;
+    final String reason;
 
-    Ill(int code) {
+    Ill(int code, String reason) {
       this.code = code;
+      this.reason = reason;
     }
   }
 

@@ -12,6 +12,7 @@ import io.phial.core.wire.NodeInfo;
  * @param silenceNanos time since it was last heard directly; -1 when never
  * @param roundTripNanos last measured round trip; -1 when none
  * @param observed true when this node is one of its observers
+ * @param heard false if it is DEAD or LEFT, or if this node observes it and its beats do not arrive
  * @param reason one sentence that explains the state
  */
 public record Member(
@@ -22,4 +23,27 @@ public record Member(
     long silenceNanos,
     long roundTripNanos,
     boolean observed,
-    String reason) {}
+    boolean heard,
+    String reason) {
+  /** Creates a member that is heard if it is ALIVE. */
+  public Member(
+      NodeInfo node,
+      long incarnation,
+      MemberState state,
+      double phi,
+      long silenceNanos,
+      long roundTripNanos,
+      boolean observed,
+      String reason) {
+    this(
+        node,
+        incarnation,
+        state,
+        phi,
+        silenceNanos,
+        roundTripNanos,
+        observed,
+        state == MemberState.ALIVE,
+        reason);
+  }
+}

@@ -442,18 +442,9 @@ public final class Membership {
             0,
             0,
             false,
-            "this node" + (isImpaired() ? ", impaired: " + health.ill() : "")));
+            health.ill().reason));
     for (RosterEntry peer : roster.peers()) {
-      members.add(
-          new Member(
-              peer.node,
-              peer.incarnation,
-              peer.state,
-              peer.observed ? peer.phi(nowNanos) : peer.fusedPhi,
-              peer.heard ? nowNanos - peer.heardNanos : -1,
-              peer.watch == null ? -1 : peer.watch.roundTripNanos,
-              peer.observed,
-              peer.reason()));
+      members.add(peer.toMember(options.intervalNanos(), nowNanos));
     }
     members.sort(Comparator.comparing(member -> member.node().id()));
     return members;

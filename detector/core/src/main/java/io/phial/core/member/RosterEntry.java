@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * only for observation is in {@link PeerObservation}.
  */
 final class RosterEntry {
+  /** After this many silent intervals, a link is reported as broken rather than lossy. */
+  private static final int UNHEARD_BEATS = 5;
+
   // A higher birth means a new process with the same id.
   NodeInfo node;
   long birth;
@@ -91,6 +94,19 @@ final class RosterEntry {
   /** The local phi for the peer; 0 if not observed. */
   double phi(long nowNanos) {
     return observed && watch != null ? watch.phi(nowNanos) : 0;
+  }
+
+  Member toMember(long intervalNanos, long nowNanos) {
+    return new Member(
+        node,
+        incarnation,
+        state,
+        observed ? phi(nowNanos) : fusedPhi,
+        heard ? nowNanos - heardNanos : -1,
+        watch == null ? -1 : watch.roundTripNanos,
+        observed,
+        !isGone() && silenceNanos(nowNanos) < UNHEARD_BEATS * intervalNanos,
+        reason());
   }
 
   void shift(long stallNanos) {

@@ -78,7 +78,7 @@ final class SimCluster {
   }
 
   /** Virtual time may start anywhere and wrap; nodes see it with this offset. */
-  private long clock() {
+  long clock() {
     return now + Long.MAX_VALUE - 30 * SECOND;
   }
 
