@@ -27,6 +27,9 @@ final class BeatHandler {
   private final ClientJudge judge;
   private final CohortModels cohorts;
   private final IntervalAdjuster pacing;
+  private final BeatCounter counter = new BeatCounter();
+  private final TraceTable recorded;
+  private final ClientTraces traces;
   private long repeated;
 
   BeatHandler(
@@ -37,6 +40,41 @@ final class BeatHandler {
     this.records = clients.records();
     this.judge = judge;
     this.cohorts = judge.cohorts();
+    this.recorded = clients.traces();
+    this.traces = new ClientTraces(clock, clients, judge);
+  }
+
+  ClientTraces traces() {
+    return traces;
+  }
+
+  BeatStatistics statistics() {
+    return counter.statistics(judge.profiles());
+  }
+
+  /**
+   * Counts and traces a beat that does not pass {@link #onBeat}. Call before it changes the row.
+   *
+   * @param endsGap false if the beat says nothing about the accuracy of phi
+   */
+  void observe(int row, boolean endsGap) {
+    counter.onBeat(records.flags(row), endsGap && !judge.isJob(row));
+    traces.onBeat(row);
+  }
+
+  /** Implements {@link Shard#onBeats}. */
+  int onBeats(int[] rows, int[] sequences, int count, long nowNanos) {
+    clock.input(nowNanos);
+    int inUse = records.touch(rows, count);
+    if (inUse < count) {
+      throw new IllegalArgumentException(
+          "all rows must be in use: requested " + count + ", in use " + inUse);
+    }
+    int taken = 0;
+    for (int i = 0; i < count; i++) {
+      taken += onBeat(rows[i], sequences[i], nowNanos) ? 1 : 0;
+    }
+    return taken;
   }
 
   /**
@@ -46,6 +84,9 @@ final class BeatHandler {
    */
   boolean onBeat(int row, int sequence, long nowNanos) {
     clock.input(nowNanos);
+    if (recorded.contains(row) && isAccepted(row, sequence)) {
+      traces.onBeat(row);
+    }
     try {
       if (onBeatAtRest(row, sequence)) {
         return true;
@@ -76,6 +117,7 @@ final class BeatHandler {
     }
     long beat = (counters & RowStorage.BEATS_MAX) < RowStorage.BEATS_MAX ? 1 : 0;
     page[at + RowStorage.COUNTERS] = counters + beat + (sequence < 0 ? 0 : SEQUENCE_STEP);
+    counter.onUsualBeat(flags);
     return true;
   }
 
@@ -99,6 +141,7 @@ final class BeatHandler {
     CalibratedModel model = cohorts.model(flags);
     long gap = clock.localNanos() - model.lastArrivalNanos(page, at);
     if (RowFlags.isQuickBeat(flags) && gap >= 0 && gap < model.intervalNanos(page, at)) {
+      observe(row, false);
       page[at + RowStorage.COUNTERS] = counted(counters, -1);
       model.onQueued(page, at, clock.localNanos(), 0);
     } else {
@@ -121,15 +164,26 @@ final class BeatHandler {
     boolean quiet = model.lastArrivalNanos(page, at) - localNanos > 0;
     if (RowFlags.isQuickBeat(flags) && !clock.isSettling() && !quiet) {
       page[at + RowStorage.COUNTERS] = counted(counters, sequence);
+      counter.onUsualBeat(flags);
       learn(row, model, beats, true);
       return true;
     }
-    if (RowFlags.verdict(flags) == Verdict.LEFT && sequence >= 0 && !isOrdered(row)) {
+    if (mayPredateGoodbye(row, sequence)) {
       return false;
     }
     page[at + RowStorage.COUNTERS] = counted(counters, sequence);
+    counter.onBeat(flags, !judge.isJob(row));
     unusual(row, beats, quiet);
     return true;
+  }
+
+  private boolean isAccepted(int row, int sequence) {
+    long counters = records.page(row)[records.at(row) + RowStorage.COUNTERS];
+    return ahead(counters, sequence) >= 0 && !mayPredateGoodbye(row, sequence);
+  }
+
+  private boolean mayPredateGoodbye(int row, int sequence) {
+    return judge.verdict(row) == Verdict.LEFT && sequence >= 0 && !isOrdered(row);
   }
 
   /**
@@ -325,6 +379,7 @@ final class BeatHandler {
     if (isRepeat(row, sequence) || (left && (sequence < 0 || !isOrdered(row)))) {
       return false;
     }
+    observe(row, true);
     ClientReasonText.Numbers before = judge.numbers(row, clock.localNanos());
     page[at + RowStorage.COUNTERS] = counted(counters, sequence);
     Job job = clients.jobs().of(row);

@@ -189,6 +189,7 @@ public final class BrokerClients {
         interrupted || judge.verdict(row) != Verdict.ALIVE
             ? judge.numbers(row, clock.localNanos())
             : null;
+    beats.observe(row, gap >= (1 - TOLERANCE) * judge.intervalNanos(row));
     beats.count(row);
     if (interrupted || judge.isJob(row) || gap < 0 || isSpoiled(row, last, gap)) {
       judge.expect(row, judge.intervalNanos(row));

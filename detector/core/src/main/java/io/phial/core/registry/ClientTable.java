@@ -15,6 +15,7 @@ final class ClientTable {
   private final ColdFieldArena ids = new ColdFieldArena();
   private final ZoneNumbers zones = new ZoneNumbers();
   private final JobTable jobs = new JobTable();
+  private final TraceTable traces = new TraceTable();
   private final int seed;
   private final RowIndex byId;
   private final RowIndex bySession;
@@ -60,6 +61,10 @@ final class ClientTable {
 
   JobTable jobs() {
     return jobs;
+  }
+
+  TraceTable traces() {
+    return traces;
   }
 
   RowStorage records() {
@@ -153,6 +158,7 @@ final class ClientTable {
   void remove(int row) {
     changeSession(row, 0);
     jobs.remove(row);
+    traces.remove(row);
     int reference = records.idReference(row);
     byId.remove(ids.hash(reference, seed), row);
     zones.leave(ids.zone(reference));
@@ -166,6 +172,7 @@ final class ClientTable {
     int to = records.allocate();
     records.copy(from, to);
     jobs.moved(from, to);
+    traces.moved(from, to);
     byId.moved(ids.hash(records.idReference(from), seed), from, to);
     int session = records.session(from);
     if (session != 0) {
@@ -216,6 +223,10 @@ final class ClientTable {
 
   String id(int row) {
     return ids.id(records.idReference(row));
+  }
+
+  boolean idStartsWith(int row, byte[] start) {
+    return ids.startsWith(records.idReference(row), start);
   }
 
   long incarnation(int row) {

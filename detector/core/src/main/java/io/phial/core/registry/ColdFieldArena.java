@@ -192,6 +192,12 @@ final class ColdFieldArena {
     return true;
   }
 
+  boolean startsWith(int reference, byte[] start) {
+    int at = offset(reference) + HEADER;
+    return length(reference) >= start.length
+        && Arrays.equals(page(reference).array(), at, at + start.length, start, 0, start.length);
+  }
+
   String id(int reference) {
     byte[] bytes = new byte[length(reference)];
     page(reference).get(offset(reference) + HEADER, bytes);

@@ -55,6 +55,10 @@ final class Job {
   }
 
   /** The reported phi rises evenly during the grace, from 0 to the threshold of DEAD. */
+  double phi(long interval, double deadPhi, long nowNanos) {
+    return deadPhi * Math.max(0, nowNanos - lastNanos - interval) / graceNanos;
+  }
+
   ClientReasonText.Numbers numbers(
       long interval, ClientReasonText.Origin origin, double deadPhi, long nowNanos) {
     long silence = Math.max(0, nowNanos - lastNanos);
@@ -65,7 +69,7 @@ final class Job {
         intervalNanos > 0 ? ClientReasonText.Origin.AGREED : origin,
         silence / interval,
         0,
-        deadPhi * Math.max(0, silence - interval) / graceNanos,
+        phi(interval, deadPhi, nowNanos),
         graceNanos);
   }
 }

@@ -45,6 +45,7 @@ final class RegistrationHandler {
       if (row != NONE) {
         start(row, spec);
         beats.countForJob(row);
+        beats.observe(row, false);
         String reason = ClientReasonText.registered(judge.numbers(row, clock.localNanos()));
         change(row, Verdict.ALIVE, Evidence.REGISTERED, reason);
       }
@@ -52,6 +53,7 @@ final class RegistrationHandler {
       declareAgain(row, spec.withIncarnation(clients.incarnation(row)));
     } else if (!isOutdated(row, spec)) {
       ClientReasonText.Numbers before = judge.numbers(row, clock.localNanos());
+      beats.observe(row, spec.incarnation() != 0 && spec.incarnation() == clients.incarnation(row));
       declareAgain(row, spec);
       beats.heard(row, Evidence.REGISTERED, before);
     }
@@ -110,6 +112,7 @@ final class RegistrationHandler {
       return NONE;
     }
     judge.added(row);
+    clients.traces().added(row, clock.nowNanos());
     return row;
   }
 

@@ -185,17 +185,7 @@ public final class Shard {
    * @return the number of accepted beats
    */
   public int onBeats(int[] rows, int[] sequences, int count, long nowNanos) {
-    clock.input(nowNanos);
-    int inUse = records.touch(rows, count);
-    if (inUse < count) {
-      throw new IllegalArgumentException(
-          "all rows must be in use: requested " + count + ", in use " + inUse);
-    }
-    int taken = 0;
-    for (int i = 0; i < count; i++) {
-      taken += beats.onBeat(rows[i], sequences[i], nowNanos) ? 1 : 0;
-    }
-    return taken;
+    return beats.onBeats(rows, sequences, count, nowNanos);
   }
 
   /**
@@ -344,6 +334,16 @@ public final class Shard {
     return clients.jobs();
   }
 
+  /** Returns the recorder of recent beats and phi. */
+  public ClientTraces traces() {
+    return beats.traces();
+  }
+
+  /** Returns the counts of beats and mistakes. */
+  public BeatStatistics statistics() {
+    return beats.statistics();
+  }
+
   /** Returns the input for clients behind an MQTT broker. */
   public BrokerClients broker() {
     return broker;
@@ -419,6 +419,12 @@ public final class Shard {
   public String id(int row) {
     records.check(row);
     return clients.id(row);
+  }
+
+  /** Returns whether a client's id starts with these UTF-8 bytes. Does not allocate. */
+  public boolean idStartsWith(int row, byte[] start) {
+    records.check(row);
+    return clients.idStartsWith(row, start);
   }
 
   /** The verdict of a client, without the cost of a snapshot. */
