@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param phi suspicion, three decimals
  * @param transport the transport of its beats
  * @param intervalMs agreed or learned time between beats
+ * @param graceMs how late a job may be; null for other clients
  * @param silenceMs time since the last beat
  * @param beats number of beats since registration
  * @param lossRate decayed share of lost beats, 0 to 1, three decimals
@@ -43,6 +44,7 @@ public record ClientRow(
     double phi,
     String transport,
     long intervalMs,
+    @Nullable Long graceMs,
     long silenceMs,
     long beats,
     double lossRate,
@@ -81,6 +83,7 @@ public record ClientRow(
         NumberRounding.rounded(client.phi()),
         client.spec().transport().name(),
         NumberRounding.millis(client.spec().intervalNanos()),
+        client.spec().isJob() ? (Long) NumberRounding.millis(client.spec().graceNanos()) : null,
         NumberRounding.millis(client.silenceNanos()),
         client.beats(),
         NumberRounding.rounded(client.lossRate()),
@@ -109,6 +112,7 @@ public record ClientRow(
         phi,
         transport,
         intervalMs,
+        graceMs,
         silenceMs,
         beats,
         lossRate,
@@ -143,6 +147,7 @@ public record ClientRow(
         phi,
         newProtocol == null ? transport : Transport.TCP.name(),
         intervalMs,
+        graceMs,
         silenceMs,
         beats,
         lossRate,
@@ -169,6 +174,7 @@ public record ClientRow(
         phi,
         transport,
         intervalMs,
+        graceMs,
         silenceMs,
         beats,
         lossRate,

@@ -35,6 +35,17 @@ public record ClientsQuery(
   /** The limit when none is given. */
   public static final int LIMIT_DEFAULT = 1000;
 
+  /** Returns a copy for ids that start with these characters. An empty text changes nothing. */
+  ClientsQuery withSearch(String text) {
+    if (text.isEmpty()) {
+      return this;
+    }
+    if (!prefix.isEmpty()) {
+      throw new RequestException(400, "give either search or prefix, not both");
+    }
+    return new ClientsQuery(verdict, limit, after, local, text + "*");
+  }
+
   /** Returns a copy restricted to the queried node's own clients. */
   public ClientsQuery asLocal() {
     return new ClientsQuery(verdict, limit, after, true, prefix);

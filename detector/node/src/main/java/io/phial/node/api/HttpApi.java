@@ -42,7 +42,7 @@ public final class HttpApi {
   private static final int ROWS_ON_LOOP_MAX = 128;
 
   private static final Set<String> CLIENTS_PARAMETERS =
-      new LinkedHashSet<>(List.of("verdict", "limit", "after", "local", "prefix"));
+      new LinkedHashSet<>(List.of("verdict", "limit", "after", "local", "prefix", "search"));
 
   private final Vertx vertx;
   private final String bind;
@@ -86,6 +86,8 @@ public final class HttpApi {
     routes.get("/v1/view", this::view);
     routes.get("/v1/clients", this::clients);
     routes.get("/v1/clients/{}", this::client);
+    routes.get("/v1/summary", this::summary);
+    routes.get("/v1/traces/{}", this::trace);
     routes.get("/v1/events", this::events);
     routes.addMonitoring(queries, metrics, queries::live, http.queryTimeout());
   }
@@ -172,16 +174,17 @@ public final class HttpApi {
         RequestUriParser.parameters(request.query(), CLIENTS_PARAMETERS);
     ClientsQuery query =
         new ClientsQuery(
-            verdict(parameters.get("verdict")),
-            RequestUriParser.integer(
-                "limit",
-                parameters.get("limit"),
-                ClientsQuery.LIMIT_MIN,
-                ClientsQuery.LIMIT_MAX,
-                ClientsQuery.LIMIT_DEFAULT),
-            id("after", parameters.get("after")),
-            RequestUriParser.truth("local", parameters.get("local")),
-            id("prefix", parameters.get("prefix")));
+                verdict(parameters.get("verdict")),
+                RequestUriParser.integer(
+                    "limit",
+                    parameters.get("limit"),
+                    ClientsQuery.LIMIT_MIN,
+                    ClientsQuery.LIMIT_MAX,
+                    ClientsQuery.LIMIT_DEFAULT),
+                id("after", parameters.get("after")),
+                RequestUriParser.truth("local", parameters.get("local")),
+                id("prefix", parameters.get("prefix")))
+            .withSearch(id("search", parameters.get("search")));
     answers.later(
         request,
         queries.clients(query).compose(this::clientsJson),
@@ -211,6 +214,23 @@ public final class HttpApi {
         found ->
             found.ifPresentOrElse(
                 row -> answers.json(request, 200, row),
+                () -> answers.error(request, 404, "no client " + id)));
+  }
+
+  private void summary(HttpServerRequest request) {
+    RequestUriParser.parameters(request.query(), Set.of());
+    answers.later(request, queries.summary(), found -> answers.json(request, 200, found));
+  }
+
+  private void trace(HttpServerRequest request) {
+    RequestUriParser.parameters(request.query(), Set.of());
+    String id = RequestUriParser.clientId(request.path().substring("/v1/traces/".length()));
+    answers.later(
+        request,
+        queries.trace(id),
+        found ->
+            found.ifPresentOrElse(
+                trace -> answers.json(request, 200, trace),
                 () -> answers.error(request, 404, "no client " + id)));
   }
 

@@ -27,6 +27,12 @@ public interface NodeQueries {
    */
   Future<Optional<ClientRow>> client(String id, boolean local);
 
+  /** Summarizes the cluster. Nodes that do not answer make the answer partial, not failed. */
+  Future<SummaryAnswer> summary();
+
+  /** Returns a client's recent beats and phi. The result is empty for an unknown client. */
+  Future<Optional<TraceAnswer>> trace(String id);
+
   /** Checks liveness. The check fails only when a restart would help. */
   Future<HealthReport> live();
 

@@ -100,7 +100,9 @@ public final class ClientMonitor {
     partitions = new ShardPartitionNotifier(id, shards);
     checkpoint = new RecordCheckpointer(shards, store, id);
     warm = new WarmRestart(vertx, config, shards, store, gossip::all, meters);
-    queries = new ClusterQueries(vertx, slots, shards, cluster, gossip, warm::memory);
+    queries =
+        new ClusterQueries(
+            vertx, config.cluster().name(), slots, shards, cluster, gossip, warm::memory);
     boolean hasBroker = config.protocols().broker() != null;
     broker =
         hasBroker

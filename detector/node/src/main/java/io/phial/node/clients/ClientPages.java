@@ -11,6 +11,7 @@ import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class ClientPages {
   /** Rows scanned per chunk. Takes well under a millisecond after JIT compilation. */
   private static final int LOOKS = 2_048;
+
+  /** A chunk scans up to this many times as far while few rows match, because those are cheap. */
+  private static final int SPARSE_FACTOR = 16;
 
   /** Rows built per chunk. Building a row costs at least ten times as much as scanning one. */
   private static final int ROWS = 128;
@@ -107,12 +111,17 @@ final class ClientPages {
     private final ClientsQuery query;
     // A set, because the scan can see a client twice if it moves to another row.
     private final TreeSet<String> page = new TreeSet<>();
+    private final byte[] start;
     private int bound = Integer.MAX_VALUE;
     private long total;
+    private int idsRead;
 
     Search(ClientShard shard, ClientsQuery query) {
       this.shard = shard;
       this.query = query;
+      String prefix = query.prefix();
+      int length = prefix.length() - (prefix.endsWith("*") ? 1 : 0);
+      this.start = prefix.substring(0, length).getBytes(StandardCharsets.UTF_8);
     }
 
     @Override
@@ -123,20 +132,26 @@ final class ClientPages {
         total = verdict == null ? rows.size() : rows.count(verdict);
         return false;
       }
-      bound = rows.forEachRowBelow(bound, LOOKS, row -> look(rows, row));
+      idsRead = 0;
+      for (int i = 0; i < SPARSE_FACTOR && bound > 0 && idsRead < LOOKS; i++) {
+        bound = rows.forEachRowBelow(bound, LOOKS, row -> look(rows, row));
+      }
       return bound > 0;
     }
 
     private void look(Shard rows, int row) {
-      if (!query.matches(rows.verdict(row))) {
+      if (!query.matches(rows.verdict(row)) || !rows.idStartsWith(row, start)) {
         return;
       }
+      idsRead++;
       String id = rows.id(row);
       if (!ClientIds.hasPrefix(id, query.prefix())) {
         return;
       }
       total++;
-      if (id.compareTo(query.after()) > 0) {
+      boolean fits =
+          page.size() < roomOf(query) || (!page.isEmpty() && id.compareTo(page.last()) < 0);
+      if (fits && id.compareTo(query.after()) > 0) {
         page.add(id);
         if (page.size() > roomOf(query)) {
           page.pollLast();

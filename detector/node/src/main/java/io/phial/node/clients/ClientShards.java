@@ -4,17 +4,27 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
+import io.phial.core.registry.BeatStatistics;
+import io.phial.core.registry.ClientTraces;
 import io.phial.core.registry.Profiles;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.SharedCapacity;
+import io.phial.core.registry.Verdict;
 import io.vertx.core.Context;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The shards of this node. A client's slot determines its shard, so no lookup is needed. */
 final class ClientShards {
+  /** Clients per node that are traced from their start, if 1/16 of the heap can hold them. */
+  private static final int TRACED_MAX = 512;
+
+  /** Further clients per shard that are traced on request. */
+  private static final int TRACED_ON_REQUEST_MAX = 32;
+
   private final List<ClientShard> shards = new ArrayList<>();
   private final Profiles profiles;
 
@@ -39,6 +49,9 @@ final class ClientShards {
       long historyBytes = Runtime.getRuntime().maxMemory() / VerdictHistories.HEAP_DIVISOR / count;
       shards.add(new ClientShard(options, places, share, historyBytes, queueMax, sinks, meters));
     }
+    long fitting = Runtime.getRuntime().maxMemory() / 16 / ClientTraces.BYTES_MAX;
+    int traced = (int) Math.min(TRACED_MAX, fitting) / count;
+    shards.forEach(shard -> shard.shard().traces().enable(traced, TRACED_ON_REQUEST_MAX));
   }
 
   /** One limit for all shards. Ids spread unevenly, and no shard should fill up early. */
@@ -91,12 +104,61 @@ final class ClientShards {
     return shards.stream().mapToInt(s -> s.gauges().sizeSeen()).sum();
   }
 
+  /** Number of clients with this verdict as of each shard's last tick. Thread-safe. */
+  long count(Verdict verdict) {
+    return shards.stream().mapToLong(s -> s.gauges().countSeen(verdict)).sum();
+  }
+
+  /** Beats accepted in the last second, rounded to whole beats. Thread-safe. */
+  double beatsPerSecond() {
+    return Math.rint(shards.stream().mapToDouble(s -> s.gauges().beatsPerSecondSeen()).sum());
+  }
+
+  /** Beats and mistakes, up to a second old. Thread-safe. */
+  BeatStatistics statistics() {
+    return shards.stream()
+        .map(s -> s.gauges().statisticsSeen())
+        .reduce(BeatStatistics.NONE, BeatStatistics::plus);
+  }
+
   /** Lengthens intervals when an event loop is busy for more than this share of the time. */
   void watchLoad(double busyMax) {
     shards.forEach(shard -> shard.gauges().watchLoad(busyMax));
   }
 
+  private void meterVerdicts(MeterRegistry meters) {
+    for (Verdict verdict : Verdict.values()) {
+      Gauge.builder("phial.clients.by.verdict", this, c -> (double) c.count(verdict))
+          .tag("verdict", verdict.name())
+          .register(meters);
+    }
+    meterMistakes(
+        meters, Verdict.SUSPECT, BeatStatistics::suspectPromised, BeatStatistics::suspectObserved);
+    meterMistakes(meters, Verdict.DEAD, BeatStatistics::deadPromised, BeatStatistics::deadObserved);
+  }
+
+  private void meterMistakes(
+      MeterRegistry meters,
+      Verdict verdict,
+      ToDoubleFunction<BeatStatistics> promised,
+      ToDoubleFunction<BeatStatistics> observed) {
+    FunctionCounter.builder(
+            "phial.mistakes.promised", this, c -> promised.applyAsDouble(c.statistics()))
+        .tag("verdict", verdict.name())
+        .register(meters);
+    FunctionCounter.builder(
+            "phial.mistakes.observed", this, c -> observed.applyAsDouble(c.statistics()))
+        .tag("verdict", verdict.name())
+        .register(meters);
+  }
+
   void meter(MeterRegistry meters) {
+    meterVerdicts(meters);
+    FunctionCounter.builder(
+            "phial.traces.evicted",
+            this,
+            c -> c.shards.stream().mapToLong(s -> s.gauges().tracesEvictedSeen()).sum())
+        .register(meters);
     Gauge.builder("phial.clients", this, ClientShards::size).register(meters);
     Gauge.builder(
             "phial.load.steps",

@@ -14,6 +14,8 @@ import io.phial.node.api.Json;
 import io.phial.node.api.NodeQueries;
 import io.phial.node.api.NodeRow;
 import io.phial.node.api.NodesAnswer;
+import io.phial.node.api.SummaryAnswer;
+import io.phial.node.api.TraceAnswer;
 import io.phial.node.api.ViewAnswer;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.ClusterStore;
@@ -57,6 +59,8 @@ public final class ClusterQueries implements NodeQueries {
   private final SlotOwners slotOwners;
   private final ClientShards clients;
   private final ClientPages pages;
+  private final ClusterSummary summary;
+  private final TraceQueries traces;
   private final ClusterStore store;
   private final NodeBus bus;
   private final MembershipSource members;
@@ -69,6 +73,7 @@ public final class ClusterQueries implements NodeQueries {
    */
   ClusterQueries(
       Vertx vertx,
+      String clusterName,
       SlotOwners slotOwners,
       ClientShards clients,
       ClusterBackend cluster,
@@ -82,10 +87,17 @@ public final class ClusterQueries implements NodeQueries {
     this.bus = cluster.bus();
     this.members = members;
     this.memory = memory;
+    String selfId = slotOwners.selfId();
+    this.traces = new TraceQueries(selfId, clients, bus);
+    this.summary =
+        new ClusterSummary(
+            vertx, bus, clusterName, this, () -> NodeReport.of(selfId, clients, members));
   }
 
   /** Registers the bus handlers. Call once, before the store starts. */
   void serve() {
+    summary.serve();
+    traces.serve();
     bus.serve(
         CLIENTS,
         body ->
@@ -118,6 +130,17 @@ public final class ClusterQueries implements NodeQueries {
     return Future.succeededFuture(
         new NodesAnswer(
             slotOwners.selfId(), slotOwners.epoch(), store.isUsable(), members.problems(), rows));
+  }
+
+  @Override
+  public Future<SummaryAnswer> summary() {
+    return summary.get(System.nanoTime());
+  }
+
+  @Override
+  public Future<Optional<TraceAnswer>> trace(String id) {
+    return client(id, false)
+        .compose(row -> row.map(traces::of).orElse(Future.succeededFuture(Optional.empty())));
   }
 
   /** Adds saved nodes that have not been seen since the cluster restarted. */

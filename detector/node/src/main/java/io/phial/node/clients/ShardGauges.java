@@ -1,6 +1,12 @@
 package io.phial.node.clients;
 
+import io.phial.core.registry.BeatStatistics;
 import io.phial.core.registry.Shard;
+import io.phial.core.registry.Verdict;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -8,6 +14,7 @@ import org.slf4j.LoggerFactory;
 /** Tracks a shard's load and copies its counts for other threads. The shard's thread updates it. */
 final class ShardGauges {
   private static final Logger LOG = LoggerFactory.getLogger(ShardGauges.class);
+  private static final Verdict[] VERDICTS = Verdict.values();
 
   private volatile int sizeSeen;
   private volatile long heldBackSeen;
@@ -16,7 +23,42 @@ final class ShardGauges {
   private volatile int loadStepsSeen;
   private volatile double busySeen;
   private volatile long intervalsChangedSeen;
+  private volatile BeatStatistics statisticsSeen = BeatStatistics.NONE;
+  private volatile double beatsPerSecondSeen;
+  private volatile long tracesEvictedSeen;
+  private final Map<Verdict, AtomicInteger> countsSeen = new EnumMap<>(Verdict.class);
+  private long secondNanos = System.nanoTime();
   private @Nullable EventLoopLoad load;
+
+  ShardGauges() {
+    for (Verdict verdict : VERDICTS) {
+      countsSeen.put(verdict, new AtomicInteger());
+    }
+  }
+
+  /** Number of clients with this verdict at the last tick. Thread-safe. */
+  int countSeen(Verdict verdict) {
+    return counter(verdict).get();
+  }
+
+  private AtomicInteger counter(Verdict verdict) {
+    return Objects.requireNonNull(countsSeen.get(verdict));
+  }
+
+  /** Beats and mistakes, updated every second. Thread-safe. */
+  BeatStatistics statisticsSeen() {
+    return statisticsSeen;
+  }
+
+  /** Beats accepted in the last second. Thread-safe. */
+  double beatsPerSecondSeen() {
+    return beatsPerSecondSeen;
+  }
+
+  /** Requested traces that made room for others, updated every second. Thread-safe. */
+  long tracesEvictedSeen() {
+    return tracesEvictedSeen;
+  }
 
   /** Number of clients at the last tick. Thread-safe. */
   int sizeSeen() {
@@ -66,6 +108,9 @@ final class ShardGauges {
 
   void onTick(Shard shard) {
     sizeSeen = shard.size();
+    for (Verdict verdict : VERDICTS) {
+      counter(verdict).lazySet(shard.count(verdict));
+    }
     heldBackSeen = shard.deadHeldBack();
     commonCausesSeen = shard.commonCauses();
     repeatedSeen = shard.repeated();
@@ -87,5 +132,11 @@ final class ShardGauges {
       busySeen = own.busy();
     }
     intervalsChangedSeen = shard.pacing().changes();
+    tracesEvictedSeen = shard.traces().evicted();
+    BeatStatistics statistics = shard.statistics();
+    beatsPerSecondSeen =
+        (statistics.beats() - statisticsSeen.beats()) * 1e9 / (nowNanos - secondNanos);
+    statisticsSeen = statistics;
+    secondNanos = nowNanos;
   }
 }

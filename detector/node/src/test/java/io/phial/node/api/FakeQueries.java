@@ -2,6 +2,7 @@ package io.phial.node.api;
 
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
+import io.phial.core.registry.BeatStatistics;
 import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
@@ -11,6 +12,7 @@ import io.phial.core.wire.NodeInfo;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -100,6 +102,57 @@ final class FakeQueries implements NodeQueries {
   @Override
   public Future<Optional<ClientRow>> client(String id, boolean local) {
     return answer(Optional.ofNullable(clients.get(id)));
+  }
+
+  @Override
+  public Future<SummaryAnswer> summary() {
+    var peer = new SummaryAnswer.Peer("n2", "SUSPECT", true, 5, 1200, 0.3, false);
+    Map<Verdict, Long> counts = new EnumMap<>(Verdict.class);
+    for (Verdict verdict : Verdict.values()) {
+      counts.put(verdict, 1L);
+    }
+    return answer(
+        new SummaryAnswer(
+            1,
+            "n1",
+            "test",
+            true,
+            counts,
+            2,
+            SummaryAnswer.Mistakes.of(BeatStatistics.NONE),
+            List.of(
+                new SummaryAnswer.Node(
+                    "n1",
+                    "ALIVE",
+                    "this node",
+                    "",
+                    "http://[::1]:4",
+                    2048,
+                    true,
+                    5L,
+                    2.0,
+                    null,
+                    List.of(),
+                    List.of(peer)),
+                new SummaryAnswer.Node(
+                    "n2",
+                    "SUSPECT",
+                    "silent",
+                    "",
+                    "http://[::1]:5",
+                    2048,
+                    false,
+                    null,
+                    null,
+                    null,
+                    List.of(),
+                    List.of()))));
+  }
+
+  @Override
+  public Future<Optional<TraceAnswer>> trace(String id) {
+    var trace = new TraceAnswer(2, 1, List.of(1L), List.of(List.of(1L, 0.5)), 4, 8, null, 9L, null);
+    return answer(Optional.ofNullable(clients.get(id)).map(row -> trace));
   }
 
   @Override

@@ -20,6 +20,7 @@ class ReadinessTest {
   private final ClusterQueries queries =
       new ClusterQueries(
           vertx,
+          "test",
           parts.slotOwners,
           parts.clients,
           new ClusterBackend(store, parts.bus, null),

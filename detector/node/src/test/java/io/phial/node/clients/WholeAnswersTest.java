@@ -46,6 +46,7 @@ class WholeAnswersTest {
   private ClusterQueries queries(ShardsFixture parts) {
     return new ClusterQueries(
         vertx,
+        "test",
         parts.slotOwners,
         parts.clients,
         new ClusterBackend(store, parts.bus, null),

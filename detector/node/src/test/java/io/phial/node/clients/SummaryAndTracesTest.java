@@ -1,0 +1,133 @@
+package io.phial.node.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.core.placement.View;
+import io.phial.core.registry.Verdict;
+import io.phial.node.NodeFixture;
+import io.phial.node.api.SummaryAnswer;
+import io.phial.node.api.TraceAnswer;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.MembershipSource;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class SummaryAndTracesTest {
+  private static final long SECOND = 1_000_000_000L;
+
+  private final Vertx vertx = Vertx.vertx();
+  private final RecordingStore store = new RecordingStore();
+  private final View view = ShardsFixture.view("n1", "n2", "n3");
+  private final ShardsFixture first = new ShardsFixture("n1", store);
+  private final ShardsFixture second = new ShardsFixture("n2", store);
+  private final ShardsFixture third = new ShardsFixture("n3", store);
+  private final ClusterQueries queries = start(first);
+  private final ClusterSummary summary =
+      new ClusterSummary(
+          vertx,
+          first.bus,
+          "test",
+          queries,
+          () -> NodeReport.of("n1", first.clients, members(first)));
+
+  private static MembershipSource members(ShardsFixture node) {
+    List<Member> all =
+        Stream.of("n1", "n2", "n3")
+            .map(
+                id ->
+                    new Member(ShardsFixture.node(id), 1, MemberState.ALIVE, 0, 0, 0, true, "why"))
+            .toList();
+    return ShardsFixture.members(
+        () -> new GossipLoop.Snapshot(all, node.id.equals("n3"), true, 1), "problem of " + node.id);
+  }
+
+  private ClusterQueries start(ShardsFixture node) {
+    var started =
+        new ClusterQueries(
+            vertx,
+            "test",
+            node.slotOwners,
+            node.clients,
+            new ClusterBackend(store, node.bus, null),
+            members(node),
+            () -> SavedNodeState.NONE);
+    started.serve();
+    node.adopt(view);
+    node.register(ShardsFixture.udp(ShardsFixture.idOf(view, node.id, 0)).withGrace(9 * SECOND));
+    node.pass(Duration.ofMillis(20));
+    return started;
+  }
+
+  @BeforeEach
+  void link() {
+    start(second);
+    start(third);
+    first.bus.others.putAll(Map.of("n2", second.bus, "n3", third.bus));
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    NodeFixture.await(vertx.close());
+  }
+
+  @Test
+  void shouldShareOneRoundAmongViewers() throws Exception {
+    first.bus.asked.clear();
+    SummaryAnswer answer = NodeFixture.await(summary.get(0));
+    assertThat(NodeFixture.await(summary.get(1))).isSameAs(answer);
+    assertThat(first.bus.asked).containsExactly("n2 summary", "n3 summary");
+    assertThat(answer.clients()).hasSize(5).containsEntry(Verdict.ALIVE, 3L);
+    assertThat(answer.nodes().get(1).impaired()).isNull();
+    assertThat(answer.nodes().get(2).impaired()).startsWith("why");
+    assertThat(answer.nodes().get(2).problems()).containsExactly("problem of n3");
+  }
+
+  @Test
+  void shouldAnswerWithoutAFrozenNodeOnceItsReportIsOld() throws Exception {
+    NodeFixture.await(summary.get(0));
+    third.bus.serve("summary", request -> Promise.<Buffer>promise().future());
+    assertThat(NodeFixture.await(summary.get(SECOND)).nodes().get(2).answered()).isTrue();
+
+    SummaryAnswer answer = NodeFixture.await(summary.get(3 * SECOND));
+    assertThat(answer.partial()).isTrue();
+    assertThat(answer.clients()).containsEntry(Verdict.ALIVE, 2L);
+    assertThat(answer.nodes().get(2).answered()).isFalse();
+    assertThat(answer.nodes().get(2).clients()).isNull();
+  }
+
+  @Test
+  void shouldAskThroughAnotherNodeWhenALinkIsCut() throws Exception {
+    first.bus.others.remove("n3");
+    second.bus.others.put("n3", third.bus);
+    assertThat(NodeFixture.await(summary.get(0)).nodes().get(2).peers())
+        .extracting(SummaryAnswer.Peer::id)
+        .containsExactly("n1", "n2");
+  }
+
+  @Test
+  void shouldReadATraceFromTheOwner() {
+    Future<Optional<TraceAnswer>> known = queries.trace(ShardsFixture.idOf(view, "n2", 0));
+    Future<Optional<TraceAnswer>> unknown = queries.trace("nobody");
+    List.of(first, second, third, second).forEach(ShardsFixture::turn);
+
+    TraceAnswer trace = known.result().orElseThrow();
+    assertThat(trace.beats()).containsExactly(trace.since());
+    assertThat(trace.graceMs()).isEqualTo(9000);
+    assertThat(trace.deadAt()).isEqualTo(trace.since() + 10_000);
+    assertThat(unknown.result()).isEmpty();
+  }
+}
