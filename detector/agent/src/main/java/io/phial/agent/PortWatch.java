@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import io.phial.core.DurationText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -100,7 +101,7 @@ final class PortWatch implements ProgramWatch {
       return WatchResult.absent("nothing is listening on port " + port);
     } catch (IOException e) {
       return WatchResult.silent(
-          "no answer on port " + port + " within " + timeout.toMillis() + " ms");
+          "no answer on port " + port + " within " + DurationText.exact(timeout));
     }
   }
 

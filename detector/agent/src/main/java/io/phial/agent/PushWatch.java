@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import io.phial.core.DurationText;
 import java.util.function.LongSupplier;
 
 /**
@@ -33,7 +34,7 @@ final class PushWatch implements ProgramWatch {
       return WatchResult.absent("no beat was pushed yet");
     }
     long silence = clock.getAsLong() - pushedNanos;
-    String detail = "last beat pushed " + silence / 1_000_000 + " ms ago";
+    String detail = "last beat pushed " + DurationText.rounded(silence) + " ago";
     return silence < patienceNanos ? WatchResult.alive(detail, 0) : WatchResult.silent(detail);
   }
 }

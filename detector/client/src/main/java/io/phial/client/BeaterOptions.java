@@ -1,5 +1,6 @@
 package io.phial.client;
 
+import io.phial.core.DurationText;
 import static io.phial.core.Bounds.check;
 
 import io.phial.core.registry.Transport;
@@ -64,8 +65,8 @@ record BeaterOptions(
       check(
           ClientIds.isJobTime(intervalNanos / MILLI),
           "interval",
-          "10 ms to 31 days",
-          intervalNanos + " ns");
+          "10ms to 31d",
+          DurationText.exact(intervalNanos));
     } else {
       checkInterval("interval", intervalNanos);
     }
@@ -83,7 +84,7 @@ record BeaterOptions(
 
   private static void checkInterval(String name, long nanos) {
     boolean valid = nanos >= MILLI && ClientIds.isInterval(nanos / MILLI);
-    check(valid, name, "10 ms to 24 h", nanos + " ns");
+    check(valid, name, "10ms to 24h", DurationText.exact(nanos));
   }
 
   /** Options with the defaults for everything else. */

@@ -66,10 +66,10 @@ class PhialTest {
         .hasMessage("nodes must be 1 to 64, was 0");
     assertThatThrownBy(
             () -> Phial.builder().id("a").nodes(NODES).interval(Duration.ofMillis(9)).connect())
-        .hasMessageStartingWith("interval must be 10 ms to 24 h");
+        .hasMessageStartingWith("interval must be 10ms to 24h");
     assertThatThrownBy(
             () -> Phial.builder().id("a").nodes(NODES).interval(Duration.ofDays(900)).connect())
-        .hasMessageStartingWith("interval must be 10 ms to 24 h");
+        .hasMessageStartingWith("interval must be 10ms to 24h");
     assertThatThrownBy(() -> Phial.builder().id("a").nodes(NODES).incarnation(-1).connect())
         .hasMessageStartingWith("incarnation must be 0");
     assertThatThrownBy(

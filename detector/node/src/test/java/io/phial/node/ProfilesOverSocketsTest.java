@@ -97,7 +97,7 @@ class ProfilesOverSocketsTest {
       JsonNode row = client("tcp-1");
       assertThat(row.get("profile").asText()).isEqualTo("game");
       assertThat(row.get("intervalMs").asLong()).isEqualTo(2_000);
-      assertThat(row.get("intervalReason").asText()).endsWith("NAT timeout 90 s");
+      assertThat(row.get("intervalReason").asText()).endsWith("NAT timeout 1m30s");
     }
   }
 

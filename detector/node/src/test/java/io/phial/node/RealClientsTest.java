@@ -166,7 +166,7 @@ class RealClientsTest {
       client.signal("STOP");
       untilLast(node, "paho-stopped", "DEAD");
       assertThat(json(node, "/v1/clients/paho-stopped").path("reason").asText())
-          .contains("1 s interval");
+          .contains("1s interval");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.phial.core.member;
 
+import io.phial.core.DurationText;
 import io.phial.core.wire.AccusationKind;
 import io.phial.core.wire.Rumour;
 import java.util.List;
@@ -46,11 +47,11 @@ final class NodeReasonText {
 
   private static String quiet(RosterEntry subject, long nowNanos) {
     long silence = subject.silenceNanos(nowNanos);
-    return silence < 0 ? "" : " (not heard here for " + seconds(silence) + ")";
+    return silence < 0 ? "" : " (not heard here for " + DurationText.rounded(silence) + ")";
   }
 
   static String beatsAgain(long silenceNanos) {
-    return "beats resumed after " + seconds(silenceNanos) + " of silence";
+    return "beats resumed after " + DurationText.rounded(silenceNanos) + " of silence";
   }
 
   static String told(Rumour.Verdict verdict, String by) {
@@ -58,7 +59,7 @@ final class NodeReasonText {
       return held(by, verdict.kind());
     }
     return "silent for "
-        + seconds(verdict.silenceMillis() * 1_000_000)
+        + DurationText.rounded(verdict.silenceMillis() * 1_000_000)
         + "; "
         + verdict.observers()
         + " observers agree; evidence: "
@@ -134,9 +135,9 @@ final class NodeReasonText {
     long missed = silence / options.intervalNanos();
     return String.format(
         Locale.ROOT,
-        "silent for %s, expected a beat every %d ms, %d missed",
-        seconds(silence),
-        options.intervalNanos() / 1_000_000,
+        "silent for %s, expected a beat every %s, %d missed",
+        DurationText.rounded(silence),
+        DurationText.exact(options.intervalNanos()),
         missed);
   }
 
@@ -151,9 +152,5 @@ final class NodeReasonText {
         names.size(),
         tally.eligible,
         tally.phi);
-  }
-
-  private static String seconds(long nanos) {
-    return String.format(Locale.ROOT, "%.1f s", nanos / 1e9);
   }
 }

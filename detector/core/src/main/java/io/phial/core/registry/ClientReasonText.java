@@ -1,11 +1,10 @@
 package io.phial.core.registry;
 
+import io.phial.core.DurationText;
 import java.util.Locale;
 
 /** Builds the human-readable reasons for verdicts. */
 final class ClientReasonText {
-  private static final double SECOND = 1e9;
-
   /**
    * A client's measurements at one moment.
    *
@@ -47,17 +46,17 @@ final class ClientReasonText {
   private ClientReasonText() {}
 
   static String silence(Numbers n) {
-    return "silent for " + seconds(n.silenceNanos) + " s at " + tail(n);
+    return "silent for " + DurationText.rounded(n.silenceNanos) + " at " + tail(n);
   }
 
   static String alive(Numbers n) {
-    return "last beat " + seconds(n.silenceNanos) + " s ago at " + tail(n);
+    return "last beat " + DurationText.rounded(n.silenceNanos) + " ago at " + tail(n);
   }
 
   static String quiet(Numbers n) {
     return "announced silence ends in "
-        + seconds(n.quietNanos)
-        + " s; then expected at "
+        + DurationText.rounded(n.quietNanos)
+        + "; then expected at "
         + article(n)
         + " interval";
   }
@@ -70,8 +69,8 @@ final class ClientReasonText {
 
   static String back(Numbers n, Verdict from) {
     return "beats resumed after "
-        + seconds(n.silenceNanos)
-        + " s of silence (was "
+        + DurationText.rounded(n.silenceNanos)
+        + " of silence (was "
         + from
         + ") at "
         + article(n)
@@ -88,22 +87,22 @@ final class ClientReasonText {
 
   static String closedSince(Numbers n) {
     return "connection closed without a goodbye; last beat "
-        + seconds(n.silenceNanos)
-        + " s ago at "
+        + DurationText.rounded(n.silenceNanos)
+        + " ago at "
         + tail(n);
   }
 
   static String closed(Numbers n) {
     return "connection closed without a goodbye "
-        + seconds(n.silenceNanos)
-        + " s after its last beat at "
+        + DurationText.rounded(n.silenceNanos)
+        + " after its last beat at "
         + tail(n);
   }
 
   static String notBack(Numbers n) {
     return "connection closed without a goodbye and the client has not reconnected; silent for "
-        + seconds(n.silenceNanos)
-        + " s at "
+        + DurationText.rounded(n.silenceNanos)
+        + " at "
         + tail(n);
   }
 
@@ -136,36 +135,22 @@ final class ClientReasonText {
 
   private static String tail(Numbers n) {
     if (n.graceNanos > 0) {
-      return article(n) + " interval with a grace of " + number(n.graceNanos / SECOND) + " s";
+      return article(n) + " interval with a grace of " + DurationText.exact(n.graceNanos);
     }
     return article(n)
         + " interval: "
         + n.beatsMissed
         + (n.beatsMissed == 1 ? " beat missed, loss " : " beats missed, loss ")
-        + number(n.lossRate * 100, 1)
+        + number(n.lossRate * 100)
         + " %, phi "
-        + number(n.phi, 1);
+        + number(n.phi);
   }
 
   private static String article(Numbers n) {
-    return n.origin.article + number(n.intervalNanos / SECOND) + " s";
+    return n.origin.article + DurationText.rounded(n.intervalNanos);
   }
 
-  private static String seconds(long nanos) {
-    return number(nanos / SECOND, 2);
-  }
-
-  private static String number(double value, int digits) {
-    return String.format(Locale.ROOT, "%." + digits + "f", value);
-  }
-
-  /** Formats with up to three decimals and no trailing zeros. */
-  static String number(double value) {
-    String text = number(value, 3);
-    int end = text.length();
-    while (text.charAt(end - 1) == '0') {
-      end--;
-    }
-    return text.substring(0, text.charAt(end - 1) == '.' ? end - 1 : end);
+  private static String number(double value) {
+    return String.format(Locale.ROOT, "%.1f", value);
   }
 }

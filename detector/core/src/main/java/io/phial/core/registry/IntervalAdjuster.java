@@ -1,5 +1,7 @@
 package io.phial.core.registry;
 
+import io.phial.core.DurationText;
+import java.time.Duration;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.IntervalCode;
 
@@ -196,7 +198,7 @@ public final class IntervalAdjuster {
     }
     if (!terms.chosen()) {
       int limit = terms.natLimitSeconds();
-      return "declared by the client" + (limit == 0 ? "" : ", NAT timeout " + limit + " s");
+      return "declared by the client" + (limit == 0 ? "" : ", NAT timeout " + DurationText.exact(Duration.ofSeconds(limit)));
     }
     boolean follows = terms.follows();
     return IntervalRule.explain(

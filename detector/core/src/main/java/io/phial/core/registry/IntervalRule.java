@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.core.DurationText;
 import java.util.Locale;
 
 /**
@@ -94,13 +95,13 @@ public final class IntervalRule {
   public static String explain(
       Profile profile, IntervalPreferences terms, double lossRate, int loadSteps) {
     StringBuilder text = new StringBuilder("profile ").append(profile.name()).append(": ");
-    text.append(seconds(baseNanos(profile, terms)));
+    text.append(duration(baseNanos(profile, terms)));
     if (isQuiet(profile, terms)) {
       text.append(" in the background");
     } else if (terms.declaredMillis() > 0) {
       text.append(" declared");
     } else {
-      text.append(" for DEAD within ").append(seconds((double) profile.detectionNanos()));
+      text.append(" for DEAD within ").append(duration((double) profile.detectionNanos()));
     }
     double loss = lossFactor(profile, terms, lossRate);
     if (loss > 1) {
@@ -109,7 +110,7 @@ public final class IntervalRule {
     }
     double wanted = baseNanos(profile, terms) / loss;
     if (wanted < shortest(profile)) {
-      text.append(", at least ").append(seconds(shortest(profile)));
+      text.append(", at least ").append(duration(shortest(profile)));
     }
     int load = loadFactor(profile, loadSteps);
     if (load > 1) {
@@ -117,17 +118,17 @@ public final class IntervalRule {
     }
     double loaded = Math.max(wanted, shortest(profile)) * load;
     if (loaded > longest(profile, terms)) {
-      text.append(", at most ").append(seconds(longest(profile, terms)));
+      text.append(", at most ").append(duration(longest(profile, terms)));
     }
     if (natNanos(terms) < Math.min(loaded, longest(profile, terms))) {
       text.append(", at most ")
-          .append(seconds(natNanos(terms)))
+          .append(duration(natNanos(terms)))
           .append(" to stay below the NAT timeout");
     }
     return text.toString();
   }
 
-  private static String seconds(double nanos) {
-    return ClientReasonText.number(nanos / SECOND) + " s";
+  private static String duration(double nanos) {
+    return DurationText.rounded((long) nanos);
   }
 }

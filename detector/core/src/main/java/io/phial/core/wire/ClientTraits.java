@@ -1,5 +1,7 @@
 package io.phial.core.wire;
 
+import io.phial.core.DurationText;
+import java.time.Duration;
 /**
  * Properties that a client declares. The node uses them to choose an interval and to distinguish a
  * client failure from a wider outage.
@@ -44,7 +46,7 @@ public record ClientTraits(
   public ClientTraits {
     if (graceMillis != 0 && !ClientIds.isJobTime(graceMillis)) {
       throw new IllegalArgumentException(
-          "grace must be 10 ms to 31 days, was " + graceMillis + " ms");
+          "grace must be 10ms to 31d, was " + DurationText.exact(Duration.ofMillis(graceMillis)));
     }
     if (!profile.isEmpty() && !isProfile(profile)) {
       throw new IllegalArgumentException(

@@ -73,7 +73,7 @@ class IntervalAdjusterTest {
     assertThat(intervalNanos).isBetween(450 * MILLI, 800 * MILLI);
     assertThat(f.verdicts("a")).doesNotContain(Verdict.DEAD);
     assertThat(f.shard.snapshot(row, f.now).intervalReason())
-        .startsWith("profile s: 1 s for DEAD within 6 s, / 1.");
+        .startsWith("profile s: 1s for DEAD within 6s, / 1.");
     assertThat(detectionNanos()).isLessThan(8 * SECOND);
   }
 
@@ -102,7 +102,7 @@ class IntervalAdjusterTest {
     beat(60 * SECOND, 0);
     assertThat(intervalNanos).isEqualTo(2 * SECOND);
     assertThat(f.shard.snapshot(row, f.now).intervalReason())
-        .isEqualTo("profile s: 1 s for DEAD within 6 s, x 2 for node overload");
+        .isEqualTo("profile s: 1s for DEAD within 6s, x 2 for node overload");
   }
 
   @Test
@@ -187,7 +187,7 @@ class IntervalAdjusterTest {
   void shouldTellTheLimitOfWhoKeepsWhatItDeclares() {
     register(new IntervalPreferences(false, false, 0, false, 240));
     assertThat(f.shard.snapshot(row, f.now).intervalReason())
-        .isEqualTo("declared by the client, NAT timeout 240 s");
+        .isEqualTo("declared by the client, NAT timeout 4m");
   }
 
   @Property(tries = 500)

@@ -35,7 +35,7 @@ class JobTest {
       f.shard.onClosed(f.register(job("j" + i)), f.now);
     }
     assertAllDieIn(80 * SECOND);
-    assertThat(f.last().reason()).endsWith("a 60 s interval with a grace of 20 s");
+    assertThat(f.last().reason()).endsWith("a 1m interval with a grace of 20s");
   }
 
   @Test

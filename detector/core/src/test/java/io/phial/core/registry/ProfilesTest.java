@@ -103,7 +103,7 @@ class ProfilesTest {
     assertThat(IntervalRule.chosenNanos(profile, hasty, 0, 1)).isEqualTo(SECOND / 2);
     assertThat(IntervalRule.chosenNanos(profile, hasty, 0, 3)).isEqualTo(2 * SECOND);
     assertThat(IntervalRule.explain(profile, hasty, 0, 1))
-        .isEqualTo("profile a: 0.001 s declared, at least 0.25 s, x 2 for node overload");
+        .isEqualTo("profile a: 1ms declared, at least 250ms, x 2 for node overload");
   }
 
   @Test

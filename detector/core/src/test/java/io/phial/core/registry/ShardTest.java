@@ -23,9 +23,9 @@ class ShardTest {
   @Test
   void shouldCallAnIntervalLearnedOnlyOnceItIs() {
     int row = f.register(ShardFixture.tcp("u", false, 0));
-    assertThat(f.shard.snapshot(row, f.now).reason()).contains("at an assumed 30 s interval");
+    assertThat(f.shard.snapshot(row, f.now).reason()).contains("at an assumed 30s interval");
     f.beat(row, -1, 5, SECOND);
-    assertThat(f.shard.snapshot(row, f.now).reason()).contains("at a learned 1 s interval");
+    assertThat(f.shard.snapshot(row, f.now).reason()).contains("at a learned 1s interval");
   }
 
   @Test
@@ -34,7 +34,7 @@ class ShardTest {
     assertThat(f.last().from()).isEqualTo(UNKNOWN);
     assertThat(f.last().to()).isEqualTo(ALIVE);
     assertThat(f.last().evidence()).isEqualTo(Evidence.REGISTERED);
-    assertThat(f.last().reason()).isEqualTo("registered with a 1 s interval");
+    assertThat(f.last().reason()).isEqualTo("registered with a 1s interval");
     assertThat(f.shard.rowOf("a")).isEqualTo(row);
     assertThat(f.shard.rowOfSession(77)).isEqualTo(row);
     assertThat(f.shard.rowOfSession(0)).isEqualTo(Shard.NONE);
@@ -53,7 +53,7 @@ class ShardTest {
     assertThat(f.changes.get(2).phi()).isGreaterThanOrEqualTo(8);
     assertThat(f.changes.get(2).reason())
         .matches(
-            "silent for \\d+\\.\\d\\d s at a 1 s interval: \\d+ beats missed, loss 0\\.0 %, phi"
+            "silent for \\d+(\\.\\d\\d?)?s at a 1s interval: \\d+ beats missed, loss 0\\.0 %, phi"
                 + " \\d+\\.\\d");
   }
 
@@ -65,7 +65,7 @@ class ShardTest {
     f.shard.onBeat(row, sequence, f.now);
     assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT, ALIVE);
     assertThat(f.last().reason())
-        .isEqualTo("beats resumed after 3.90 s of silence (was SUSPECT) at a 1 s interval");
+        .isEqualTo("beats resumed after 3.9s of silence (was SUSPECT) at a 1s interval");
   }
 
   @Test
@@ -114,7 +114,7 @@ class ShardTest {
     assertThat(f.last().to()).isEqualTo(SUSPECT);
     assertThat(f.last().evidence()).isEqualTo(Evidence.CONNECTION_CLOSED);
     assertThat(f.last().reason())
-        .startsWith("connection closed without a goodbye 0.30 s after its last beat");
+        .startsWith("connection closed without a goodbye 300ms after its last beat");
     f.pass(2_900 * MILLI);
     assertThat(f.last().to()).isEqualTo(SUSPECT);
     f.pass(200 * MILLI);
@@ -428,7 +428,7 @@ class ShardTest {
     f.pass(SECOND / 2);
     ClientSnapshot snapshot = f.shard.snapshot(row, f.now);
     assertThat(snapshot.reason())
-        .isEqualTo("last beat 0.50 s ago at a 1 s interval: 0 beats missed, loss 0.0 %, phi 0.0");
+        .isEqualTo("last beat 500ms ago at a 1s interval: 0 beats missed, loss 0.0 %, phi 0.0");
     assertThat(snapshot.suspectInNanos()).isPositive().isLessThan(snapshot.deadInNanos());
     assertThat(snapshot.deadInNanos()).isGreaterThanOrEqualTo(3_500 * MILLI);
     f.shard.onGoodbye(row, f.now);

@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import io.phial.core.DurationText;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.NodeHandle;
 import io.phial.node.config.ConfigException;
@@ -152,7 +153,7 @@ final class NodeCommand implements Callable<Integer> {
       LOG.info("node stopped");
       return true;
     } catch (TimeoutException e) {
-      LOG.error("node stop took longer than node.stop-timeout of {} ms", millisMax);
+      LOG.error("node stop took longer than node.stop-timeout of {}", DurationText.exact(config.node().stopTimeout()));
     } catch (ExecutionException e) {
       LOG.error("node stop failed", e.getCause());
     }

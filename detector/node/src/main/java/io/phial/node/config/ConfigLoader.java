@@ -1,5 +1,7 @@
 package io.phial.node.config;
 
+import io.phial.core.DurationText;
+import java.time.Duration;
 import io.phial.core.wire.AddressCharacterException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,11 +23,11 @@ public final class ConfigLoader {
   private static final String FLAG = "flag";
 
   /**
-   * The agent's variables, and those that Kubernetes injects for a service named phial-something.
+   * The variables of the command line and the agent, and those that Kubernetes injects for a service named phial-something.
    */
   private static final Pattern FOREIGN_VARIABLE =
       Pattern.compile(
-          "PHIAL_AGENT_.*|.*_SERVICE_(HOST|PORT(_.+)?)|.*_PORT_[0-9]+_(TCP|UDP|SCTP)(_.+)?");
+          "PHIAL_NODE|PHIAL_AGENT_.*|.*_SERVICE_(HOST|PORT(_.+)?)|.*_PORT_[0-9]+_(TCP|UDP|SCTP)(_.+)?");
 
   private final List<String> problems = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
@@ -167,6 +169,7 @@ public final class ConfigLoader {
               + AddressCharacterException.hint(e)
               + from);
     }
+if (values.get(name) instanceof Duration duration) { shown = DurationText.exact(duration); }
     return new EffectiveSetting(name, shown, source);
   }
 }

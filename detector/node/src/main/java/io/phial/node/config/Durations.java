@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses and formats durations such as {@code 10ms}, {@code 1.5s} and {@code 2m}. */
+/** Parses and formats durations such as {@code 10ms}, {@code 1.5s} and {@code 2h30m}. */
 public final class Durations {
   // Limits the number of digits. parse() still checks for overflow.
   private static final Pattern FORM =
@@ -14,17 +14,20 @@ public final class Durations {
   private Durations() {}
 
   /**
-   * Parses a number with a mandatory unit.
+   * Parses one or more numbers, each with a unit.
    *
    * @throws IllegalArgumentException if the text is malformed or overflows a long of nanoseconds
    */
   public static Duration parse(String text) {
     Matcher matcher = FORM.matcher(text);
-    if (!matcher.matches()) {
+BigDecimal nanos = BigDecimal.ZERO;
+do { if (!matcher.lookingAt()) {
       throw new IllegalArgumentException(
           "duration must be a number with ns, us, ms, s, m, h or d, was " + text);
     }
-    BigDecimal nanos = new BigDecimal(matcher.group(1)).multiply(unitNanos(matcher.group(2)));
+     nanos = nanos.add(new BigDecimal(matcher.group(1)).multiply(unitNanos(matcher.group(2))));
+matcher.region(matcher.end(), text.length());
+} while (matcher.regionStart() < text.length());
     try {
       return Duration.ofNanos(nanos.longValueExact());
     } catch (ArithmeticException e) {

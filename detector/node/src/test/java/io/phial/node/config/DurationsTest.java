@@ -1,5 +1,6 @@
 package io.phial.node.config;
 
+import io.phial.core.DurationText;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -14,6 +15,7 @@ class DurationsTest {
     for (long unit : new long[] {1, 1_000, 1_000_000, 1_000_000_000}) {
       Duration duration = Duration.ofNanos(number * unit);
       assertThat(Durations.parse(Durations.format(duration))).isEqualTo(duration);
+assertThat(Durations.parse(DurationText.exact(duration))).isEqualTo(duration);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.phial.node.access.probe;
 
+import io.phial.core.DurationText;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.ConnectTimeoutException;
@@ -152,7 +153,7 @@ public final class Prober {
           : "no such host";
     }
     if (failure instanceof TimeoutException || failure instanceof ConnectTimeoutException) {
-      return "timed out after " + target.timeout().toMillis() + " ms";
+      return "timed out after " + DurationText.exact(target.timeout());
     }
     String text = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
     if (ConnectFailures.isRefused(failure)) {

@@ -95,7 +95,7 @@ class ProberTest {
             "proxy: connection accepted but closed at once",
             "greets: beat",
             "waits: beat",
-            "hangs: timed out after 500 ms",
+            "hangs: timed out after 500ms",
             "off: connection refused");
     Await.until(() -> expected.stream().filter(outcomes::contains).toList(), expected);
     assertThat(Prober.cause(targets.get(0), new UnknownHostException())).isEqualTo("no such host");
