@@ -1,8 +1,8 @@
 package io.phial.client;
 
-import io.phial.core.DurationText;
 import static io.phial.core.Bounds.check;
 
+import io.phial.core.DurationText;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;

@@ -201,7 +201,8 @@ public final class Phial implements AutoCloseable {
   public void handOver(Duration limit) {
     requireManual();
     if (limit.compareTo(Duration.ofMillis(10)) < 0 || limit.compareTo(Duration.ofDays(1)) > 0) {
-      throw new IllegalArgumentException("limit must be 10ms to 24h, was " + DurationText.exact(limit));
+      throw new IllegalArgumentException(
+          "limit must be 10ms to 24h, was " + DurationText.exact(limit));
     }
     channel.submit(() -> channel.beater().handOver((int) limit.toMillis(), System.nanoTime()));
     awaitEnd();
@@ -340,7 +341,8 @@ public final class Phial implements AutoCloseable {
     public Builder grace(Duration value) {
       long millis = nanos(value) / 1_000_000;
       if (!ClientIds.isJobTime(millis)) {
-        throw new IllegalArgumentException("grace must be 10ms to 31d, was " + DurationText.exact(value));
+        throw new IllegalArgumentException(
+            "grace must be 10ms to 31d, was " + DurationText.exact(value));
       }
       graceMillis = millis;
       return this;

@@ -1,9 +1,9 @@
 package io.phial.core.registry;
 
 import io.phial.core.DurationText;
-import java.time.Duration;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.IntervalCode;
+import java.time.Duration;
 
 /**
  * Adjusts the intervals of running clients that accept interval changes. Applies {@link
@@ -198,7 +198,8 @@ public final class IntervalAdjuster {
     }
     if (!terms.chosen()) {
       int limit = terms.natLimitSeconds();
-      return "declared by the client" + (limit == 0 ? "" : ", NAT timeout " + DurationText.exact(Duration.ofSeconds(limit)));
+      return "declared by the client"
+          + (limit == 0 ? "" : ", NAT timeout " + DurationText.exact(Duration.ofSeconds(limit)));
     }
     boolean follows = terms.follows();
     return IntervalRule.explain(

@@ -2,6 +2,7 @@ package io.phial.core.wire;
 
 import io.phial.core.DurationText;
 import java.time.Duration;
+
 /**
  * Properties that a client declares. The node uses them to choose an interval and to distinguish a
  * client failure from a wider outage.

@@ -1,17 +1,17 @@
 package io.phial.node.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.node.config.Url;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -21,27 +21,58 @@ import picocli.CommandLine.Spec;
 /** Options and HTTP client for commands that query a running node. */
 final class ApiOptions {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final JsonMapper MAPPER = JsonMapper.builder().build();
+  private static final String VARIABLE = "PHIAL_NODE";
+  private static final String DEFAULT = "http://127.0.0.1:8080";
 
   private static final int CONNECT_MILLIS = 5000;
 
   /** Longer than the largest {@code http.event-keep-alive}. */
   private static final Duration STREAM_TIMEOUT = Duration.ofMinutes(6);
 
-  @Option(
-      names = "--api",
-      paramLabel = "URL",
-      description = "A node's HTTP API (default: ${DEFAULT-VALUE}).")
-  private String api = "http://127.0.0.1:8080";
-
-  @Option(names = "--json", description = "Print JSON.")
-  private boolean isJson;
+  private String api;
+  private String source = VARIABLE;
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
 
-  boolean isJson() {
-    return isJson;
+  ApiOptions(Map<String, String> environment) {
+    String given = environment.getOrDefault(VARIABLE, "");
+    api = given.isEmpty() ? DEFAULT : given;
+  }
+
+  @Option(
+      names = "--node",
+      paramLabel = "URL",
+      description = "The HTTP API of any node. Default: " + VARIABLE + " or " + DEFAULT)
+  void node(String url) {
+    api = url;
+    source = "--node";
+  }
+
+  /** The server answered with status 404. */
+  static final class NotFoundException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    NotFoundException(String message) {
+      super(message);
+    }
+  }
+
+  Fields client(String id) throws IOException {
+    return get("/v1/clients/" + encoded(id));
+  }
+
+  /** Gets an answer that must have a list with this name. */
+  Fields list(String path, String name) throws IOException {
+    Fields answer = get(path);
+    if (!answer.has(name)) {
+      throw new IOException(api + " must be the HTTP API of a Phial node: it sent no " + name);
+    }
+    return answer;
+  }
+
+  static String encoded(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
   /**
@@ -49,9 +80,9 @@ final class ApiOptions {
    *
    * @throws IOException with a user-facing message if the request fails
    */
-  JsonNode get(String path) throws IOException {
+  private Fields get(String path) throws IOException {
     try (InputStream body = send(request(path, "application/json", TIMEOUT))) {
-      return MAPPER.readTree(body);
+      return Fields.parse(body.readAllBytes());
     } catch (JsonProcessingException e) {
       throw new IOException(api + " must be the HTTP API of a Phial node: it sent no JSON", e);
     }
@@ -80,14 +111,16 @@ final class ApiOptions {
   private String base() {
     String hint = "";
     try {
-      if (Url.parse(api).isHttp()) {
-        return api.replaceAll("/+$", "");
+      String url = api.matches("[^/]+:[0-9]+") ? "http://" + api : api;
+      if (Url.parse(url).isHttp()) {
+        return url.replaceAll("/+$", "");
       }
     } catch (IllegalArgumentException e) {
       hint = AddressCharacterException.hint(e);
     }
     throw new ParameterException(
-        spec.commandLine(), "--api must be a URL such as http://127.0.0.1:8080, was " + api + hint);
+        spec.commandLine(),
+        source + " must be a URL such as http://127.0.0.1:8080, was " + api + hint);
   }
 
   private InputStream send(HttpURLConnection request) throws IOException {
@@ -101,10 +134,11 @@ final class ApiOptions {
       return request.getInputStream();
     }
     try (InputStream body = request.getErrorStream()) {
-      throw new IOException(
+      String message =
           error(
               status,
-              body == null ? "" : new String(body.readNBytes(4096), StandardCharsets.UTF_8)));
+              body == null ? "" : new String(body.readNBytes(4096), StandardCharsets.UTF_8));
+      throw status == 404 ? new NotFoundException(message) : new IOException(message);
     }
   }
 
@@ -115,15 +149,16 @@ final class ApiOptions {
     return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
   }
 
-  private static String error(int status, String body) {
+  private String error(int status, String body) {
     try {
-      JsonNode error = MAPPER.readTree(body).path("error");
-      if (error.isTextual()) {
-        return error.textValue();
+      Fields problem = Fields.parse(body);
+      String detail = problem.text(problem.has("detail") ? "detail" : "error");
+      if (!detail.isEmpty()) {
+        return Terminal.escape(detail);
       }
-    } catch (JsonProcessingException e) {
+    } catch (IOException e) {
       // The body is not a Phial error, so report only the status.
     }
-    return "the node answered with status " + status;
+    return api + " answered with status " + status;
   }
 }

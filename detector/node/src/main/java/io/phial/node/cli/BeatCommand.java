@@ -3,9 +3,9 @@ package io.phial.node.cli;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
+import io.phial.core.DurationText;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
-import io.phial.node.config.Durations;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Locale;
@@ -56,6 +56,7 @@ final class BeatCommand implements Callable<Integer> {
 
   @Mixin private ClientOptions options = new ClientOptions();
 
+  @Mixin private OutputOptions output = new OutputOptions();
   @Spec private CommandSpec spec;
 
   BeatCommand(StopSignals signals) {
@@ -76,9 +77,9 @@ final class BeatCommand implements Callable<Integer> {
     try {
       boolean isDone = await(client, every);
       ConnectionStatus status = client.status();
-      PrintWriter out = spec.commandLine().getOut();
-      out.println("beats " + status.beats() + " acknowledged " + status.acknowledged());
-      out.flush();
+      output.print(
+          Fields.empty().with("beats", status.beats()).with("acknowledged", status.acknowledged()),
+          terminal -> "beats " + status.beats() + " acknowledged " + status.acknowledged() + "\n");
       return isDone ? Main.OK : Main.FAILED;
     } finally {
       client.close();
@@ -133,7 +134,7 @@ final class BeatCommand implements Callable<Integer> {
   private record Notes(PrintWriter err) implements ConnectionStatusListener {
     @Override
     public void onRegistered(Endpoint node, Duration interval) {
-      err.println("registered at " + node + ", beats every " + Durations.format(interval));
+      err.println("registered at " + node + ", beats every " + DurationText.exact(interval));
     }
 
     @Override
@@ -148,7 +149,12 @@ final class BeatCommand implements Callable<Integer> {
 
     @Override
     public void onRefused(Endpoint node, String reason, Duration retryAfter) {
-      err.println(node + " refused: " + reason + "; retrying in " + Durations.format(retryAfter));
+      err.println(
+          node
+              + " refused: "
+              + Terminal.escape(reason)
+              + "; retrying in "
+              + DurationText.rounded(retryAfter.toNanos()));
     }
   }
 }

@@ -1,13 +1,12 @@
 package io.phial.node.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.phial.core.registry.Verdict;
 import io.phial.node.api.ClientsQuery;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
-import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -20,7 +19,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Lists clients, or explains one. */
+/** Lists clients, or shows the fields of one. */
 @Command(name = "clients", description = "List the cluster's clients, or show the details of one.")
 final class ClientsCommand implements Callable<Integer> {
   private static final int LIMIT_MAX = 1_000_000;
@@ -31,6 +30,7 @@ final class ClientsCommand implements Callable<Integer> {
   @Option(
       names = "--verdict",
       paramLabel = "VERDICT",
+      completionCandidates = Verdicts.class,
       description = "List only clients with this verdict: UNKNOWN, ALIVE, SUSPECT, DEAD or LEFT.")
   private @Nullable String verdict;
 
@@ -43,8 +43,13 @@ final class ClientsCommand implements Callable<Integer> {
   @Option(names = "--local", description = "List only clients that the queried node monitors.")
   private boolean isLocal;
 
-  @Mixin private ApiOptions api = new ApiOptions();
+  @Mixin private ApiOptions api;
+  @Mixin private OutputOptions output = new OutputOptions();
   @Spec private CommandSpec spec;
+
+  ClientsCommand(Map<String, String> environment) {
+    api = new ApiOptions(environment);
+  }
 
   @Override
   public Integer call() throws IOException {
@@ -52,99 +57,100 @@ final class ClientsCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--limit must be 1 to " + LIMIT_MAX + ", was " + limit);
     }
-    JsonNode answer = id == null ? list() : api.get("/v1/clients/" + encoded(id));
-    String text;
-    if (api.isJson()) {
-      text = answer + "\n";
-    } else {
-      text = id == null ? table(answer) : explanation(answer);
-    }
-    spec.commandLine().getOut().print(text);
-    spec.commandLine().getOut().flush();
+    Fields answer = id == null ? list() : api.client(id);
+    output.print(
+        answer, terminal -> id == null ? table(answer, terminal) : details(answer, terminal));
     return Main.OK;
   }
 
   /** Fetches pages until the limit or the end of the list. */
-  private JsonNode list() throws IOException {
-    JsonNode first = page("", limit);
-    ArrayNode rows = (ArrayNode) first.withArray("clients");
-    JsonNode last = first;
-    while (rows.size() < limit && last.path("clients").size() == ClientsQuery.LIMIT_MAX) {
-      String after = rows.get(rows.size() - 1).path("id").asText();
+  private Fields list() throws IOException {
+    Fields first = page("", limit);
+    List<Object> rows = new ArrayList<>(first.list("clients"));
+    boolean isPartial = first.is("partial");
+    Fields last = first;
+    while (rows.size() < limit && last.list("clients").size() == ClientsQuery.LIMIT_MAX) {
+      String after = last.objects("clients").get(ClientsQuery.LIMIT_MAX - 1).text("id");
       last = page(after, limit - rows.size());
-      rows.addAll((ArrayNode) last.withArray("clients"));
-      if (last.path("partial").asBoolean()) {
-        ((ObjectNode) first).put("partial", true);
-      }
+      rows.addAll(last.list("clients"));
+      isPartial |= last.is("partial");
     }
-    return first;
+    return first.with("partial", isPartial).with("clients", rows);
   }
 
-  private JsonNode page(String after, int wanted) throws IOException {
+  private Fields page(String after, int wanted) throws IOException {
     StringBuilder path = new StringBuilder("/v1/clients?limit=");
     path.append(Math.min(wanted, ClientsQuery.LIMIT_MAX)).append("&local=").append(isLocal);
     if (!after.isEmpty()) {
-      path.append("&after=").append(encoded(after));
+      path.append("&after=").append(ApiOptions.encoded(after));
     }
     if (verdict != null) {
-      path.append("&verdict=").append(encoded(verdict));
+      path.append("&verdict=").append(ApiOptions.encoded(verdict));
     }
-    JsonNode page = api.get(path.toString());
-    if (!page.isObject() || !page.path("clients").isArray()) {
-      throw new IOException(
-          "the response has no client list; check that --api points to a Phial node");
-    }
-    return page;
+    return api.list(path.toString(), "clients");
   }
 
-  private static String table(JsonNode answer) {
+  private static String table(Fields answer, Terminal terminal) {
     TextTable table =
         new TextTable(
-            "ID", "VERDICT", "PHI", "VIA", "INTERVAL", "SILENCE", "BEATS", "HOME", "REASON");
-    for (JsonNode client : answer.path("clients")) {
+                "ID", "VERDICT", "PHI", "VIA", "INTERVAL", "SILENCE", "BEATS", "HOME", "REASON")
+            .optional("BEATS", "VIA", "INTERVAL", "PHI", "HOME", "SILENCE");
+    for (Fields client : answer.objects("clients")) {
       table.row(
-          client.path("id").asText(),
-          client.path("verdict").asText(),
-          MembersCommand.phi(client),
-          client
-              .path(client.has("protocol") ? "protocol" : "transport")
-              .asText()
-              .toUpperCase(Locale.ROOT),
-          MembersCommand.millis(client.path("intervalMs").asLong()),
-          MembersCommand.millis(client.path("silenceMs").asLong(-1)),
-          client.path("beats").asText(),
-          client.path("home").asText(),
-          client.path("reason").asText());
+          client.text("id"),
+          client.text("verdict"),
+          client.phi(),
+          protocol(client),
+          client.duration("intervalMs"),
+          client.duration("silenceMs"),
+          client.text("beats"),
+          client.text("home"),
+          client.text("reason"));
     }
-    return table
+    return table.render(terminal)
         + String.format(
             Locale.ROOT,
-            "%d of %d clients%s%n",
-            answer.path("clients").size(),
-            answer.path("total").asLong(),
-            answer.path("partial").asBoolean() ? "; the list may be incomplete" : "");
+            "%d of %.0f clients%s%n",
+            answer.list("clients").size(),
+            answer.number("total"),
+            answer.is("partial") ? "; the list may be incomplete" : "");
   }
 
-  private static String explanation(JsonNode client) {
+  static String protocol(Fields client) {
+    return client.text(client.has("protocol") ? "protocol" : "transport").toUpperCase(Locale.ROOT);
+  }
+
+  private static String details(Fields client, Terminal terminal) {
     TextTable table = new TextTable("WHAT", "VALUE");
-    for (Map.Entry<String, JsonNode> field : client.properties()) {
-      if (!field.getKey().equals("history")) {
-        JsonNode value = field.getValue();
-        table.row(field.getKey(), value.isArray() ? value.toString() : value.asText());
+    for (Object key : client.values().keySet()) {
+      String name = key.toString();
+      if (name.endsWith("Ms")) {
+        table.row(name.substring(0, name.length() - 2), client.duration(name));
+      } else if (!name.equals("history")) {
+        table.row(name, client.text(name));
       }
     }
-    TextTable history = new TextTable("TIME", "VERDICT", "EVIDENCE", "REASON");
-    for (JsonNode past : client.path("history")) {
-      history.row(
-          Instant.ofEpochMilli(past.path("at").asLong()).toString(),
-          past.path("verdict").asText(),
-          past.path("evidence").asText(),
-          past.path("reason").asText());
-    }
-    return table + (client.path("history").isEmpty() ? "" : "\n" + history);
+    return table.render(terminal) + history(client, terminal);
   }
 
-  private static String encoded(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+  /** Returns a blank line and the client's last verdicts, or nothing if there are none. */
+  static String history(Fields client, Terminal terminal) {
+    TextTable table = new TextTable("TIME", "VERDICT", "EVIDENCE", "REASON").optional("EVIDENCE");
+    for (Fields past : client.objects("history")) {
+      table.row(
+          past.time("at").toString(),
+          past.text("verdict"),
+          past.text("evidence"),
+          past.text("reason"));
+    }
+    return client.list("history").isEmpty() ? "" : "\n" + table.render(terminal);
+  }
+
+  /** The values that shells offer for {@code --verdict}. */
+  static final class Verdicts implements Iterable<String> {
+    @Override
+    public Iterator<String> iterator() {
+      return Arrays.stream(Verdict.values()).map(Verdict::name).iterator();
+    }
   }
 }

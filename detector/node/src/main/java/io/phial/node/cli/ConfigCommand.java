@@ -1,7 +1,5 @@
 package io.phial.node.cli;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.EffectiveSetting;
@@ -27,8 +25,7 @@ final class ConfigCommand implements Callable<Integer> {
 
   @Mixin private ConfigFlags flags = new ConfigFlags();
 
-  @Option(names = "--json", description = "Print one JSON object.")
-  private boolean isJson;
+  @Mixin private OutputOptions output = new OutputOptions();
 
   @Option(
       names = "--update-reference",
@@ -50,24 +47,24 @@ final class ConfigCommand implements Callable<Integer> {
     }
     ConfigLoader.Loaded loaded = flags.load(environment);
     loaded.warnings().forEach(warning -> spec.commandLine().getErr().println("WARN " + warning));
-    spec.commandLine().getOut().print(isJson ? json(loaded) : table(loaded));
-    spec.commandLine().getOut().flush();
+    output.print(data(loaded), table(loaded)::render);
     return Main.OK;
   }
 
-  private static String table(ConfigLoader.Loaded loaded) {
+  private static TextTable table(ConfigLoader.Loaded loaded) {
     TextTable table = new TextTable("OPTION", "VALUE", "SOURCE");
     for (EffectiveSetting setting : loaded.settings()) {
       table.row(setting.name(), setting.value(), setting.source());
     }
-    return table.toString();
+    return table;
   }
 
-  private static String json(ConfigLoader.Loaded loaded) {
-    ObjectNode all = JsonMapper.builder().build().createObjectNode();
+  private static Fields data(ConfigLoader.Loaded loaded) {
+    Fields all = Fields.empty();
     for (EffectiveSetting setting : loaded.settings()) {
-      all.putObject(setting.name()).put("value", setting.value()).put("source", setting.source());
+      Fields entry = Fields.empty().with("value", setting.value()).with("source", setting.source());
+      all = all.with(setting.name(), entry.values());
     }
-    return all + "\n";
+    return all;
   }
 }

@@ -2,7 +2,6 @@ package io.phial.node.cli;
 
 import io.phial.core.wire.KeyRing;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,10 +10,12 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -52,6 +53,7 @@ final class KeygenCommand implements Callable<Integer> {
       description = "Key file to append to. A new file is readable only by its owner.")
   private @Nullable Path file;
 
+  @Mixin private OutputOptions output = new OutputOptions();
   @Spec private CommandSpec spec;
 
   @Override
@@ -63,7 +65,8 @@ final class KeygenCommand implements Callable<Integer> {
       throw misuse("--key-id must be 1 to 255, was " + id);
     }
     if (file == null) {
-      print(first());
+      String keys = first().text().strip().replace(": ", ":").replace("\n", ",");
+      print("Secret, and the same on all nodes of the cluster.", "keys", keys);
     } else {
       add(file);
     }
@@ -98,16 +101,14 @@ final class KeygenCommand implements Callable<Integer> {
     return free.get(random.nextInt(free.size()));
   }
 
-  private void print(KeyRing ring) {
-    PrintWriter out = spec.commandLine().getOut();
-    out.println("# Secret, and the same on all nodes of the cluster.");
-    out.println("gossip:");
-    out.println("  keys: \"" + ring.text().strip().replace(": ", ":").replace("\n", ",") + "\"");
-    out.flush();
+  private void print(String comment, String setting, String value) {
+    output.print(
+        Fields.empty().with("gossip", Map.of(setting, value)),
+        terminal -> "# " + comment + "\ngossip:\n  " + setting + ": \"" + value + "\"\n");
   }
 
   private void add(Path target) throws IOException {
-    PrintWriter out = spec.commandLine().getOut();
+    String note = "";
     KeyRing ring;
     if (Files.exists(target)) {
       String before = Files.readString(target, StandardCharsets.US_ASCII);
@@ -122,17 +123,16 @@ final class KeygenCommand implements Callable<Integer> {
       String added = lines.get(complete ? lines.size() - 1 : 0) + "\n";
       replace(target, before + (before.isEmpty() || before.endsWith("\n") ? "" : "\n") + added);
       if (!complete) {
-        out.println("# Added the missing cluster id. No key was added.");
+        note = "Added the missing cluster id. No key was added.\n# ";
       }
     } else {
       ring = first();
       replace(target, ring.text());
     }
-    out.println(
-        "# Keys in the file: " + ring.ids() + "; the first key encrypts, all keys decrypt.");
-    out.println("gossip:");
-    out.println("  keys-file: \"" + target.toAbsolutePath() + "\"");
-    out.flush();
+    print(
+        note + "Keys in the file: " + ring.ids() + "; the first key encrypts, all keys decrypt.",
+        "keys-file",
+        target.toAbsolutePath().toString());
   }
 
   private static KeyRing known(Path target, String text) throws IOException {

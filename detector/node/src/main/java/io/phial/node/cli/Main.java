@@ -82,18 +82,21 @@ public final class Main {
         new CommandLine(new PhialCommand())
             .addSubcommand(new NodeCommand(environment, factory, StopSignals.ofProcess()))
             .addSubcommand(new AgentCommand())
-            .addSubcommand(new MembersCommand())
-            .addSubcommand(new ClientsCommand())
-            .addSubcommand(new WatchCommand())
+            .addSubcommand(new MembersCommand(environment))
+            .addSubcommand(new ClientsCommand(environment))
+            .addSubcommand(new ExplainCommand(environment))
+            .addSubcommand(new CheckCommand(environment))
+            .addSubcommand(new WatchCommand(environment))
             .addSubcommand(new BeatCommand(StopSignals.ofProcess()))
             .addSubcommand(new RunCommand(StopSignals.ofProcess()))
             .addSubcommand(new ConfigCommand(environment))
             .addSubcommand(new KeygenCommand())
             .addSubcommand(new PlanCommand())
+            .addSubcommand(new CompletionCommand(() -> commandLine(environment, factory)))
 
             // An argument such as @body.json belongs to the command that "run" starts.
             .setExpandAtFiles(false)
-            .setUsageHelpWidth(100)
+            .setUsageHelpWidth(80)
             .setExecutionExceptionHandler(Main::failed)
             .setParameterExceptionHandler(Main::misused);
     describe(line);

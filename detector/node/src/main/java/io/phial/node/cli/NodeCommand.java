@@ -153,7 +153,9 @@ final class NodeCommand implements Callable<Integer> {
       LOG.info("node stopped");
       return true;
     } catch (TimeoutException e) {
-      LOG.error("node stop took longer than node.stop-timeout of {}", DurationText.exact(config.node().stopTimeout()));
+      LOG.error(
+          "node stop took longer than node.stop-timeout of {}",
+          DurationText.exact(config.node().stopTimeout()));
     } catch (ExecutionException e) {
       LOG.error("node stop failed", e.getCause());
     }

@@ -1,7 +1,6 @@
 package io.phial.node.cli;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.phial.core.DurationText;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.member.PerformanceForecast;
 import io.phial.node.config.ConfigException;
@@ -13,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -41,8 +41,7 @@ final class PlanCommand implements Callable<Integer> {
       description = "Packet loss from 0 to 50%%, written as 1%% or 0.01 (default: 0).")
   private String loss = "0";
 
-  @Option(names = "--json", description = "Print one line of JSON instead of a table.")
-  private boolean isJson;
+  @Mixin private OutputOptions output = new OutputOptions();
 
   @Spec private CommandSpec spec;
 
@@ -73,8 +72,7 @@ final class PlanCommand implements Callable<Integer> {
     } catch (IllegalArgumentException e) {
       throw new ParameterException(spec.commandLine(), "--" + e.getMessage(), e);
     }
-    spec.commandLine().getOut().print(isJson ? json(plan, options, share) : table(plan));
-    spec.commandLine().getOut().flush();
+    output.print(data(plan, options, share), table(plan)::render);
     return Main.OK;
   }
 
@@ -89,28 +87,28 @@ final class PlanCommand implements Callable<Integer> {
     }
   }
 
-  private static String table(PerformanceForecast plan) {
+  private static TextTable table(PerformanceForecast plan) {
     TextTable table = new TextTable("WHAT", "EXPECTED");
-    table.row("a hung node is UNREACHABLE after", millis(plan.expectedUnreachableMillis()));
-    table.row("a hung node is DEAD after", millis(plan.expectedDeadMillis()));
+    table.row("a hung node is UNREACHABLE after", duration(plan.expectedUnreachableMillis()));
+    table.row("a hung node is DEAD after", duration(plan.expectedDeadMillis()));
     table.row("brief false suspicions per year", rare(plan.mistakesPerYear()));
     table.row("false UNREACHABLE per year, at most", rare(plan.unreachablePerYearMax()));
     table.row(
         "bytes per second per node",
         String.format(Locale.ROOT, "%.0f", plan.bytesPerSecondPerNode()));
-    return table.toString();
+    return table;
   }
 
-  private static String millis(double millis) {
-    return Double.isFinite(millis) ? String.format(Locale.ROOT, "%.0f ms", millis) : "never";
+  private static String duration(double millis) {
+    return Double.isFinite(millis) ? DurationText.rounded((long) (millis * 1e6)) : "never";
   }
 
   private static String rare(double number) {
     return String.format(Locale.ROOT, "%.3g", number);
   }
 
-  private String json(PerformanceForecast plan, MemberOptions options, double share) {
-    ObjectNode all = JsonMapper.builder().build().createObjectNode();
+  private Fields data(PerformanceForecast plan, MemberOptions options, double share) {
+    Map<String, @Nullable Object> all = new LinkedHashMap<>();
     all.put("nodes", nodes);
     all.put("intervalMs", options.intervalNanos() / 1e6);
     all.put("loss", share);
@@ -119,7 +117,7 @@ final class PlanCommand implements Callable<Integer> {
     all.put("mistakesPerYear", plan.mistakesPerYear());
     all.put("unreachablePerYearMax", plan.unreachablePerYearMax());
     all.put("bytesPerSecondPerNode", plan.bytesPerSecondPerNode());
-    return all + "\n";
+    return new Fields(all);
   }
 
   /** Maps infinity, which JSON cannot represent, to null. */

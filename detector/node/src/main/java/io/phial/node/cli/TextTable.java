@@ -3,40 +3,79 @@ package io.phial.node.cli;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Rows of text in aligned columns. */
+/** Rows of text in aligned columns. On a terminal, the last column wraps. */
 final class TextTable {
+  private static final int GAP = 2;
+  private static final int LAST_COLUMN_WIDTH_MIN = 38;
+
   private final List<List<String>> rows = new ArrayList<>();
+  private final List<String> titles;
+  private final int[] widths;
+  private List<String> optional = List.of();
 
   TextTable(String... titles) {
+    this.titles = List.of(titles);
+    widths = new int[titles.length];
     row(titles);
   }
 
-  /** Adds a row; empty cells become a dash. */
-  TextTable row(String... cells) {
-    List<String> row = new ArrayList<>();
-    for (String cell : cells) {
-      row.add(cell.isEmpty() ? "-" : cell.replaceAll("\\p{Cntrl}", "?"));
-    }
-    rows.add(row);
+  /** Names the columns that a narrow terminal omits, least important first. */
+  TextTable optional(String... names) {
+    optional = List.of(names);
     return this;
   }
 
-  @Override
-  public String toString() {
-    int[] widths = new int[rows.get(0).size()];
-    for (List<String> row : rows) {
-      for (int i = 0; i < widths.length; i++) {
-        widths[i] = Math.max(widths[i], row.get(i).length());
-      }
+  /** Adds a row; empty cells become a dash. */
+  void row(String... cells) {
+    List<String> row = new ArrayList<>();
+    for (int i = 0; i < cells.length; i++) {
+      row.add(cells[i].isEmpty() ? "-" : Terminal.escape(cells[i]));
+      widths[i] = Math.max(widths[i], row.get(i).length());
     }
+    rows.add(row);
+  }
+
+  String render(Terminal terminal) {
+    List<String> omitted = omitted(terminal.columns());
+    int last = widths.length - 1;
     StringBuilder text = new StringBuilder();
-    for (List<String> row : rows) {
-      StringBuilder line = new StringBuilder();
-      for (int i = 0; i < widths.length; i++) {
-        line.append(row.get(i)).append(" ".repeat(widths[i] - row.get(i).length() + 2));
+    for (int line = 0; line < rows.size(); line++) {
+      List<String> row = rows.get(line);
+      int indent = 0;
+      for (int i = 0; i <= last; i++) {
+        String title = titles.get(i);
+        String cell = row.get(i);
+        if (omitted.contains(title)) {
+          continue;
+        }
+        if (line == 0) {
+          text.append(terminal.bold(cell));
+        } else if (holdsVerdict(title, row)) {
+          text.append(terminal.verdict(cell));
+        } else {
+          text.append(i == last ? terminal.wrap(cell, indent) : cell);
+        }
+        text.append(i == last ? "\n" : " ".repeat(widths[i] - cell.length() + GAP));
+        indent += widths[i] + GAP;
       }
-      text.append(line.toString().stripTrailing()).append('\n');
     }
     return text.toString();
+  }
+
+  private static boolean holdsVerdict(String title, List<String> row) {
+    String label = title.equals("VALUE") ? row.get(0) : title;
+    return label.equalsIgnoreCase("verdict") || label.equalsIgnoreCase("state");
+  }
+
+  private List<String> omitted(int columns) {
+    int needed = Math.min(LAST_COLUMN_WIDTH_MIN, widths[widths.length - 1]);
+    for (int i = 0; i < widths.length - 1; i++) {
+      needed += widths[i] + GAP;
+    }
+    int count = 0;
+    while (needed > columns && count < optional.size()) {
+      needed -= widths[titles.indexOf(optional.get(count++))] + GAP;
+    }
+    return optional.subList(0, count);
   }
 }

@@ -1,14 +1,11 @@
 package io.phial.node.cli;
 
-import io.phial.node.events.EventLine;
-import io.phial.node.events.VerdictEvent;
-import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -30,12 +27,17 @@ final class WatchCommand implements Callable<Integer> {
       description = "Stop after N changes; 0 for no limit (default: ${DEFAULT-VALUE}).")
   private long count;
 
-  @Mixin private ApiOptions api = new ApiOptions();
+  @Mixin private ApiOptions api;
+  @Mixin private OutputOptions output = new OutputOptions();
   @Spec private CommandSpec spec;
 
   private long printed;
   private boolean hasConnected;
   private @Nullable String lastEventId;
+
+  WatchCommand(Map<String, String> environment) {
+    api = new ApiOptions(environment);
+  }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -86,38 +88,39 @@ final class WatchCommand implements Callable<Integer> {
     }
   }
 
-  private void data(String event, String data) {
+  private void data(String event, String data) throws IOException {
     if (event.equals("missed")) {
-      Long missed = new JsonObject(data).getLong("missed");
+      String missed = Fields.parse(data).text("missed");
       note(
-          missed == null
+          missed.isEmpty()
               ? "changes may have been missed: the node cannot resume where the stream ended"
               : missed + " changes were missed: the node no longer has them");
     } else if (event.equals("verdict")) {
-      spec.commandLine().getOut().println(api.isJson() ? data : text(EventLine.decode(data)));
-      spec.commandLine().getOut().flush();
+      Fields change = Fields.parse(data);
+      output.printNext(change, terminal -> text(change, terminal));
       printed++;
     }
   }
 
-  private static String text(VerdictEvent event) {
+  private static String text(Fields event, Terminal terminal) {
     return String.format(
         Locale.ROOT,
-        "%s  %-6s  %s  %s -> %s  phi %.2f  %s",
-        Instant.ofEpochMilli(event.atEpochMillis()),
-        event.kind().word(),
-        event.id(),
-        event.from(),
-        event.to(),
+        "%-24s  %-6s  %s  %s -> %s  phi %s  %s%n",
+        event.time("at"),
+        Terminal.escape(event.text("kind")),
+        terminal.bold(event.text("id")),
+        terminal.verdict(event.text("from")),
+        terminal.verdict(event.text("to")),
         event.phi(),
-        event.reason());
+        Terminal.escape(event.text("reason")));
   }
 
   private boolean isDone() {
-    return count > 0 && printed >= count;
+    // Output fails when the reader of a pipe has ended, as in "phial watch | head".
+    return (count > 0 && printed >= count) || spec.commandLine().getOut().checkError();
   }
 
   private void note(String text) {
-    spec.commandLine().getErr().println(text);
+    spec.commandLine().getErr().println(Terminal.escape(text));
   }
 }

@@ -2,6 +2,7 @@ package io.phial.node.cluster;
 
 import io.phial.core.DurationText;
 import java.time.Duration;
+
 /**
  * A failed cluster operation. Such failures are routine, so there is no stack trace. The message is
  * one short sentence and contains no caller data.
@@ -53,7 +54,9 @@ public final class ClusterException extends RuntimeException {
   }
 
   static ClusterException timeout(String what, long millis) {
-    return new ClusterException(Reason.TIMEOUT, what + ": no answer within " + DurationText.exact(Duration.ofMillis(millis)));
+    return new ClusterException(
+        Reason.TIMEOUT,
+        what + ": no answer within " + DurationText.exact(Duration.ofMillis(millis)));
   }
 
   static ClusterException failed(String what, Throwable cause) {

@@ -1,9 +1,9 @@
 package io.phial.node.config;
 
 import io.phial.core.DurationText;
-import java.time.Duration;
 import io.phial.core.wire.AddressCharacterException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -23,7 +23,8 @@ public final class ConfigLoader {
   private static final String FLAG = "flag";
 
   /**
-   * The variables of the command line and the agent, and those that Kubernetes injects for a service named phial-something.
+   * The variables of the command line and the agent, and those that Kubernetes injects for a
+   * service named phial-something.
    */
   private static final Pattern FOREIGN_VARIABLE =
       Pattern.compile(
@@ -169,7 +170,9 @@ public final class ConfigLoader {
               + AddressCharacterException.hint(e)
               + from);
     }
-if (values.get(name) instanceof Duration duration) { shown = DurationText.exact(duration); }
+    if (values.get(name) instanceof Duration duration) {
+      shown = DurationText.exact(duration);
+    }
     return new EffectiveSetting(name, shown, source);
   }
 }

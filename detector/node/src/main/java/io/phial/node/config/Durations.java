@@ -20,14 +20,15 @@ public final class Durations {
    */
   public static Duration parse(String text) {
     Matcher matcher = FORM.matcher(text);
-BigDecimal nanos = BigDecimal.ZERO;
-do { if (!matcher.lookingAt()) {
-      throw new IllegalArgumentException(
-          "duration must be a number with ns, us, ms, s, m, h or d, was " + text);
-    }
-     nanos = nanos.add(new BigDecimal(matcher.group(1)).multiply(unitNanos(matcher.group(2))));
-matcher.region(matcher.end(), text.length());
-} while (matcher.regionStart() < text.length());
+    BigDecimal nanos = BigDecimal.ZERO;
+    do {
+      if (!matcher.lookingAt()) {
+        throw new IllegalArgumentException(
+            "duration must be a number with ns, us, ms, s, m, h or d, was " + text);
+      }
+      nanos = nanos.add(new BigDecimal(matcher.group(1)).multiply(unitNanos(matcher.group(2))));
+      matcher.region(matcher.end(), text.length());
+    } while (matcher.regionStart() < text.length());
     try {
       return Duration.ofNanos(nanos.longValueExact());
     } catch (ArithmeticException e) {

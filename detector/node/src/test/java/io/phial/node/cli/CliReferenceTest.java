@@ -30,9 +30,12 @@ class CliReferenceTest {
       for (OptionSpec option : options) {
         if (!option.usageHelp() && !option.versionHelp() && !isSetting(option)) {
           String value = option.arity().max() == 0 ? "" : " " + option.paramLabel();
-          text.append(row(option.longestName() + value, option));
+          text.append(row(String.join(", ", option.names()) + value, option));
         }
       }
+      Map<String, String> exitCodes = command.usageMessage().exitCodeList();
+      text.append(exitCodes.isEmpty() ? "" : "\n| Exit code | Meaning |\n|---|---|\n");
+      exitCodes.forEach((code, meaning) -> text.append("| " + code + " | " + meaning + " |\n"));
     }
     ReferencePage.check("cli.md", "commands", text.toString());
   }

@@ -88,20 +88,20 @@ class KeysAndPlanTest {
     assertThat(phial.run("plan", "--nodes", "50", "--interval", "500ms", "--loss", "1%")).isZero();
     assertThat(phial.out.toString().lines())
         .hasSize(6)
-        .anyMatch(line -> line.matches("a hung node is UNREACHABLE after +[0-9]+ ms"))
-        .anyMatch(line -> line.matches("a hung node is DEAD after +[0-9]+ ms"))
+        .anyMatch(line -> line.matches("a hung node is UNREACHABLE after +[0-9.]+m?s"))
+        .anyMatch(line -> line.matches("a hung node is DEAD after +[0-9.]+m?s"))
         .anyMatch(line -> line.startsWith("brief false suspicions per year"))
         .anyMatch(line -> line.matches("false UNREACHABLE per year, at most +0[.][0-9]+"))
         .anyMatch(line -> line.matches("bytes per second per node +[0-9]+"));
     CommandLineFixture json = new CommandLineFixture();
-    json.run("plan", "--nodes=50", "--interval=500ms", "--loss=0.01", "--json");
+    json.run("plan", "--nodes=50", "--interval=500ms", "--loss=0.01", "-o=json");
     JsonNode plan = new ObjectMapper().readTree(json.out.toString());
     assertThat(plan.at("/nodes").asInt()).isEqualTo(50);
     assertThat(plan.at("/loss").asDouble()).isEqualTo(0.01);
     assertThat(plan.at("/unreachableMs").asDouble()).isBetween(500.0, 3000.0);
     assertThat(plan.at("/deadMs").asDouble()).isGreaterThan(plan.at("/unreachableMs").asDouble());
     CommandLineFixture two = new CommandLineFixture();
-    two.run("plan", "--nodes=2", "--json");
+    two.run("plan", "--nodes=2", "-o=json");
     assertThat(new ObjectMapper().readTree(two.out.toString()).at("/deadMs").isNull()).isTrue();
   }
 

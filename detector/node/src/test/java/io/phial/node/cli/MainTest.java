@@ -60,7 +60,7 @@ class MainTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "|COMMAND must be one of node, agent, members, clients, watch, beat, run, config, keygen, plan, was empty",
+        "|COMMAND must be one of node, agent, members, clients, explain, check, watch, beat, run, config, keygen, plan, completion, was empty",
         "nod|'nod'",
         "node --nope|--nope",
         "node --gossip-port|--gossip-port",
@@ -72,11 +72,14 @@ class MainTest {
         "node --view redis|cluster.view must be auto, hazelcast or embedded, was redis",
         "node --config /nonexistent.yaml|/nonexistent.yaml must be a readable UTF-8 file",
         "config --http-port -5|http.port must be 0 to 65535, was -5",
-        "members --api ftp://x|--api must be a URL such as http://127.0.0.1:8080, was ftp://x",
-        "members --api ::|--api must be a URL",
+        "members --node ftp://x|--node must be a URL such as http://127.0.0.1:8080, was ftp://x",
+        "members --node ::|--node must be a URL",
         "clients --limit 0|--limit must be 1 to 1000000, was 0",
         "clients --limit x|--limit",
         "watch --count -1|--count must be 0 or more, was -1",
+        "members -o xml|[table, json, yaml]",
+        "check|ID",
+        "completion csh|[bash, zsh, fish]",
         "beat|--id",
         "beat --id a --interval 5|--interval must be a duration such as 500ms, was 5",
         "beat --id a --transport smoke|--transport must be udp or tcp, was smoke",
@@ -94,9 +97,9 @@ class MainTest {
 
   @Test
   void shouldFailWithExitCodeOneWhenNobodyAnswers() {
-    assertThat(phial.run("members", "--api", "http://127.0.0.1:1")).isEqualTo(Main.FAILED);
+    assertThat(phial.run("members", "--node", "http://127.0.0.1:1")).isEqualTo(Main.FAILED);
     assertThat(phial.err.toString()).startsWith("no answer from http://127.0.0.1:1");
-    assertThat(phial.run("watch", "--api", "http://127.0.0.1:1")).isEqualTo(Main.FAILED);
+    assertThat(phial.run("watch", "--node", "http://127.0.0.1:1")).isEqualTo(Main.FAILED);
   }
 
   @Test
@@ -139,13 +142,34 @@ class MainTest {
 
   @Test
   void shouldShowTheConfigurationAsJson() throws IOException {
-    assertThat(phial.run("config", "--json", "--zone", "z1")).isZero();
+    assertThat(phial.run("config", "-o=json", "--zone", "z1")).isZero();
     JsonNode json = JsonMapper.builder().build().readTree(phial.out.toString());
 
     assertThat(json).hasSize(Settings.all().size());
     assertThat(json.path("node.zone").path("value").textValue()).isEqualTo("z1");
     assertThat(json.path("node.zone").path("source").textValue()).isEqualTo("flag");
     assertThat(phial.err.toString()).contains("WARN no clients.secret is configured");
+  }
+
+  @Test
+  void shouldIgnoreTheNodeVariableAndShortenDurations() {
+    Map<String, String> environment =
+        Map.of(
+            "PHIAL_NODE",
+            "http://a:1",
+            "PHIAL_NODE_PORT",
+            "tcp://10.0.0.1:80",
+            "PHIAL_NODE_SERVICE_HOST",
+            "10.0.0.1");
+    assertThat(phial.run(environment, "config", "--clients-dead-retention=300000ms")).isZero();
+    assertThat(phial.out.toString()).containsPattern("clients.dead-retention +5m +flag");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"bash", "zsh", "fish"})
+  void shouldCompleteCommandsOptionsAndValues(String shell) {
+    assertThat(phial.run("completion", shell)).isZero();
+    assertThat(phial.out.toString()).contains("explain", "gossip-port", "yaml", "SUSPECT");
   }
 
   @Test

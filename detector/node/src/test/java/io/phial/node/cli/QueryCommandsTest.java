@@ -13,6 +13,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -22,6 +23,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.yaml.snakeyaml.Yaml;
 
 /** Tests the exact output of the query commands against handwritten responses. */
 @Timeout(60)
@@ -64,7 +69,7 @@ class QueryCommandsTest {
   }
 
   private String api() {
-    return "--api=http://127.0.0.1:" + server.getAddress().getPort() + "/";
+    return "--node=http://127.0.0.1:" + server.getAddress().getPort() + "/";
   }
 
   private void answer(HttpExchange exchange) throws IOException {
@@ -132,7 +137,7 @@ class QueryCommandsTest {
 
   @Test
   void shouldPrintMembersAsJson() throws IOException {
-    assertThat(phial.run("members", api(), "--json")).isZero();
+    assertThat(phial.run("members", api(), "-o=json")).isZero();
     assertThat(phial.out.toString().lines()).hasSize(1);
     JsonMapper mapper = JsonMapper.builder().build();
     assertThat(mapper.readTree(phial.out.toString())).isEqualTo(mapper.readTree(NODES));
@@ -140,7 +145,7 @@ class QueryCommandsTest {
 
   @Test
   void shouldListClientsPageByPage() throws IOException {
-    assertThat(phial.run("clients", api(), "--limit", "20000", "--json", "--verdict", "alive"))
+    assertThat(phial.run("clients", api(), "--limit", "20000", "-o=json", "--verdict", "alive"))
         .isZero();
     JsonNode answer = JsonMapper.builder().build().readTree(phial.out.toString());
 
@@ -157,7 +162,7 @@ class QueryCommandsTest {
     assertThat(phial.run("clients", api(), "--local")).isZero();
     assertThat(phial.out.toString())
         .startsWith("ID  VERDICT  PHI   VIA  INTERVAL  SILENCE  BEATS  HOME  REASON\n")
-        .contains("c1  ALIVE    0.10  UDP  1000 ms   12 ms    3      n1    beat 12 ms ago\n")
+        .contains("c1  ALIVE    0.10  UDP  1s        12ms     3      n1    beat 12 ms ago\n")
         .endsWith("2 of 10005 clients; the list may be incomplete\n");
     assertThat(asked).containsExactly("/v1/clients?limit=1000&local=true");
   }
@@ -174,15 +179,14 @@ class QueryCommandsTest {
   @Test
   void shouldExplainAClient() {
     assertThat(phial.run("clients", api(), "a/1")).isZero();
-    assertThat(phial.out.toString())
-        .contains("verdict     ALIVE\n", "reason      beat 12 ms ago\n");
+    assertThat(phial.out.toString()).contains("verdict    ALIVE\n", "reason     beat 12 ms ago\n");
     assertThat(phial.run("clients", api(), "nobody")).isEqualTo(Main.FAILED);
     assertThat(phial.err).hasToString("no client nobody\n");
   }
 
   @Test
   void shouldWatchAndComeBackWhereItWas() {
-    assertThat(phial.run("watch", api(), "--count", "2", "--json")).isZero();
+    assertThat(phial.run("watch", api(), "--count", "2", "-o=json")).isZero();
     assertThat(phial.out)
         .hasToString(
             EventLine.encode(PuppetNode.event("first"))
@@ -197,6 +201,79 @@ class QueryCommandsTest {
             "reconnected");
   }
 
+  private void serveClient(Map<String, Object> client) throws IOException {
+    String json = new JsonMapper().writeValueAsString(client);
+    server.createContext("/v1/clients/x", exchange -> send(exchange, 200, json));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ALIVE, 300000, 5400000, 0, becomes SUSPECT in 5m and DEAD in 1h30m.",
+    "SUSPECT, -1, 2500, 3, becomes DEAD in 2.5s.",
+    "SUSPECT, -1, -1, 3, postpones DEAD",
+    "DEAD, -1, -1, 4, forgets it",
+    "LEFT, -1, -1, 5, forgets it",
+    "UNKNOWN, 1, 2, 6, One beat makes it ALIVE."
+  })
+  void shouldCheckAndExplainEveryVerdict(
+      String verdict, int suspectInMs, int deadInMs, int exitCode, String next) throws IOException {
+    serveClient(
+        Map.of("id", "x", "verdict", verdict, "suspectInMs", suspectInMs, "deadInMs", deadInMs));
+    assertThat(phial.run("check", api(), "-q", "x")).isEqualTo(exitCode);
+    assertThat(phial.run("explain", api(), "x")).isZero();
+    assertThat(phial.out.toString()).startsWith("Client x is " + verdict + ".").contains(next);
+  }
+
+  @Test
+  void shouldTellAnUnknownIdFromAFailedQuestion() {
+    server.createContext("/v1/clients/busy", exchange -> send(exchange, 503, "{}"));
+    server.createContext("/other", exchange -> send(exchange, 200, "{}"));
+    assertThat(phial.run("check", api(), "n1")).isZero();
+    assertThat(phial.run("check", api(), "n1", "--kind=client")).isEqualTo(6);
+    assertThat(phial.run("check", api(), "a/1", "--kind=node")).isEqualTo(6);
+    assertThat(phial.run("check", api(), "busy")).isEqualTo(Main.FAILED);
+    assertThat(phial.run("check", api() + "missing", "a/1")).isEqualTo(Main.FAILED);
+    assertThat(phial.run("check", api() + "other", "a/1")).isEqualTo(Main.FAILED);
+  }
+
+  @Test
+  void shouldPreferTheFlagToTheVariable() {
+    assertThat(
+            phial.run(
+                Map.of("PHIAL_NODE", "127.0.0.1:" + server.getAddress().getPort()), "members"))
+        .isZero();
+    Map<String, String> wrong = Map.of("PHIAL_NODE", "ftp://x");
+    assertThat(phial.run(wrong, "members", api())).isZero();
+    assertThat(phial.run(wrong, "members")).isEqualTo(Main.MISUSED);
+    assertThat(phial.err.toString()).startsWith("PHIAL_NODE must be a URL");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0x1b, 0x0d, 0x7f, 0x85, 0x9b, 0x2028, 0x202e})
+  void shouldEscapeHostileTextInEveryFormat(int character) throws IOException {
+    String control = Character.toString(character);
+    String text = "a" + control + "[2J";
+    Map<String, Object> client =
+        Map.of("id", text, "verdict", text, "reason", text, "payload", text, "home", "no");
+    serveClient(client);
+    for (String format : List.of("table", "json", "yaml")) {
+      for (String command : List.of("clients", "explain", "check")) {
+        CommandLineFixture asked = new CommandLineFixture();
+        asked.run(command, api(), "x", "-o", format);
+        assertThat(asked.out.toString()).contains("[2J").doesNotContain(control);
+        if (command.equals("clients") && !format.equals("table")) {
+          assertThat(new Yaml().<Object>load(asked.out.toString())).isEqualTo(client);
+        }
+      }
+    }
+  }
+
+  @Test
+  void shouldWatchAsYamlDocuments() {
+    assertThat(phial.run("watch", api(), "--count=1", "-o=yaml")).isZero();
+    assertThat(phial.out.toString().lines()).startsWith("---", "at: 1");
+  }
+
   @Test
   void shouldWatchAsText() {
     assertThat(phial.run("watch", api(), "--count", "1")).isZero();
@@ -207,7 +284,7 @@ class QueryCommandsTest {
 
   @Test
   void shouldFailOnAnswersOfOthers() {
-    assertThat(phial.run("clients", "--api", "http://127.0.0.1:1")).isEqualTo(Main.FAILED);
+    assertThat(phial.run("clients", "--node", "http://127.0.0.1:1")).isEqualTo(Main.FAILED);
     assertThat(phial.run("members", api() + "v2")).isEqualTo(Main.FAILED);
   }
 
@@ -229,8 +306,8 @@ class QueryCommandsTest {
 
   @Test
   void shouldAcceptHttpsAndNameAWrongCharacter() {
-    assertThat(phial.run("members", "--api=https://127.0.0.1:1")).isEqualTo(Main.FAILED);
-    assertThat(phial.run("members", "--api=http://a_b;c")).isEqualTo(Main.MISUSED);
+    assertThat(phial.run("members", "--node=https://127.0.0.1:1")).isEqualTo(Main.FAILED);
+    assertThat(phial.run("members", "--node=http://a_b;c")).isEqualTo(Main.MISUSED);
     assertThat(phial.err.toString()).contains("no answer from https:", "character ';'");
   }
 }

@@ -1,8 +1,8 @@
 package io.phial.node.config;
 
-import io.phial.core.DurationText;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.DurationText;
 import java.time.Duration;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -15,7 +15,7 @@ class DurationsTest {
     for (long unit : new long[] {1, 1_000, 1_000_000, 1_000_000_000}) {
       Duration duration = Duration.ofNanos(number * unit);
       assertThat(Durations.parse(Durations.format(duration))).isEqualTo(duration);
-assertThat(Durations.parse(DurationText.exact(duration))).isEqualTo(duration);
+      assertThat(Durations.parse(DurationText.exact(duration))).isEqualTo(duration);
     }
   }
 

@@ -1,10 +1,10 @@
 package io.phial.node.access.probe;
 
-import io.phial.core.DurationText;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.resolver.dns.DnsNameResolver;
+import io.phial.core.DurationText;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.node.access.ConnectionTimingWheel;

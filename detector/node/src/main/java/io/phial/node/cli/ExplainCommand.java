@@ -1,0 +1,51 @@
+package io.phial.node.cli;
+
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Explains a verdict in sentences. */
+@Command(
+    name = "explain",
+    description = "Explain the verdict of a client or node, and what happens next.")
+final class ExplainCommand implements Callable<Integer> {
+  private static final int LABEL_WIDTH = 10;
+
+  @Mixin private SubjectOptions wanted = new SubjectOptions();
+  @Mixin private ApiOptions api;
+  @Mixin private OutputOptions output = new OutputOptions();
+
+  ExplainCommand(Map<String, String> environment) {
+    api = new ApiOptions(environment);
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    Subject subject =
+        wanted
+            .find(api)
+            .orElseThrow(
+                () ->
+                    new IOException(
+                        wanted.missing().text("reason")
+                            + "; 'phial clients' and 'phial members' list the ids"));
+    Map<String, String> paragraphs = Explanation.of(subject);
+    output.print(
+        subject.summary().with("explanation", paragraphs).with("details", subject.row().values()),
+        terminal -> text(subject, paragraphs, terminal));
+    return Main.OK;
+  }
+
+  private static String text(Subject subject, Map<String, String> paragraphs, Terminal terminal) {
+    StringBuilder text = new StringBuilder(subject.headline(terminal)).append(".\n\n");
+    paragraphs.forEach(
+        (topic, sentences) ->
+            text.append(terminal.bold(Explanation.capitalized(topic)))
+                .append(" ".repeat(LABEL_WIDTH - topic.length()))
+                .append(terminal.wrap(sentences, LABEL_WIDTH))
+                .append('\n'));
+    return text + ClientsCommand.history(subject.row(), terminal);
+  }
+}

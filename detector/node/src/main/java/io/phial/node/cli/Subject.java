@@ -1,0 +1,37 @@
+package io.phial.node.cli;
+
+
+/**
+ * A client or a node that a user asked about.
+ *
+ * @param row what the API reports about it
+ * @param cluster the answer to {@code /v1/nodes}
+ */
+record Subject(Kind kind, Fields row, Fields cluster) {
+  /** In lower case, as users type them and shells complete them. */
+  enum Kind {
+    client,
+    node
+  }
+
+  String verdict() {
+    return row.text(kind == Kind.node ? "state" : "verdict");
+  }
+
+  /** The fields that clients and nodes share. */
+  Fields summary() {
+    return Fields.empty()
+        .with("kind", kind.name())
+        .with("id", row.text("id"))
+        .with("verdict", verdict())
+        .with("reason", row.text("reason"))
+        .with("partial", row.is("partial"));
+  }
+
+  String headline(Terminal terminal) {
+    return (kind == Kind.node ? "Node " : "Client ")
+        + terminal.bold(row.text("id"))
+        + " is "
+        + terminal.verdict(verdict());
+  }
+}
