@@ -3,24 +3,40 @@ package io.phial.node.api;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
-/** Lets pages of the configured origins read the API (Fetch Standard, "CORS protocol"). */
+/**
+ * Lets pages of the configured origins read the API (Fetch Standard, "CORS protocol"). The live
+ * pages of the cluster's members may read too, so that they outlive their node. Confined to one
+ * event loop.
+ */
 final class CrossOriginReads {
-  private final List<String> origins;
+  private static final int REMEMBERED_MAX = 64;
+  private static final Pattern LOOPBACK =
+      Pattern.compile("//(127\\.0\\.0\\.1|\\[::1]|\\[0:0:0:0:0:0:0:1]):");
 
-  CrossOriginReads(List<String> origins) {
+  private final List<String> origins;
+  private final Supplier<List<String>> nodeUrls;
+
+  /** Members whose page has read from here. A page may stay open after gossip forgets its node. */
+  private final ArrayDeque<String> remembered = new ArrayDeque<>();
+
+  CrossOriginReads(List<String> origins, Supplier<List<String>> nodeUrls) {
+    this.nodeUrls = nodeUrls;
     this.origins = origins;
   }
 
   /** Adds the CORS headers. Returns true if the request was a preflight and is now answered. */
   boolean take(HttpServerRequest request) {
-    if (origins.isEmpty()) {
+    if (origins.isEmpty() && request.getHeader("origin") == null) {
       return false;
     }
     HttpServerResponse response = request.response().putHeader("vary", "origin");
     String origin = origins.contains("*") ? "*" : request.getHeader("origin");
-    if (origin == null || !origins.contains(origin)) {
+    if (origin == null || !(origins.contains(origin) || isMember(origin))) {
       return false;
     }
     response.putHeader("access-control-allow-origin", origin);
@@ -35,5 +51,24 @@ final class CrossOriginReads {
         .end()
         .onFailure(cause -> response.reset());
     return true;
+  }
+
+  private boolean isMember(String origin) {
+    if (remembered.contains(origin)) {
+      return true;
+    }
+    // Browsers omit the default port.
+    List<String> spellings = List.of(origin, origin + ":80");
+    for (String url : nodeUrls.get()) {
+      if (spellings.contains(url)
+          || spellings.contains(LOOPBACK.matcher(url).replaceFirst("//localhost:"))) {
+        if (remembered.size() == REMEMBERED_MAX) {
+          remembered.remove();
+        }
+        remembered.add(origin);
+        return true;
+      }
+    }
+    return false;
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Tracks the readers of the event stream, limits their number and cleans up after them. */
 final class EventStreams {
-  private static final Set<String> PARAMETERS = Set.of("after");
+  private static final Set<String> PARAMETERS = Set.of("after", "tail", "since");
 
   private final Vertx vertx;
   private final EventJournal journal;
@@ -47,7 +47,11 @@ final class EventStreams {
   /** Answers a request with the stream. */
   void open(Context context, HttpServerRequest request) {
     Map<String, String> parameters = RequestUriParser.parameters(request.query(), PARAMETERS);
-    Supplier<EventJournal.Start> start = start(request, parameters.get("after"));
+    Supplier<EventJournal.Start> start =
+        start(
+            request,
+            parameters.get("after"),
+            EventWindow.of(parameters.get("since"), parameters.get("tail")));
     HttpServerResponse response = request.response();
     response.putHeader("content-type", "text/event-stream");
     response.putHeader("cache-control", "no-store");
@@ -78,19 +82,20 @@ final class EventStreams {
    * Finds where a reader resumes. The header takes precedence over the parameter, because a
    * reconnecting browser sends the header along with the original URL.
    */
-  private Supplier<EventJournal.Start> start(HttpServerRequest request, @Nullable String after) {
+  private Supplier<EventJournal.Start> start(
+      HttpServerRequest request, @Nullable String after, EventWindow window) {
     String lastId = request.getHeader("last-event-id");
     if (lastId != null && !lastId.isEmpty()) {
-      return () -> journal.after(lastId);
+      return () -> window.resume(journal, lastId);
     }
     if (after == null) {
-      return () -> new EventJournal.Start(journal.end(), 0);
+      return () -> window.start(journal);
     }
     if (!journal.isId(after)) {
       throw RequestException.bad(
           "after", "an id of this stream, or 0 for all retained events", after);
     }
-    return () -> journal.after(after);
+    return () -> window.resume(journal, after);
   }
 
   private void remove(EventSubscriber reader) {

@@ -53,6 +53,7 @@ public final class HttpApi {
   private final HttpResponses answers;
   private final HttpRoutes routes;
   private final CrossOriginReads crossOrigin;
+  private final PageHandler page;
   private ServerSocketSetup sockets = ServerSocketSetup.plain();
   private final ConnectionLimit room;
   private volatile int tlsPort;
@@ -80,8 +81,9 @@ public final class HttpApi {
     this.events = new EventStreams(vertx, http, journal, metrics.registry());
     this.answers = new HttpResponses(vertx, meters, http.queryTimeout());
     this.routes = new HttpRoutes(vertx, meters, answers, room);
-    this.crossOrigin = new CrossOriginReads(http.corsOrigins());
-    routes.others(crossOrigin::take);
+    this.crossOrigin = new CrossOriginReads(http.corsOrigins(), queries::nodeUrls);
+    this.page = new PageHandler(queries::nodeUrls, null);
+    routes.others(request -> crossOrigin.take(request) || page.take(request));
     routes.get("/v1/nodes", this::nodes);
     routes.get("/v1/view", this::view);
     routes.get("/v1/clients", this::clients);
@@ -98,7 +100,8 @@ public final class HttpApi {
    * @param taker returns true if it handles the request; runs on the API's event loop
    */
   public void others(Predicate<HttpServerRequest> taker) {
-    routes.others(request -> crossOrigin.take(request) || taker.test(request));
+    routes.others(
+        request -> crossOrigin.take(request) || page.take(request) || taker.test(request));
   }
 
   /** Sets the socket configuration, which TLS requires. Call before starting. */

@@ -1,6 +1,7 @@
 package io.phial.node.api;
 
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -32,6 +33,9 @@ public interface NodeQueries {
 
   /** Returns a client's recent beats and phi. The result is empty for an unknown client. */
   Future<Optional<TraceAnswer>> trace(String id);
+
+  /** Returns the API of each member, dead ones too, as {@code http://host:port}. */
+  List<String> nodeUrls();
 
   /** Checks liveness. The check fails only when a restart would help. */
   Future<HealthReport> live();

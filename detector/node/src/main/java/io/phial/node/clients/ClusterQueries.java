@@ -143,6 +143,11 @@ public final class ClusterQueries implements NodeQueries {
         .compose(row -> row.map(traces::of).orElse(Future.succeededFuture(Optional.empty())));
   }
 
+  @Override
+  public List<String> nodeUrls() {
+    return members.all().members().stream().map(m -> "http://" + m.node().http()).toList();
+  }
+
   /** Adds saved nodes that have not been seen since the cluster restarted. */
   private void addRemembered(List<NodeRow> rows) {
     Set<String> present = rows.stream().map(NodeRow::id).collect(Collectors.toSet());

@@ -24,6 +24,7 @@ final class FakeQueries implements NodeQueries {
   final List<ClientsQuery> asked = new ArrayList<>();
   volatile HealthReport ready =
       new HealthReport(Map.of("view", HealthReport.OK, "gossip", HealthReport.OK));
+  volatile List<String> nodeUrls = List.of();
   volatile boolean isFailing;
   volatile boolean isSilent;
 
@@ -66,6 +67,11 @@ final class FakeQueries implements NodeQueries {
             true,
             List.of(),
             List.of(row("n1", MemberState.ALIVE), row("n2", MemberState.SUSPECT))));
+  }
+
+  @Override
+  public List<String> nodeUrls() {
+    return nodeUrls;
   }
 
   private static NodeRow row(String id, MemberState state) {

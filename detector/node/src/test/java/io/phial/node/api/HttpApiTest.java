@@ -178,7 +178,7 @@ class HttpApiTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "/",
+        "/page",
         "/v1",
         "/v1/nodes/",
         "/v1/clients/",

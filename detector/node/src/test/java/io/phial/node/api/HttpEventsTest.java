@@ -74,6 +74,34 @@ class HttpEventsTest {
   }
 
   @Test
+  void shouldReplayOnlyTheTailAndReportWhatAReturningReaderSkips() throws Exception {
+    for (int i = 1; i <= 9; i++) {
+      api.append(EventJournalTest.event(i));
+    }
+    String fifth;
+    try (BufferedReader lines = lines(open("", "/v1/events?tail=5"))) {
+      fifth = next(lines, "id: ").substring(4);
+      assertThat(next(lines, "data: ")).contains("\"at\":5,");
+    }
+    try (BufferedReader lines = lines(open(fifth, "/v1/events?tail=1"))) {
+      assertThat(next(lines, "data: ")).contains("\"missed\":3");
+      assertThat(next(lines, "data: ")).contains("\"at\":9,");
+    }
+    assertThat(api.get("/v1/events?tail=-1").statusCode()).isEqualTo(400);
+  }
+
+  @Test
+  void shouldStartShortlyBeforeAMoment() throws Exception {
+    for (int i = 1; i <= 9; i++) {
+      api.append(EventJournalTest.event(i));
+    }
+    long at = EventJournalTest.event(6).atEpochMillis();
+    try (BufferedReader lines = lines(open("", "/v1/events?tail=2&since=" + at))) {
+      assertThat(next(lines, "data: ")).contains("\"at\":4,");
+    }
+  }
+
+  @Test
   void shouldStreamVerdictsAndKeepAlive() throws Exception {
     api.append(EventJournalTest.event(1));
     HttpResponse<InputStream> response = open("");

@@ -1,0 +1,161 @@
+import { Poller } from "./api.js";
+import { element, h } from "./dom.js";
+import { duration, moment, number, percent, phi, withQuery } from "./format.js";
+import { PhiChart } from "./phi-chart.js";
+import {
+  card,
+  choice,
+  empty,
+  intro,
+  nodeLink,
+  PHI_EXPLAINED,
+  verdict,
+  warning,
+} from "./widgets.js";
+
+const SPANS = [
+  [60_000, "1 min"],
+  [300_000, "5 min"],
+];
+
+/** One client: its verdict and the evidence for it. */
+export class ClientDetail {
+  poller = new Poller((signal) => this.#load(signal));
+  /** The extension may fill this element. */
+  slot = element(h("div.slot"));
+  #chart = new PhiChart();
+  #spanMs = 300_000;
+  #client;
+  #trace;
+  #error;
+
+  constructor(page, id) {
+    this.page = page;
+    this.id = this.title = id;
+  }
+
+  close() {
+    this.#chart.close();
+  }
+
+  async #load(signal) {
+    const get = (kind) =>
+      this.page.connection.get(`/v1/${kind}/${encodeURIComponent(this.id)}`, signal);
+    const [client, trace] = await Promise.allSettled([get("clients"), get("traces")]);
+    if (signal.aborted) return;
+    const failure = client.reason ?? trace.reason;
+    this.#error =
+      client.reason?.status === 404
+        ? "No node reports this client. It has not beaten yet, was forgotten, or is changing nodes."
+        : failure && `Cannot update this client: ${failure.message}`;
+    this.#client = client.value ?? this.#client;
+    this.#trace = trace.value ?? this.#trace;
+    this.#draw(this.#spanMs);
+  }
+
+  #draw(spanMs) {
+    this.#spanMs = spanMs;
+    if (this.#trace) this.#chart.show(this.#trace, spanMs);
+    this.page.redraw();
+  }
+
+  render() {
+    const client = this.#client;
+    const head = [
+      intro([h("span.id", this.id), " ", client && verdict(client.verdict)], client?.reason),
+      warning(this.#error),
+    ];
+    if (!client) return [...head, !this.#error && empty("Loading…"), this.slot];
+    const senders = client.duplicateAddresses?.join(" and ");
+    return [
+      ...head,
+      warning(senders && `Two senders use this id: ${senders}. Give each its own id.`),
+      warning(client.partial && "A node that is out of reach may know better."),
+      tiles(client),
+      this.#trace && this.#chartCard(this.#trace),
+      this.slot,
+      h(
+        "div.columns",
+        historyCard(client),
+        h("div.stack", intervalCard(client), payloadCard(client)),
+      ),
+    ];
+  }
+
+  #chartCard({ since, graceMs }) {
+    const job = `This is a job: a deadline with ${duration(graceMs)} of grace decides, not phi.`;
+    return card(
+      {
+        title: "Suspicion (phi)",
+        about: graceMs ? job : PHI_EXPLAINED,
+        action: choice("Time span", SPANS, this.#spanMs, (spanMs) => this.#draw(spanMs)),
+      },
+      this.#chart.element,
+      h(
+        "p.legend",
+        h("span.key-phi", "Phi"),
+        h("span.key-beat", "Heartbeat"),
+        !graceMs && h("span.key-threshold", "Threshold"),
+        h("span.key-deadline", "Deadline if no beat comes"),
+        `Recorded since ${moment(since)}`,
+      ),
+    );
+  }
+}
+
+function tiles(client) {
+  const tile = (label, value, note) =>
+    h("div.card.tile", h("span", label), h("strong", value), h("small.muted", note));
+  const deadline = (label, ms) =>
+    tile(label, ms < 0 ? "Passed" : duration(ms), ms == null ? "no deadline" : "if no beat comes");
+  return h(
+    "div.tiles",
+    tile("Phi now", phi(client.phi), "rises with silence"),
+    tile("Silent for", duration(client.silenceMs), `beats every ${duration(client.intervalMs)}`),
+    deadline("Suspect in", client.suspectInMs),
+    deadline("Dead in", client.deadInMs),
+  );
+}
+
+function historyCard({ id, history = [] }) {
+  const row = ({ at, verdict: state, reason }) =>
+    h(
+      "li",
+      { key: `${at} ${state}` },
+      verdict(state),
+      h("a.time", { href: withQuery("#/timeline", { at, id }) }, moment(at)),
+      h("span.reason", reason),
+    );
+  return card(
+    { title: "Last verdicts" },
+    history.length ? h("ol.history", history.map(row).reverse()) : empty("No changes recorded."),
+  );
+}
+
+function intervalCard(client) {
+  const facts = {
+    Interval: duration(client.intervalMs),
+    "Why this interval": client.intervalReason,
+    Received: number(client.beats),
+    "Lost recently": percent(client.lossRate),
+    Protocol: client.protocol ?? client.transport.toLowerCase(),
+    Profile: client.profile,
+    "Watched by": nodeLink(client.home),
+  };
+  return card(
+    { title: "Heartbeats" },
+    h(
+      "dl.facts",
+      Object.entries(facts).map(
+        ([name, value]) => value && h("div", h("dt", name), h("dd", value)),
+      ),
+    ),
+  );
+}
+
+function payloadCard({ payload, payloadAgeMs }) {
+  const about = payload
+    ? `Sent with a beat ${duration(payloadAgeMs)} ago.`
+    : "A beat can carry a short status. This client's node has received none.";
+  return card({ title: "Payload", about }, payload && h("pre", payload));
+}

@@ -1,0 +1,154 @@
+import { getJson, Poller, readEvents, sleep } from "./api.js";
+import { EventLog } from "./event-log.js";
+import { withQuery } from "./format.js";
+
+/** A healthy node may wait one second for a frozen peer. After this long, others are asked too. */
+const PATIENCE_MS = 1800;
+const SUMMARY_MS_MAX = 5000;
+const STALE_MS = 3000;
+const OTHERS_ASKED_MAX = 3;
+const EVENTS_AT_START = 500;
+const EVENTS_AT_RESUME = 4000;
+export const RATE_HISTORY_MS = 120_000;
+
+/** Follows the cluster through one node, and moves to another when that node stops answering. */
+export class Connection {
+  /** "connecting", "live" or "stale". */
+  state = "connecting";
+  summary = null;
+  /** When the last summary arrived, by the browser's clock. */
+  answeredAt = 0;
+  /** The last move to another node, as { from, to, at }. */
+  move = null;
+  /** Why no events arrive, or null. */
+  streamProblem = null;
+  log = new EventLog();
+  /** Pairs of time and beats per second. */
+  rates = [];
+
+  #onChange;
+  #turn = 0;
+  #lastEventId;
+  #streams = 0;
+  #retryMs = 1000;
+  #nodeEvents = new Map();
+  #summaries = new Poller(
+    (signal) => this.#poll(signal),
+    () => (this.summary ? 1000 : 400),
+  );
+  #events = new Poller(
+    (signal) => this.#follow(signal),
+    () => this.#retryMs,
+  );
+
+  /** The first of the urls is tried in every round. `onChange` gets true after a move. */
+  constructor(urls, onChange) {
+    this.urls = urls;
+    this.url = urls[0];
+    this.#onChange = onChange;
+  }
+
+  /** Starts reading, or stops if the tab is hidden. */
+  restart() {
+    this.#summaries.restart();
+    if (this.summary) this.#events.restart();
+  }
+
+  get(path, signal) {
+    return getJson(this.url + path, signal);
+  }
+
+  async #poll(signal) {
+    const markStale = () => {
+      if (signal.aborted || !this.summary) return;
+      this.state = "stale";
+      this.#onChange();
+    };
+    const timer = setTimeout(markStale, STALE_MS);
+    this.#nodeEvents.clear();
+    const own = this.#ask(this.url, signal);
+    const others = Promise.race([own, sleep(PATIENCE_MS)])
+      .catch(() => null)
+      .then((answer) => answer ?? Promise.any(this.#others().map((url) => this.#ask(url, signal))));
+    await Promise.any([own, others]).then((answer) => this.#accept(answer), markStale);
+    clearTimeout(timer);
+  }
+
+  async #ask(url, signal) {
+    const summary = await getJson(`${url}/v1/summary`, signal, SUMMARY_MS_MAX);
+    // Seen through a tunnel, a peer's address may belong to something else.
+    if (url !== this.urls[0] && this.summary && summary.cluster !== this.summary.cluster) {
+      throw new Error(`${url} belongs to another cluster`);
+    }
+    return { url, summary };
+  }
+
+  /** Takes turns among the other nodes. Nodes that are down count once the page is stale. */
+  #others() {
+    const isUp = (url) =>
+      this.summary.nodes.some(
+        (node) => node.url === url && node.state === "ALIVE" && node.id !== this.summary.self,
+      );
+    const peers = this.urls.filter((url) => this.state !== "live" || isUp(url));
+    const chosen = peers.slice(0, OTHERS_ASKED_MAX).map(() => peers[this.#turn++ % peers.length]);
+    return [...new Set([this.urls[0], ...chosen])].filter((url) => url !== this.url);
+  }
+
+  #accept({ url, summary }) {
+    const isNew = url !== this.url || this.state !== "live";
+    if (url !== this.url && this.summary && summary.self !== this.summary.self) {
+      this.move = { from: this.summary.self, to: summary.self, at: Date.now() };
+    }
+    Object.assign(this, { url, summary, state: "live", answeredAt: Date.now() });
+    this.rates = this.rates.filter(([at]) => at > this.answeredAt - RATE_HISTORY_MS);
+    this.rates.push([this.answeredAt, summary.beatsPerSecond ?? 0]);
+    this.#applyNodeEvents();
+    if (isNew) this.#events.restart();
+    this.#onChange(isNew);
+  }
+
+  /** A summary is slowest just when a node fails, so events that overtake it take precedence. */
+  #applyNodeEvents() {
+    for (const node of this.summary.nodes) {
+      const event = this.#nodeEvents.get(node.id);
+      if (event) Object.assign(node, { state: event.to, reason: event.reason });
+    }
+  }
+
+  async #follow(signal) {
+    const after = this.#lastEventId;
+    const tail = after ? EVENTS_AT_RESUME : EVENTS_AT_START;
+    const stream = ++this.#streams;
+    try {
+      const url = withQuery(`${this.url}/v1/events`, { after, tail });
+      await readEvents(url, signal, (message) => this.#receive(message, stream));
+    } catch (error) {
+      if (signal.aborted) return;
+      if (error.status) this.streamProblem = error.message;
+    }
+    this.streamProblem ??= "the event stream broke";
+    this.#summaries.hurry();
+  }
+
+  #receive({ event, id, data, retry, comment }, stream) {
+    if (retry) {
+      this.#retryMs = Number(retry);
+      this.streamProblem = comment ?? null;
+    } else if (event === "missed") {
+      this.log.addGap(JSON.parse(data).missed);
+    } else if (event === "verdict") {
+      const verdict = JSON.parse(data);
+      this.#lastEventId = id;
+      if (
+        this.log.add(verdict, stream) &&
+        verdict.kind === "node" &&
+        verdict.at >= this.summary.at
+      ) {
+        this.#nodeEvents.set(verdict.id, verdict);
+        this.#applyNodeEvents();
+        this.#summaries.hurry();
+      }
+    }
+    this.#onChange();
+  }
+}

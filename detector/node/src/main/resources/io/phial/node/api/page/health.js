@@ -1,0 +1,69 @@
+// Draws conclusions from a summary.
+
+import { count } from "./format.js";
+
+export const isGone = ({ state }) => state === "DEAD" || state === "LEFT";
+export const clientTotal = ({ clients }) => Object.values(clients).reduce((a, b) => a + b, 0);
+
+/** Who observes whom. A link's status is "heard", "one-way" or "silent". */
+export function linksOf({ nodes }) {
+  const running = new Map(nodes.filter((node) => !isGone(node)).map((node) => [node.id, node]));
+  const statusOf = (observer, peer) => {
+    if (peer.heard) return "heard";
+    const back = running.get(peer.id).peers.find(({ id }) => id === observer.id);
+    return back?.heard ? "one-way" : "silent";
+  };
+  return [...running.values()].flatMap((node) =>
+    node.peers
+      .filter((peer) => running.has(peer.id) && (peer.observed || !peer.heard))
+      .map((peer) => ({ ...peer, observer: node.id, status: statusOf(node, peer) })),
+  );
+}
+
+/** What is wrong with the nodes, worst first, as { verdict, title, detail }. */
+export function findingsOf(summary) {
+  const findings = [];
+  const add = (title, detail, verdict = "SUSPECT") => findings.push({ title, detail, verdict });
+  for (const { id, state, reason, answered, impaired, problems } of summary.nodes) {
+    if (state === "LEFT") continue;
+    if (state === "DEAD") add(`Node ${id} is dead`, reason, state);
+    else if (state !== "ALIVE") add(`Node ${id} is ${state.toLowerCase()}`, reason);
+    else if (!answered)
+      add(`Node ${id} did not report`, "Its clients are missing from the counts.");
+    if (impaired) add(`Node ${id} is impaired`, impaired);
+    if (problems.length) add(`Node ${id} reports a misconfiguration`, problems.join("\n"));
+  }
+  const alive = new Set(summary.nodes.filter(({ state }) => state === "ALIVE").map(({ id }) => id));
+  for (const { observer, id, status } of linksOf(summary)) {
+    const advice = `Check firewalls and routes from ${id} to the gossip port of ${observer}.`;
+    if (status === "one-way") {
+      add(`One-way link: ${id} hears ${observer}, but ${observer} does not hear ${id}`, advice);
+    } else if (status === "silent" && alive.has(id)) {
+      add(`Node ${observer} does not hear ${id}`, advice);
+    }
+  }
+  return findings.sort((a, b) => (b.verdict === "DEAD") - (a.verdict === "DEAD"));
+}
+
+/** Says in one line whether all is well. */
+export function headlineOf(summary) {
+  const { ALIVE, SUSPECT, DEAD, UNKNOWN } = summary.clients;
+  const are = (clients, state) =>
+    `${count(clients, "client")} ${clients === 1 ? "is" : "are"} ${state}.`;
+  const [worst] = findingsOf(summary);
+  const dead = summary.nodes.filter(({ state }) => state === "DEAD").length;
+  const troubles = [
+    dead > 1 ? `${dead} nodes are dead.` : worst && `${worst.title}.`,
+    DEAD && are(DEAD, "dead"),
+    SUSPECT && are(SUSPECT, "suspect"),
+  ].filter(Boolean);
+  if (troubles.length)
+    return { verdict: DEAD || dead ? "DEAD" : "SUSPECT", text: troubles.join(" ") };
+  if (UNKNOWN)
+    return { verdict: "UNKNOWN", text: are(UNKNOWN, "yet to be heard after a takeover") };
+  if (summary.partial) return { verdict: "UNKNOWN", text: "The counts are not complete yet." };
+  return {
+    verdict: "ALIVE",
+    text: ALIVE ? `All is well. ${are(ALIVE, "alive")}` : "Ready and waiting for clients.",
+  };
+}

@@ -1,0 +1,194 @@
+// Starts the page and shows the view that the address names. A view has a `title` and `render()`,
+// and may have a `poller` and `close()`. All modules load now, because their node may die later.
+
+import { getJson, sleep } from "./api.js";
+import { ClientDetail } from "./client.js";
+import { ClientSearch } from "./clients.js";
+import { Connection } from "./connection.js";
+import { h, isSelected, patch } from "./dom.js";
+import { moment, withQuery } from "./format.js";
+import { headlineOf, isGone } from "./health.js";
+import { Nodes } from "./nodes.js";
+import { Overview } from "./overview.js";
+import { Timeline } from "./timeline.js";
+import { intro, verdict, warning } from "./widgets.js";
+
+const REDRAW_PAUSE_MS = 250;
+const CLICK_MS_MAX = 1000;
+const MOVE_NOTICE_MS = 15_000;
+const TABS = [
+  ["", "Overview", Overview],
+  ["clients", "Clients", ClientSearch],
+  ["nodes", "Nodes", Nodes],
+  ["timeline", "Timeline", Timeline],
+];
+
+const [bar, notice, content, aside] = ["bar", "notice", "view", "extension"].map((id) =>
+  document.getElementById(id),
+);
+const config = await loadConfig();
+const connection = new Connection(nodeUrls(), (hasMoved) => {
+  if (hasMoved) view.poller?.restart();
+  redrawSoon();
+});
+const clientListeners = [];
+let view;
+let tab;
+let redrawTimer;
+let pressedAt = 0;
+
+/** What views and the extension can use. */
+const page = {
+  connection,
+  redraw,
+  /** Keeps a view's state in the address, without opening the view anew. */
+  setQuery(parameters) {
+    history.replaceState(null, "", withQuery(location.hash.split("?")[0], parameters));
+    redraw();
+  },
+  /** Calls back with the id and an element to fill whenever the view of a client opens. */
+  onClient(listener) {
+    clientListeners.push(listener);
+    if (view.slot) listener(view.id, view.slot);
+  },
+};
+
+async function loadConfig() {
+  for (;;) {
+    try {
+      return await getJson("page/config.json");
+    } catch (error) {
+      patch(notice, [warning(`Cannot load page/config.json: ${error.message}. Retrying.`)]);
+      await sleep(1000);
+    }
+  }
+}
+
+function nodeUrls() {
+  if (config.extension) return config.nodes;
+  const own = new URL(".", location.href).href.slice(0, -1);
+  // A browser lets an https page read only from https.
+  return [...new Set([own, ...config.nodes.filter((url) => url.startsWith(location.protocol))])];
+}
+
+function route() {
+  const [, name, id, query] = location.hash.match(/^#?\/?([^/?]*)\/?([^?]*)(.*)/);
+  view?.poller?.stop();
+  view?.close?.();
+  const [path, , View] = TABS.find(([path]) => path === name) ?? TABS[0];
+  tab = path;
+  view =
+    path === "clients" && id
+      ? new ClientDetail(page, decode(id))
+      : new View(page, Object.fromEntries(new URLSearchParams(query)));
+  document.title = `${view.title} · Phial`;
+  content.replaceChildren();
+  if (connection.summary) view.poller?.restart();
+  redraw();
+  if (view.slot) clientListeners.forEach((listener) => listener(view.id, view.slot));
+}
+
+function decode(id) {
+  try {
+    return decodeURIComponent(id);
+  } catch {
+    return id;
+  }
+}
+
+/** Draws many changes at once, and moves nothing away under a click. */
+function redrawSoon() {
+  redrawTimer ??= setTimeout(() => {
+    redrawTimer = null;
+    if (Date.now() - pressedAt < CLICK_MS_MAX) redrawSoon();
+    else redraw();
+  }, REDRAW_PAUSE_MS);
+}
+
+function redraw() {
+  document.body.dataset.connection = connection.state;
+  patch(bar, header());
+  patch(notice, notices());
+  patch(
+    content,
+    connection.summary
+      ? view.render()
+      : [
+          intro("Waiting for a node…", "This page starts as soon as a Phial node answers."),
+          view.slot,
+        ],
+  );
+}
+
+function header() {
+  const { state, summary } = connection;
+  const link = ([path, label]) =>
+    h("a", { href: `#/${path}`, "aria-current": path === tab ? "page" : null }, label);
+  const live = isSelected(content) ? "Live, except selected text" : `Live from ${summary?.self}`;
+  const status = {
+    connecting: ["UNKNOWN", "Connecting"],
+    live: ["ALIVE", live],
+    stale: ["SUSPECT", "Stale"],
+  };
+  return [
+    h(
+      "div.brand",
+      h("img", { src: "page/favicon.svg", alt: "" }),
+      h("b", "Phial"),
+      summary && h("span.muted", `cluster ${summary.cluster}`),
+    ),
+    h("nav", { "aria-label": "Views" }, TABS.map(link)),
+    h(
+      "div",
+      { id: "connection", "data-state": state, "data-node": summary?.self },
+      verdict(...status[state]),
+    ),
+  ];
+}
+
+/** Screen readers announce these, so they hold nothing that changes every second. */
+function notices() {
+  const { state, summary, move, streamProblem, answeredAt } = connection;
+  if (state === "connecting") return [];
+  if (state === "stale") {
+    // The content security policy names only the nodes that were members when the page loaded.
+    const other = summary.nodes.find(
+      (node) => !isGone(node) && node.id !== summary.self && !config.nodes.includes(node.url),
+    );
+    return [
+      h(
+        "p.banner",
+        `This page is stale: no node has answered since ${moment(answeredAt)}. Retrying. `,
+        other?.url.startsWith("http://") &&
+          h("a", { href: `${other.url}/${location.hash}` }, `Open it on ${other.id}`),
+      ),
+    ];
+  }
+  const isWell = headlineOf(summary).verdict === "ALIVE";
+  return [
+    warning(streamProblem && `The verdicts listed may be stale (${streamProblem}). Retrying.`),
+    move &&
+      Date.now() - move.at < MOVE_NOTICE_MS &&
+      h("p.banner.calm", `Node ${move.from} stopped answering, so this page moved to ${move.to}.`),
+    h("p.spoken", isWell ? "All is well." : "Something needs attention. See the overview."),
+  ];
+}
+
+addEventListener("hashchange", () => {
+  route();
+  content.focus({ preventScroll: true });
+  scrollTo(0, 0);
+});
+addEventListener("pointerdown", () => (pressedAt = Date.now()));
+addEventListener("pointerup", () => (pressedAt = 0));
+document.addEventListener("visibilitychange", () => {
+  connection.restart();
+  if (connection.summary) view.poller?.restart();
+});
+
+route();
+connection.restart();
+if (config.extension) {
+  aside.hidden = false;
+  (await import(config.extension)).mount(aside, page);
+}

@@ -1,0 +1,163 @@
+import { RATE_HISTORY_MS } from "./connection.js";
+import { h } from "./dom.js";
+import { count, number, percent } from "./format.js";
+import { clientTotal, headlineOf } from "./health.js";
+import {
+  card,
+  empty,
+  eventList,
+  firstClientHelp,
+  intro,
+  isReadingEvents,
+  nodeLink,
+  table,
+  verdict,
+} from "./widgets.js";
+
+const SLOTS = 4096;
+const EVENTS_SHOWN = 8;
+const MEANINGS = {
+  ALIVE: "clients beating on time",
+  SUSPECT: "late or disconnected",
+  DEAD: "silent too long, or crashed",
+};
+
+export class Overview {
+  title = "Overview";
+  #events = [];
+
+  constructor({ connection }) {
+    this.connection = connection;
+  }
+
+  render() {
+    const { summary, log, rates, url, state } = this.connection;
+    const headline =
+      state === "live"
+        ? headlineOf(summary)
+        : { verdict: "UNKNOWN", text: "The present state is unknown." };
+    const isHeld = isReadingEvents();
+    if (!isHeld) this.#events = log.events.slice(-EVENTS_SHOWN).reverse();
+    const title = `Newest verdicts${isHeld ? " (held while you read)" : ""}`;
+    return [
+      intro(
+        verdict(headline.verdict, headline.text),
+        "Phial listens to the heartbeats of your services, devices and jobs (its clients) ",
+        "and tells you which have stopped.",
+      ),
+      clientTotal(summary) === 0 && !summary.partial && firstClientHelp(url),
+      h(
+        "div",
+        h(
+          "div.tiles",
+          Object.keys(MEANINGS).map((name) => countTile(summary, name)),
+          rateTile(rates),
+        ),
+        otherCounts(summary),
+      ),
+      h("div.columns", nodesCard(summary), mistakesCard(summary.mistakes)),
+      card(
+        { title, action: h("a", { href: "#/timeline" }, "Full timeline") },
+        this.#events.length ? eventList(this.#events) : empty("No verdicts yet."),
+      ),
+    ];
+  }
+}
+
+function countTile({ clients }, state) {
+  return h(
+    "a.card.tile",
+    { href: `#/clients?verdict=${state}` },
+    verdict(state),
+    h("strong", { "data-count": state }, number(clients[state])),
+    h("small.muted", MEANINGS[state]),
+  );
+}
+
+function otherCounts({ clients, partial }) {
+  const link = (state, text) =>
+    h(
+      "a",
+      { href: `#/clients?verdict=${state}` },
+      h("span", { "data-count": state }, number(clients[state])),
+      text,
+    );
+  return h(
+    "p.other-counts",
+    link("LEFT", " left with a goodbye"),
+    link("UNKNOWN", " not heard since changing nodes"),
+    partial && verdict("SUSPECT", "The counts may be incomplete"),
+  );
+}
+
+function rateTile(rates) {
+  const [now, rate] = rates.at(-1);
+  const spanMs = Math.min(RATE_HISTORY_MS, now - rates[0][0]) || 1;
+  const top = Math.max(1, ...rates.map(([, value]) => value));
+  const line = rates
+    .map(([at, value]) => `${100 - (100 * (now - at)) / spanMs},${19 - (17 * value) / top}`)
+    .join(" ");
+  return h(
+    "div.card.tile",
+    h("span", "Beats per second"),
+    h("strong", number(rate)),
+    h(
+      "svg.sparkline",
+      { viewBox: "0 0 100 20", preserveAspectRatio: "none", "aria-hidden": true },
+      h("path.area", { d: `M${line} V20 H0 Z` }),
+      h("path.line", { d: `M${line}` }),
+    ),
+  );
+}
+
+function nodesCard({ nodes }) {
+  const share = ({ slots }) =>
+    h(
+      "span.share",
+      h("progress", { max: SLOTS, value: slots, "aria-hidden": true }),
+      percent(slots / SLOTS),
+    );
+  const rows = nodes.map((node) => ({
+    key: node.id,
+    "data-node-id": node.id,
+    "data-state": node.state,
+    cells: [nodeLink(node.id), verdict(node.state), share(node), number(node.clients)],
+  }));
+  return card(
+    {
+      title: "Nodes",
+      about: "Phial's own servers. They share the clients and take over from each other.",
+      action: h("a", { href: "#/nodes" }, "Details"),
+    },
+    h("div.scrolling", table("Nodes", ["Node", "State", "Share of ids", "Clients.number"], rows)),
+  );
+}
+
+function mistakesCard({ beats, suspect, dead }) {
+  const row = (state, { promised, observed }) => ({
+    cells: [
+      verdict(state),
+      promised > 0 && promised < 0.01 ? "< 0.01" : number(promised),
+      h("b", number(observed)),
+    ],
+  });
+  // Chance alone rarely puts a count three standard deviations above its mean.
+  const isAbove = [suspect, dead].some(
+    ({ promised, observed }) => observed > promised + 3 * Math.sqrt(promised),
+  );
+  const conclusion = isAbove
+    ? "More than promised. Clients that were frozen or cut off and came back count too."
+    : "In line with what the thresholds promise.";
+  return card(
+    {
+      title: "False alarms",
+      about: "How often Phial accused a silent client that then beat again.",
+    },
+    table(
+      "False alarms",
+      ["Verdict", "Promised.number", "Observed.number"],
+      [row("SUSPECT", suspect), row("DEAD", dead)],
+    ),
+    h("p.footnote", `${count(beats, "beat")} judged. ${conclusion}`),
+  );
+}

@@ -1,0 +1,121 @@
+// Parts that several views share.
+
+import { h, isSelected } from "./dom.js";
+import { count, moment, withQuery, word } from "./format.js";
+
+export const PHI_EXPLAINED =
+  "Phi measures how unusual a silence is: at phi 4, a live sender is this late once in 10,000 " +
+  "beats, and each further point is ten times rarer.";
+
+export const verdict = (state, label = word(state)) =>
+  h("span.verdict", { "data-verdict": state }, label);
+export const clientLink = (id) => h("a.id", { href: `#/clients/${encodeURIComponent(id)}` }, id);
+export const nodeLink = (node) => h("a.id", { href: withQuery("#/nodes", { node }) }, node);
+export const empty = (text) => h("p.empty", text);
+export const warning = (text) => text && h("p.banner", text);
+export const intro = (title, ...text) => h("div.intro", h("h1", title), h("p.muted", ...text));
+
+export function card({ title, about, action }, ...content) {
+  return h(
+    "section.card",
+    h("div.card-head", h("h2", title), action, about && h("p.muted", about)),
+    ...content,
+  );
+}
+
+/** A heading may end in classes for its column, as in "Phi.number". A row has `cells`. */
+export function table(label, headings, rows) {
+  const columns = headings.map((heading) => heading.match(/([^.]*)(.*)/));
+  const row = ({ cells, ...attributes }) =>
+    h(
+      "tr",
+      attributes,
+      cells.map((cell, i) => h(`td${columns[i][2]}`, cell)),
+    );
+  const head = columns.map(([, name, classes]) => h(`th${classes}`, { scope: "col" }, name));
+  return h("table", { "aria-label": label }, h("thead", h("tr", head)), h("tbody", rows.map(row)));
+}
+
+/** A button that keeps the focus when it becomes unavailable, unlike a disabled one. */
+export function button(label, isAvailable, action) {
+  return h(
+    "button",
+    { "aria-disabled": !isAvailable, onclick: isAvailable ? action : null },
+    label,
+  );
+}
+
+/** Buttons of which one is pressed. Options are pairs of value and label. */
+export function choice(label, options, chosen, choose) {
+  const option = ([value, text]) =>
+    h("button", { "aria-pressed": value === chosen, onclick: () => choose(value) }, text);
+  return h("div.choice", { role: "group", "aria-label": label }, options.map(option));
+}
+
+export function searchBox(id, label, value, onInput) {
+  const oninput = ({ target }) => onInput(target.value.trim());
+  return h("input", {
+    id,
+    value,
+    oninput,
+    type: "search",
+    placeholder: label,
+    "aria-label": label,
+    autocomplete: "off",
+    autocapitalize: "off",
+    spellcheck: false,
+  });
+}
+
+export function firstClientHelp(url) {
+  const command = `curl -X PUT '${url}/v1/clients/web-1/beat?interval=5s'`;
+  const about = "A client is any service, device or job that sends heartbeats. Send your first:";
+  return card(
+    { title: "No clients yet", about },
+    h("pre.command", command),
+    h(
+      "p.muted",
+      "Repeat it every 5 seconds to keep web-1 alive. Stop, and Phial declares it dead.",
+    ),
+  );
+}
+
+/** Whether the user selects text in the list of events, or moves through it by keyboard. */
+export function isReadingEvents() {
+  const list = document.querySelector(".events");
+  return Boolean(list && (isSelected(list) || list.querySelector(":focus-visible")));
+}
+
+export function eventList(events, { filter, marked } = {}) {
+  return h(
+    "ol.events",
+    events.map((event) =>
+      event.kind === "gap" ? gapRow(event) : eventRow(event, filter, event === marked),
+    ),
+  );
+}
+
+function gapRow({ key, missed }) {
+  return h(
+    "li.gap",
+    { key },
+    `This page missed ${missed == null ? "some events" : count(missed, "event")} here.`,
+  );
+}
+
+function eventRow({ key, at, kind, id, from, to, reason, judge, partial }, filter, isMarked) {
+  const href = withQuery("#/timeline", { at, id, filter });
+  const notes = [
+    from !== "UNKNOWN" && `was ${from.toLowerCase()}`,
+    `judged by ${judge}`,
+    partial && "another node may know better",
+  ];
+  return h(
+    "li",
+    { key, "data-event": key, "aria-current": isMarked || null },
+    h("a.time", { href, title: `Link to this moment, ${new Date(at).toISOString()}` }, moment(at)),
+    verdict(to),
+    h("span", kind === "node" ? ["Node ", nodeLink(id)] : clientLink(id)),
+    h("span.reason", h("bdi", reason), " ", h("small.muted", notes.filter(Boolean).join(" · "))),
+  );
+}
