@@ -71,6 +71,7 @@ final class EventFeed {
           place = line.substring("id: ".length());
         } else if (line.startsWith("data: ")) {
           reader.take(place, line.substring("data: ".length()));
+        } else if (line.isEmpty()) {
           place = "";
         } else if (line.startsWith(": keep-alive")) {
           break;

@@ -107,6 +107,9 @@ class TwoNodesTest {
     List<String> lines = new ArrayList<>();
     try (BufferedReader stream = NodeFixture.stream(node, "/v1/events?after=" + after)) {
       for (String line = stream.readLine(); line != null; line = stream.readLine()) {
+        if (line.isEmpty() && lines.size() % 2 == 1) {
+          lines.remove(lines.size() - 1); // an id without an event
+        }
         if (line.startsWith("id: ") || line.startsWith("data: ")) {
           lines.add(line);
         }

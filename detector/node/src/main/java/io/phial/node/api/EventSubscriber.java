@@ -31,6 +31,7 @@ final class EventSubscriber {
   private final Supplier<EventJournal.Start> start;
   private long position;
   private boolean hasBegun;
+  private boolean hasId;
   private boolean isClosed;
 
   /**
@@ -66,9 +67,10 @@ final class EventSubscriber {
   // The retry line precedes the first event and shows the reader that its subscription is active.
   private void begin() {
     hasBegun = true;
+    long nowMillis = System.currentTimeMillis();
     EventJournal.Start from = start.get();
     position = from.position();
-    write("retry: " + RETRY_MILLIS + "\n\n");
+    write("retry: " + RETRY_MILLIS + "\n: now " + nowMillis + "\n\n");
     if (from.missed() != 0) {
       write(gap(from.missed()));
     }
@@ -92,10 +94,21 @@ final class EventSubscriber {
     while (hasBegun && !isClosed && !response.writeQueueFull()) {
       EventJournal.Page page = journal.read(position, BATCH_EVENTS);
       if (page.missed() == 0 && page.items().isEmpty()) {
+        writeIdIfMissing();
         return;
       }
       write(text(page));
       position = page.next();
+    }
+  }
+
+  // Without an id, a reader that reconnects before its first event would lose events unnoticed.
+  // After a gap, it would be told of the same gap again.
+  private void writeIdIfMissing() {
+    String id = hasId ? null : journal.idAtEnd(position);
+    if (id != null) {
+      hasId = true;
+      write("id: " + id + "\n\n");
     }
   }
 
@@ -106,6 +119,7 @@ final class EventSubscriber {
     }
     for (EventJournal.Item item : page.items()) {
       VerdictEvent event = item.event();
+      hasId = event != null;
       if (event == null) {
         text.append(gap(item.missed()));
       } else {

@@ -1,5 +1,7 @@
 package io.phial.node.events;
 
+import static io.phial.node.events.LogMark.AWAITED;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,9 +44,6 @@ public final class EventJournal {
   private static final int RADIX = Character.MAX_RADIX;
   private static final int NODES_MAX = 4_096;
 
-  /** The place of an event that the log does not have yet. */
-  private static final long AWAITED = Long.MAX_VALUE;
-
   /** An event that has not reached the log after this long is considered lost. */
   private static final long AWAITED_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
@@ -77,34 +76,24 @@ public final class EventJournal {
   private long position;
 
   private volatile boolean loaded;
-  private Mark newest = Mark.NONE;
-  private Mark atLastReading = Mark.NONE;
-  private Mark complete = Mark.NONE;
+  private LogMark newest = LogMark.NONE;
+  private LogMark atLastReading = LogMark.NONE;
+  private LogMark complete = LogMark.NONE;
   private long readNanos;
   private long awaitedSinceNanos;
   private long awaitedBelow;
 
-  /** A log entry's place, from 1, and the checksum of its key. */
-  private record Mark(long place, int check) {
-    static final Mark NONE = new Mark(0, 0);
-
-    static Mark of(long logPosition, EventOrigin key) {
-      int check = 31 * key.judge().hashCode() + Long.hashCode(key.life());
-      return new Mark(logPosition + 1, 31 * check + Long.hashCode(key.number()));
-    }
-  }
-
   private static final class Kept {
     /** A reader of this item has seen the log up to this entry. */
-    final Mark seen;
+    final LogMark seen;
 
     final long missed;
     final boolean late;
     long position;
-    Mark entry;
+    LogMark entry;
     @Nullable VerdictEvent event;
 
-    Kept(Mark seen, Mark entry, @Nullable VerdictEvent event, long missed, boolean late) {
+    Kept(LogMark seen, LogMark entry, @Nullable VerdictEvent event, long missed, boolean late) {
       this.seen = seen;
       this.entry = entry;
       this.event = event;
@@ -179,7 +168,7 @@ public final class EventJournal {
 
   private void keepAwaited(VerdictEvent event) {
     if (!repeats(event)) {
-      Kept kept = new Kept(complete, new Mark(AWAITED, 0), event, 0, false);
+      Kept kept = new Kept(complete, LogMark.awaited(originOf(event)), event, 0, false);
       keep(kept, 1);
       await(originOf(event), kept);
     }
@@ -214,7 +203,7 @@ public final class EventJournal {
       if (isBehindSight(event) || repeats(event)) {
         return false;
       }
-      newest = Mark.of(logPosition, originOf(event));
+      newest = LogMark.of(logPosition, originOf(event));
       keep(new Kept(loaded ? complete : newest, newest, event, 0, late || isOvertaken(event)), 1);
     }
     listeners.forEach(Runnable::run);
@@ -249,7 +238,7 @@ public final class EventJournal {
     if (told == null) {
       return false;
     }
-    newest = Mark.of(logPosition, originOf(event));
+    newest = LogMark.of(logPosition, originOf(event));
     told.entry = newest;
     told.event = event;
     return true;
@@ -277,7 +266,7 @@ public final class EventJournal {
    */
   public void appendGap(long logPosition, long missed) {
     synchronized (this) {
-      keep(new Kept(complete, new Mark(logPosition + 1, 0), null, missed, false), missed);
+      keep(new Kept(complete, new LogMark(logPosition + 1, 0), null, missed, false), missed);
     }
     listeners.forEach(Runnable::run);
   }
@@ -339,14 +328,14 @@ public final class EventJournal {
     awaited.clear();
     for (long at = oldest(); at < count; at++) {
       Kept kept = kept(at);
-      kept.entry = kept.event == null ? Mark.NONE : new Mark(AWAITED, 0);
+      kept.entry = kept.event == null ? LogMark.NONE : new LogMark(AWAITED, 0);
       if (kept.event != null) {
         await(originOf(kept.event), kept);
       }
     }
-    newest = Mark.NONE;
-    atLastReading = Mark.NONE;
-    complete = Mark.NONE;
+    newest = LogMark.NONE;
+    atLastReading = LogMark.NONE;
+    complete = LogMark.NONE;
   }
 
   /**
@@ -376,6 +365,11 @@ public final class EventJournal {
     return loaded ? position : FIRST;
   }
 
+  /** Returns the id from which a reader at this position resumes, or null if it is behind. */
+  public synchronized @Nullable String idAtEnd(long next) {
+    return next == position ? complete.id(life, next - 1) : null;
+  }
+
   /** Whether the text is a well-formed id, or "0" for all retained events. */
   public boolean isId(String text) {
     return text.equals("0") || ID.matcher(text).matches();
@@ -389,7 +383,7 @@ public final class EventJournal {
   public Start after(String lastId) {
     Matcher id = ID.matcher(lastId);
     if (!id.matches()) {
-      return beyond(lastId.equals("0") ? Mark.NONE : new Mark(-1, 0));
+      return beyond(lastId.equals("0") ? LogMark.NONE : new LogMark(-1, 0));
     }
     if (life.equals(id.group(3))) {
       long told = Long.parseLong(id.group(4), RADIX);
@@ -398,17 +392,17 @@ public final class EventJournal {
         return new Start(told + 1, 0);
       }
     }
-    return beyond(new Mark(Long.parseLong(id.group(1)), HexFormat.fromHexDigits(id.group(2))));
+    return beyond(new LogMark(Long.parseLong(id.group(1)), HexFormat.fromHexDigits(id.group(2))));
   }
 
   /** Finds the first item that may be new to a reader that has seen the log up to this entry. */
-  private synchronized Start beyond(Mark seen) {
+  private synchronized Start beyond(LogMark seen) {
     long start = position;
     long lowest = AWAITED;
     boolean isFound = false;
     for (long at = count - 1; at >= oldest(); at--) {
       Kept kept = kept(at);
-      isFound |= kept.entry.equals(seen);
+      isFound |= kept.entry.isNamedBy(seen);
       if (kept.entry.place() > seen.place()) {
         start = kept.position;
       }
@@ -453,9 +447,7 @@ public final class EventJournal {
     if (kept.event == null) {
       return new Item("", null, kept.missed, false);
     }
-    String check = HexFormat.of().toHexDigits(kept.seen.check());
-    String local = life + "-" + Long.toString(kept.position, RADIX);
-    return new Item(kept.seen.place() + "-" + check + "-" + local, kept.event, 0, kept.late);
+    return new Item(kept.seen.id(life, kept.position), kept.event, 0, kept.late);
   }
 
   private long firstAtOrAfter(long wanted) {

@@ -124,6 +124,7 @@ class HttpEventsTest {
     String lastId;
     try (BufferedReader lines = lines(open(""))) {
       api.append(EventJournalTest.event(1));
+      next(lines, "event: verdict");
       lastId = next(lines, "id: ").substring(4);
     }
     api.append(EventJournalTest.event(2));
@@ -205,6 +206,7 @@ class HttpEventsTest {
     String lastId;
     try (BufferedReader lines = lines(open(""))) {
       api.append(EventJournalTest.event(1));
+      next(lines, "event: verdict");
       lastId = next(lines, "id: ").substring(4);
     }
     until(() -> api.gauge("phial.http.event.readers") == 0);
@@ -308,5 +310,19 @@ class HttpEventsTest {
   void shouldRefuseParametersOfEvents() throws Exception {
     assertThat(api.get("/v1/events?local=true").statusCode()).isEqualTo(400);
     assertThat(api.get("/v1/events?local=true").body()).contains("local");
+  }
+
+  @Test
+  void shouldLetAReaderResumeBeforeItsFirstEvent() throws Exception {
+    api.append(EventJournalTest.event(1));
+    String lastId;
+    try (BufferedReader lines = lines(open(""))) {
+      assertThat(next(lines, ": now")).matches(": now [0-9]+");
+      lastId = next(lines, "id: ").substring(4);
+    }
+    api.append(EventJournalTest.event(2));
+    try (BufferedReader lines = lines(open(lastId))) {
+      assertThat(next(lines, "data: ")).contains("\"at\":2,");
+    }
   }
 }

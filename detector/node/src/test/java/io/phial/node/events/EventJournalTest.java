@@ -203,4 +203,24 @@ public class EventJournalTest {
         .as("not seen here")
         .isTrue();
   }
+
+  @Test
+  void shouldReportNoGapToAReaderWhoseNodeHadReadFurtherInTheLog() {
+    EventJournal ahead = new EventJournal(8);
+    EventJournal behind = new EventJournal(8);
+    ahead.append(0, event(1), false);
+    ahead.append(1, event(2), false);
+    ahead.caughtUp(0);
+    behind.append(0, event(1), false);
+    behind.caughtUp(0);
+    behind.tell(event(2));
+    behind.tell(event(3));
+
+    EventJournal.Start start = behind.after(ahead.idAtEnd(ahead.end()));
+
+    assertThat(start.missed()).isZero();
+    assertThat(behind.read(start.position(), 8).items())
+        .extracting(EventJournal.Item::event)
+        .containsExactly(event(2), event(3));
+  }
 }
