@@ -22,6 +22,10 @@
       <artifactId>phial-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.phial</groupId>
       <artifactId>phial-testkit</artifactId>
       <scope>test</scope>

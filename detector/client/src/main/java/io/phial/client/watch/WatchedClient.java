@@ -1,0 +1,36 @@
+package io.phial.client.watch;
+
+import io.phial.core.registry.Verdict;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The present state of a client.
+ *
+ * @param id the client's id
+ * @param verdict the cluster's verdict
+ * @param phi suspicion when the node answered; lower is healthier
+ * @param reason one sentence that explains the verdict
+ * @param silenceMillis time since its last beat when the node answered, or -1 if unknown
+ * @param payload its latest payload, or null
+ */
+public record WatchedClient(
+    String id,
+    Verdict verdict,
+    double phi,
+    String reason,
+    long silenceMillis,
+    @Nullable String payload) {
+  private static final List<Verdict> ORDER =
+      List.of(Verdict.ALIVE, Verdict.SUSPECT, Verdict.UNKNOWN, Verdict.DEAD, Verdict.LEFT);
+
+  static final Comparator<WatchedClient> HEALTHIEST_FIRST =
+      Comparator.<WatchedClient>comparingInt(client -> ORDER.indexOf(client.verdict))
+          .thenComparingDouble(WatchedClient::phi);
+
+  /** True if the client is DEAD or LEFT. */
+  public boolean isGone() {
+    return verdict == Verdict.DEAD || verdict == Verdict.LEFT;
+  }
+}

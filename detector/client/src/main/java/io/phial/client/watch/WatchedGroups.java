@@ -1,0 +1,259 @@
+package io.phial.client.watch;
+
+import io.phial.core.wire.ClientIds;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A watcher's state: the cached lists, the groups with listeners, and the stream that feeds them.
+ * Thread-safe. Its lock is never held during a request or a call of the user's code.
+ */
+final class WatchedGroups implements EventStream.Receiver {
+  private static final long PATIENCE_NANOS = 250_000_000L;
+  private static final long FIRST_PATIENCE_NANOS = 5_000_000_000L;
+  private static final long RECENT_FAILURE_NANOS = 2_000_000_000L;
+
+  /** Runs what callers attach to their futures, so that it cannot hold up the requests. */
+  private static final Executor COMPLETIONS = new ForkJoinPool(2);
+
+  /** A prefix, or the id of one client. */
+  record Query(String text, boolean isId) {}
+
+  private final NodeRequests nodes;
+  private final Duration ageMax;
+  private final int groupsMax;
+  private final int clientsMax;
+  private final Map<Query, CachedList> lists = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Query, FollowedGroup> followed = new LinkedHashMap<>();
+  private final List<Consumer<OptionalLong>> missedListeners = new ArrayList<>();
+  private final ListenerThread listeners = new ListenerThread();
+  private final ScheduledExecutorService requests =
+      Executors.newSingleThreadScheduledExecutor(ListenerThread.daemons("phial-watcher-lists"));
+  private @Nullable EventStream stream;
+  private Future<?> timer = CompletableFuture.completedFuture(null);
+
+  WatchedGroups(NodeRequests nodes, Duration ageMax, int groupsMax, int clientsMax) {
+    this.nodes = nodes;
+    this.ageMax = ageMax;
+    this.groupsMax = groupsMax;
+    this.clientsMax = clientsMax;
+  }
+
+  synchronized CompletableFuture<GroupState> state(Query query) {
+    checkOpen();
+    CachedList list = listOf(query);
+    long waitNanos = 0;
+    if (!list.isFresh(ageMax)) {
+      if (list.failure == null || System.nanoTime() - list.triedNanos > PATIENCE_NANOS) {
+        refresh(query, list);
+      }
+      waitNanos = list.patientUntilNanos - System.nanoTime();
+    }
+    if (waitNanos <= 0) {
+      return cached(query, list);
+    }
+    return list.request
+        .copy()
+        .completeOnTimeout(false, waitNanos, TimeUnit.NANOSECONDS)
+        .thenComposeAsync(ended -> cached(query, list), COMPLETIONS);
+  }
+
+  private synchronized CompletableFuture<GroupState> cached(Query query, CachedList list) {
+    if (list.isEmpty()) {
+      String cause = list.failure == null ? "" : ": " + list.failure.getMessage();
+      return CompletableFuture.failedFuture(
+          new IOException("no node has answered yet" + cause, list.failure));
+    }
+    return CompletableFuture.completedFuture(list.state(list.current(trackerOf(query)), ageMax));
+  }
+
+  private @Nullable ChangeTracker trackerOf(Query query) {
+    FollowedGroup group = followed.get(query);
+    return group == null ? null : group.tracker;
+  }
+
+  private CachedList listOf(Query query) {
+    CachedList list = lists.computeIfAbsent(query, absent -> new CachedList(clientsMax));
+    Iterator<Query> leastRecentFirst = lists.keySet().iterator();
+    while (lists.size() > groupsMax + followed.size()) {
+      if (!followed.containsKey(leastRecentFirst.next())) {
+        leastRecentFirst.remove();
+      }
+    }
+    return list;
+  }
+
+  private void refresh(Query query, CachedList list) {
+    if (list.request.isDone()) {
+      long nowNanos = System.nanoTime();
+      boolean isAway = list.failure != null && nowNanos - list.triedNanos < RECENT_FAILURE_NANOS;
+      long patienceNanos = isAway ? 0 : PATIENCE_NANOS;
+      list.patientUntilNanos = nowNanos + (list.isEmpty() ? FIRST_PATIENCE_NANOS : patienceNanos);
+      list.request = new CompletableFuture<>();
+      requests.execute(() -> fetch(query, list));
+    }
+  }
+
+  private void fetch(Query query, CachedList list) {
+    Exception failure = null;
+    try {
+      if (isWanted(list)) {
+        long askedNanos = System.nanoTime();
+        NodeJson.Listing answer =
+            query.isId ? nodes.lookUp(query.text) : nodes.list(query.text, clientsMax);
+        onList(query, list, answer, askedNanos);
+      }
+    } catch (IOException | RuntimeException e) {
+      failure = e;
+    }
+    synchronized (this) {
+      list.failure = failure;
+      list.triedNanos = System.nanoTime();
+      list.request.complete(true);
+    }
+  }
+
+  // Skipping evicted lists keeps the queue of requests short while the nodes hang.
+  private synchronized boolean isWanted(CachedList list) {
+    return lists.containsValue(list) || list.patientUntilNanos - System.nanoTime() > 0;
+  }
+
+  private synchronized void onList(
+      Query query, CachedList list, NodeJson.Listing answer, long askedNanos) {
+    list.update(answer, askedNanos, trackerOf(query));
+    FollowedGroup group = followed.get(query);
+    if (group != null && stream != null) {
+      group.onList(answer, askedNanos, stream.nodeMillis());
+      if (group.awaitsState()) {
+        // Later changes continue from the tracker's verdicts, so the state must show those.
+        group.onState(list.state(list.withVerdicts(group.tracker.all()), ageMax));
+      }
+    }
+  }
+
+  synchronized PhialWatcher.Subscription follow(Query query, FollowedGroup.Subscriber subscriber) {
+    checkOpen();
+    FollowedGroup group =
+        followed.computeIfAbsent(
+            query, absent -> new FollowedGroup(clientsMax, listeners, this::reportMissed));
+    group.add(subscriber);
+    if (stream == null) {
+      stream = new EventStream(nodes, this);
+      stream.start();
+      timer = requests.scheduleWithFixedDelay(this::refreshDue, 1, 1, TimeUnit.SECONDS);
+    } else if (status().connected()) {
+      refreshDue();
+    }
+    return () -> unfollow(query, group, subscriber);
+  }
+
+  private synchronized void unfollow(
+      Query query, FollowedGroup group, FollowedGroup.Subscriber subscriber) {
+    if (group.remove(subscriber)) {
+      followed.remove(query);
+      stopStreamIfUnused();
+    }
+  }
+
+  private void stopStreamIfUnused() {
+    if (followed.isEmpty() && stream != null) {
+      stream.stop();
+      stream = null;
+      timer.cancel(false);
+    }
+  }
+
+  private synchronized void refreshDue() {
+    followed.forEach(
+        (query, group) -> {
+          if (!status().connected()) {
+            // Nodes with too many readers still answer lists.
+            group.checkSoon();
+          }
+          if (group.isListDue()) {
+            refresh(query, listOf(query));
+          }
+        });
+  }
+
+  @Override
+  public void awaitRoom() throws InterruptedException {
+    listeners.awaitRoom();
+  }
+
+  @Override
+  public synchronized void onConnected() {
+    for (FollowedGroup group : followed.values()) {
+      group.tracker.postponeRepairs();
+      group.checkSoon();
+    }
+    refreshDue();
+  }
+
+  @Override
+  public synchronized void onEvent(NodeJson.Event event) {
+    followed.forEach(
+        (query, group) -> {
+          if (!event.isClient()) {
+            // A takeover may follow, which changes verdicts without events.
+            group.checkSoon();
+          } else if (ClientIds.hasPrefix(event.subject().id(), query.text)) {
+            listOf(query).invalidate();
+            if (!group.tracker.onEvent(event, System.nanoTime())) {
+              group.checkSoon();
+            }
+          }
+        });
+  }
+
+  @Override
+  public synchronized void onMissed(OptionalLong count) {
+    followed.values().forEach(group -> group.onGap(count));
+    reportMissed(count);
+  }
+
+  private void reportMissed(OptionalLong count) {
+    missedListeners.forEach(listener -> listeners.call(() -> listener.accept(count)));
+  }
+
+  synchronized void addMissedListener(Consumer<OptionalLong> listener) {
+    checkOpen();
+    missedListeners.add(listener);
+  }
+
+  synchronized WatcherStatus status() {
+    return stream == null
+        ? new WatcherStatus(false, "", "there are no listeners")
+        : stream.status();
+  }
+
+  private void checkOpen() {
+    if (requests.isShutdown()) {
+      throw new IllegalStateException("the watcher is closed");
+    }
+  }
+
+  synchronized void close() {
+    followed.clear();
+    stopStreamIfUnused();
+    requests.shutdownNow();
+    listeners.stop();
+    lists.values().forEach(list -> list.request.complete(false));
+    lists.clear();
+  }
+}

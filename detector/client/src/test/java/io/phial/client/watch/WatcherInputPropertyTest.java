@@ -1,0 +1,48 @@
+package io.phial.client.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.testkit.Fuzz;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+class WatcherInputPropertyTest {
+  private static final List<byte[]> VALID =
+      Stream.of(
+              FakeNode.list(false, "a ALIVE 0.5", "b DEAD 9"),
+              "{'at':1,'id':'a','to':'DEAD','number':2,'missed':3,'payload':'x'}",
+              "null")
+          .map(text -> text.replace('\'', '"').getBytes(StandardCharsets.UTF_8))
+          .toList();
+
+  @Property(tries = 10_000)
+  void shouldReadAnAnswerOrRefuseIt(@ForAll long seed) {
+    byte[] input = new Fuzz(seed).bytes(VALID);
+    Fuzz.check(
+        input,
+        bytes -> NodeJson.listing(new ByteArrayInputStream(bytes), 9, "n1"),
+        IOException.class);
+    Fuzz.check(input, bytes -> NodeJson.client(new ByteArrayInputStream(bytes)), IOException.class);
+    Fuzz.check(
+        input,
+        bytes -> NodeJson.event(new String(bytes, StandardCharsets.UTF_8)),
+        IOException.class);
+  }
+
+  @Property(tries = 50)
+  void shouldRecogniseRepeatedEventsLikeASet(@ForAll long seed) {
+    SeenEvents seen = new SeenEvents();
+    Set<Long> model = new HashSet<>();
+    new SplittableRandom(seed)
+        .longs(400, -100, 100)
+        .forEach(number -> assertThat(seen.add("n1", number)).isEqualTo(model.add(number)));
+  }
+}
