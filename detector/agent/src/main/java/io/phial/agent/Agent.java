@@ -3,6 +3,7 @@ package io.phial.agent;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
+import io.phial.client.watch.PhialWatcher;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
 import java.io.IOException;
@@ -17,10 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Wires together the watches, the reporter, the peer cache and the two HTTP servers. */
+/** Wires together the watches, the reporter, the watcher of peers and the two HTTP servers. */
 final class Agent implements AutoCloseable {
   private static final long GLANCE_MILLIS = 50;
   private static final long STUCK_NANOS = 60_000_000_000L;
+  private static final int GROUPS_MAX = 16;
+  private static final int PEERS_MAX = 1_000;
   private static final int PUSH_PATIENCE = 3;
   private static final long OUTLIVED_NANOS = 3_000_000_000L;
 
@@ -31,7 +34,8 @@ final class Agent implements AutoCloseable {
   private final Log log;
   private final RegistrationFailureLog unregistered;
   private final LivenessReporter reporter;
-  private final GroupCache peers;
+  private final PhialWatcher peers;
+  private final OwnState own;
   private final EmbeddedHttpServer api;
   private final @Nullable EmbeddedHttpServer health;
   private final ScheduledThreadPoolExecutor watcher = loop("phial-agent-watch");
@@ -59,14 +63,13 @@ final class Agent implements AutoCloseable {
             config.exitWait().toNanos(),
             System::nanoTime);
     this.peers =
-        new GroupCache(
-            new NodeApiClient(config.nodes()),
-            config.group(),
-            config.id(),
-            config.poll().toNanos(),
-            System::nanoTime,
-            task -> poller.execute(() -> guarded(task)));
-    this.api = new LocalApi(config, reporter, peers).bind();
+        PhialWatcher.builder()
+            .ageMax(OwnState.FRESH)
+            .groupsMax(GROUPS_MAX)
+            .clientsMax(PEERS_MAX)
+            .connect(config.nodes().stream().map(NodeAddress::api).toList());
+    this.own = new OwnState(peers, config);
+    this.api = new LocalApi(config, reporter, peers, own).bind();
     try {
       this.health = config.healthPort() == 0 ? null : healthPort();
     } catch (IOException e) {
@@ -130,9 +133,16 @@ final class Agent implements AutoCloseable {
     tasks.add(
         watcher.scheduleWithFixedDelay(
             this::glance, GLANCE_MILLIS, GLANCE_MILLIS, TimeUnit.MILLISECONDS));
-    tasks.add(
-        poller.scheduleWithFixedDelay(
-            () -> guarded(peers::poll), 0, config.poll().toMillis(), TimeUnit.MILLISECONDS));
+    poller.execute(this::poll);
+  }
+
+  private void poll() {
+    guarded(
+        () -> {
+          while (!poller.isShutdown()) {
+            LockSupport.parkNanos(own.poll().toNanos());
+          }
+        });
   }
 
   private void look() {
@@ -182,6 +192,7 @@ final class Agent implements AutoCloseable {
     poller.shutdownNow();
     reporter.stop();
     api.close();
+    peers.close();
     if (health != null) {
       health.close();
     }

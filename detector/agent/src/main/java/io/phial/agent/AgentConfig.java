@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param port of the local API
  * @param healthBind numeric address of the health port
  * @param healthPort 0 for none
- * @param poll the time between peer queries
+ * @param poll the time between background queries for the program's own group
  */
 record AgentConfig(
     List<NodeAddress> nodes,

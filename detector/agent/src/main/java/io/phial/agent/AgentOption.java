@@ -37,7 +37,7 @@ enum AgentOption {
   PORT("7171", "Port of the local API, on 127.0.0.1 only."),
   HEALTH_BIND("127.0.0.1", "Address of the health port."),
   HEALTH_PORT("0", "Port for /livez and /metrics; 0 disables it."),
-  POLL("1s", "How often to refresh peer lists that the program is using, 100ms to 1m.");
+  POLL("30s", "How often to fetch the program's own group in case the nodes fail, 100ms to 1m.");
 
   /** The prefix of the agent's environment variables. */
   static final String PREFIX = "PHIAL_AGENT_";

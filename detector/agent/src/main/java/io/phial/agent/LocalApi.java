@@ -1,42 +1,45 @@
 package io.phial.agent;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.sun.net.httpserver.HttpExchange;
 import io.phial.client.ConnectionStatus;
+import io.phial.client.watch.GroupState;
+import io.phial.client.watch.PhialWatcher;
+import io.phial.client.watch.WatchedClient;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The program's API, on loopback only: GET {@code /v1/self} and {@code /v1/peers?group=…}, PUT
- * {@code /v1/beat}, {@code /v1/leave} and {@code /v1/ending}.
+ * The program's API, on loopback only: GET {@code /v1/self}, {@code /v1/peers}, {@code /v1/pick}
+ * and {@code /v1/watch}, PUT {@code /v1/beat}, {@code /v1/leave} and {@code /v1/ending}.
  */
 final class LocalApi {
-  private static final JsonFactory JSON = new JsonFactory();
+  /** Each stream occupies a thread of the server. Half of them stay free for other requests. */
+  private static final int STREAMS_MAX = 8;
 
   private final AgentConfig config;
   private final LivenessReporter reporter;
-  private final GroupCache peers;
+  private final PhialWatcher watcher;
+  private final OwnState own;
+  private final Semaphore streams = new Semaphore(STREAMS_MAX);
 
   /** An HTTP response. */
   private record Answer(int status, String json) {}
 
-  /** Writes an object's fields. */
-  @FunctionalInterface
-  private interface Body {
-    void write(JsonGenerator json) throws IOException;
-  }
-
-  LocalApi(AgentConfig config, LivenessReporter reporter, GroupCache peers) {
+  LocalApi(AgentConfig config, LivenessReporter reporter, PhialWatcher watcher, OwnState own) {
     this.config = config;
     this.reporter = reporter;
-    this.peers = peers;
+    this.watcher = watcher;
+    this.own = own;
   }
 
   /** Binds the port on the loopback. The caller starts and closes the server. */
@@ -51,6 +54,7 @@ final class LocalApi {
 
   private void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
+      exchange.getResponseHeaders().set("cache-control", "no-store");
       Answer answer;
       try {
         answer = answer(exchange);
@@ -58,18 +62,22 @@ final class LocalApi {
         answer = error(400, String.valueOf(e.getMessage()));
       } catch (IllegalStateException e) {
         answer = error(409, String.valueOf(e.getMessage()));
+      } catch (CompletionException e) {
+        answer = error(503, String.valueOf(e.getCause().getMessage()));
       }
-      exchange.getResponseHeaders().set("content-type", "application/json");
-      exchange.getResponseHeaders().set("cache-control", "no-store");
-      EmbeddedHttpServer.respond(exchange, answer.status, answer.json);
+      if (answer != null) {
+        exchange.getResponseHeaders().set("content-type", "application/json");
+        EmbeddedHttpServer.respond(exchange, answer.status, answer.json);
+      }
     }
   }
 
-  private Answer answer(HttpExchange exchange) throws IOException {
+  /** Returns null if the response was a stream, which has ended. */
+  private @Nullable Answer answer(HttpExchange exchange) throws IOException {
     String path = exchange.getRequestURI().getPath();
     String wanted =
         switch (path) {
-          case "/v1/self", "/v1/peers" -> "GET";
+          case "/v1/self", "/v1/peers", "/v1/pick", "/v1/watch" -> "GET";
           case "/v1/beat", "/v1/leave", "/v1/ending" -> "PUT";
           default -> "";
         };
@@ -80,8 +88,13 @@ final class LocalApi {
       return error(405, "method must be " + wanted);
     }
     return switch (path) {
-      case "/v1/self" -> self(askedOfSelf());
-      case "/v1/peers" -> peers(group(exchange.getRequestURI().getRawQuery()));
+      case "/v1/self" -> {
+        own.refreshSelf();
+        yield self();
+      }
+      case "/v1/peers" -> peers(group(parameters(exchange, "group")));
+      case "/v1/pick" -> pick(parameters(exchange, "group", "count"));
+      case "/v1/watch" -> watch(exchange, group(parameters(exchange, "group")));
       case "/v1/beat" -> beat(body(exchange));
       case "/v1/leave" -> leave();
       default -> ending();
@@ -99,47 +112,50 @@ final class LocalApi {
           "payload must be at most 64 printable characters without spaces");
     }
     reporter.push(payload);
-    return self(peers.lastOfSelf());
+    return self();
   }
 
   private Answer leave() {
     reporter.leave();
-    return self(peers.lastOfSelf());
+    return self();
   }
 
   private Answer ending() {
     reporter.ending();
-    return self(peers.lastOfSelf());
+    return self();
   }
 
-  private String group(@Nullable String query) {
+  private static Map<String, String> parameters(HttpExchange exchange, String... names) {
+    Map<String, String> found = new HashMap<>();
+    String query = exchange.getRequestURI().getRawQuery();
     if (query == null || query.isEmpty()) {
-      return config.group();
+      return found;
     }
-    if (!query.startsWith("group=") || query.indexOf('&') >= 0) {
-      throw new IllegalArgumentException("parameter must be group, was " + query);
+    for (String parameter : query.split("&", -1)) {
+      String[] pair = parameter.split("=", 2);
+      if (pair.length < 2 || !List.of(names).contains(pair[0]) || found.containsKey(pair[0])) {
+        throw new IllegalArgumentException(
+            "parameter must be " + String.join(" or ", names) + ", given once, was " + parameter);
+      }
+      found.put(pair[0], URLDecoder.decode(pair[1], StandardCharsets.UTF_8));
     }
-    String group = URLDecoder.decode(query.substring("group=".length()), StandardCharsets.UTF_8);
+    return found;
+  }
+
+  private String group(Map<String, String> parameters) {
+    String group = parameters.getOrDefault("group", config.group());
     if (!group.isEmpty() && !ClientIds.isValid(group)) {
       throw new IllegalArgumentException("group must be printable without spaces, was " + group);
     }
     return group;
   }
 
-  private GroupCache.@Nullable Known askedOfSelf() {
-    try {
-      return peers.self();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return peers.lastOfSelf();
-    }
-  }
-
-  private Answer self(GroupCache.@Nullable Known known) {
+  private Answer self() {
+    GroupState known = own.lastOfSelf();
     LivenessReporter.Now now = reporter.now();
     HeartbeatSender sender = now.sender();
     ConnectionStatus status = sender == null ? null : sender.status();
-    GroupMember verdict = known == null ? null : known.group().of(config.id());
+    WatchedClient verdict = known == null ? null : known.find(config.id()).orElse(null);
     return object(
         200,
         json -> {
@@ -153,61 +169,44 @@ final class LocalApi {
           json.writeNumberField("beats", status == null ? 0 : status.beats());
           json.writeNumberField("acknowledged", status == null ? 0 : status.acknowledged());
           json.writeStringField("problem", status == null ? "" : status.problem());
-          json.writeStringField("verdict", verdict == null ? "UNKNOWN" : verdict.verdict());
+          json.writeStringField("verdict", verdict == null ? "UNKNOWN" : verdict.verdict().name());
           json.writeNumberField("phi", verdict == null ? 0 : verdict.phi());
           json.writeBooleanField("stale", known == null || known.stale());
         });
   }
 
   private Answer peers(String group) {
-    GroupCache.Known known;
+    GroupState state = own.group(group);
+    return object(200, LocalJson.peers(group, state, state.clients()));
+  }
+
+  private Answer pick(Map<String, String> parameters) {
+    String count = parameters.getOrDefault("count", "1");
+    if (!count.matches("[1-9][0-9]{0,2}|1000")) {
+      throw new IllegalArgumentException("count must be 1 to 1000, was " + count);
+    }
+    String group = group(parameters);
+    GroupState state = own.group(group);
+    return object(200, LocalJson.peers(group, state, state.pick(Integer.parseInt(count))));
+  }
+
+  private @Nullable Answer watch(HttpExchange exchange, String group) throws IOException {
+    if (!streams.tryAcquire()) {
+      return error(503, "too many open streams (limit " + STREAMS_MAX + ")");
+    }
     try {
-      known = peers.of(group);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return error(503, "the agent is stopping");
+      new ChangeStream(watcher, group).serve(exchange);
+      return null;
+    } finally {
+      streams.release();
     }
-    if (known == null) {
-      return error(503, "no node has answered yet");
-    }
-    return object(
-        200,
-        json -> {
-          json.writeStringField("group", group);
-          json.writeBooleanField("stale", known.stale());
-          json.writeNumberField("ageMs", known.ageNanos() / 1_000_000);
-          json.writeBooleanField("partial", known.group().partial());
-          json.writeNumberField("total", known.group().total());
-          json.writeStringField("node", known.group().node());
-          json.writeArrayFieldStart("peers");
-          for (GroupMember peer : known.group().peers()) {
-            json.writeStartObject();
-            json.writeStringField("id", peer.id());
-            json.writeStringField("verdict", peer.verdict());
-            json.writeNumberField("phi", peer.phi());
-            json.writeNumberField("silenceMs", peer.silenceMs());
-            if (peer.payload() != null) {
-              json.writeStringField("payload", peer.payload());
-            }
-            json.writeEndObject();
-          }
-          json.writeEndArray();
-        });
   }
 
   private static Answer error(int status, String message) {
     return object(status, json -> json.writeStringField("error", message));
   }
 
-  private static Answer object(int status, Body body) {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(text)) {
-      json.writeStartObject();
-      body.write(json);
-      json.writeEndObject();
-    } catch (IOException e) {
-      throw new IllegalStateException("cannot write JSON to a string", e);
-    }
-    return new Answer(status, text.toString());
+  private static Answer object(int status, LocalJson.Fields fields) {
+    return new Answer(status, LocalJson.object(fields));
   }
 }

@@ -21,6 +21,10 @@ record NodeAddress(String host, int tcpPort, int httpPort) {
   private static final Pattern FORM =
       Pattern.compile("(\\[[0-9A-Fa-f:.]+]|[A-Za-z0-9._-]{1,253})(?::(\\d{1,5})(?::(\\d{1,5}))?)?");
 
+  String api() {
+    return new Endpoint(host, httpPort).toString();
+  }
+
   Endpoint beats() {
     return new Endpoint(host, tcpPort);
   }

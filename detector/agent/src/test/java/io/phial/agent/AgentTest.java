@@ -19,10 +19,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -95,6 +98,7 @@ class AgentTest {
           shouldListTheLivingFirst(port);
           assertThat(send("GET", port, "/v1/self", "").body())
               .contains("\"verdict\":\"ALIVE\"", "\"stale\":false", "\"problem\":\"\"");
+          shouldPickAndStream(api, port);
           api.stop(0);
           while (!send("GET", port, "/v1/peers", "").body().contains("\"stale\":true")) {
             LockSupport.parkNanos(20_000_000);
@@ -140,5 +144,35 @@ class AgentTest {
     assertThat(body.indexOf("g/a")).isPositive().isLessThan(body.indexOf("g/b"));
     assertThat(body.indexOf("g/b")).isLessThan(body.indexOf("g/dead"));
     assertThat(body).contains("\"phi\":99.5", "\"payload\":\"x\"", "\"total\":3");
+  }
+
+  private void shouldPickAndStream(HttpServer node, int port) throws Exception {
+    assertThat(send("GET", port, "/v1/pick", "").body()).contains("g/a").doesNotContain("g/b");
+    assertThat(send("GET", port, "/v1/pick?group=g/&count=3", "").body())
+        .contains("g/a", "g/b")
+        .doesNotContain("g/dead");
+    assertThat(send("GET", port, "/v1/pick?count=0", "").statusCode()).isEqualTo(400);
+    AtomicReference<String> events = new AtomicReference<>("");
+    node.createContext(
+        "/v1/events",
+        exchange -> EmbeddedHttpServer.respond(exchange, 200, "retry: 1\n\n" + events.get()));
+    HttpRequest watch =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/v1/watch")).build();
+    try (Stream<String> body = client.send(watch, HttpResponse.BodyHandlers.ofLines()).body()) {
+      Iterator<String> data =
+          body.filter(line -> line.startsWith("data:") && !line.contains("connected")).iterator();
+      assertThat(data.next()).contains("g/a", "g/dead");
+      events.set(
+          """
+          event: verdict
+          data: {"kind":"client","id":"g/dead","to":"LEFT","phi":99.5}
+
+          event: missed
+          data: {"missed":3}
+
+          """);
+      assertThat(data.next()).contains("g/dead", "\"to\":\"LEFT\"");
+      assertThat(data.next()).isEqualTo("data: {\"missed\":3}");
+    }
   }
 }

@@ -1,0 +1,94 @@
+package io.phial.agent;
+
+import io.phial.client.watch.GroupState;
+import io.phial.client.watch.PhialWatcher;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the program's own verdict and group at hand, so that the agent can answer even if the first
+ * request comes while all nodes are down. Thread-safe; one thread calls {@link #poll}.
+ */
+final class OwnState {
+  /** Older answers are stale. A request for the program's verdict also waits this long. */
+  static final Duration FRESH = Duration.ofMillis(250);
+
+  /** The poll interval while the program is not listed, as it may just have started. */
+  private static final Duration UNLISTED = Duration.ofSeconds(3);
+
+  private record Kept(GroupState state, long keptNanos) {
+    GroupState aged() {
+      Duration age = state.age().plusNanos(System.nanoTime() - keptNanos);
+      return new GroupState(
+          state.clients(),
+          state.total(),
+          state.partial(),
+          age.compareTo(FRESH) > 0,
+          age,
+          state.node());
+    }
+  }
+
+  private final PhialWatcher watcher;
+  private final AgentConfig config;
+  private volatile @Nullable Kept self;
+  private volatile @Nullable Kept group;
+
+  OwnState(PhialWatcher watcher, AgentConfig config) {
+    this.watcher = watcher;
+    this.config = config;
+  }
+
+  static String prefixOf(String group) {
+    return group.isEmpty() || group.endsWith("/") ? group : group + "/";
+  }
+
+  /** Refreshes both and returns the time until the next call. */
+  Duration poll() {
+    refreshSelf();
+    GroupState own = lastOfSelf();
+    boolean isListed = own != null && !own.clients().isEmpty();
+    try {
+      GroupState state = group(config.group());
+      isListed &= state.total() > state.clients().size() || state.find(config.id()).isPresent();
+    } catch (CompletionException e) {
+      isListed = false;
+    }
+    return isListed || config.poll().compareTo(UNLISTED) < 0 ? config.poll() : UNLISTED;
+  }
+
+  /**
+   * Returns any group. The program's own is available even if the watcher has evicted it.
+   *
+   * @throws CompletionException if no node has answered yet
+   */
+  GroupState group(String name) {
+    CompletableFuture<GroupState> answer = watcher.group(prefixOf(name));
+    if (!name.equals(config.group())) {
+      return answer.join();
+    }
+    Kept last = group;
+    GroupState state = (last == null ? answer : answer.exceptionally(e -> last.aged())).join();
+    group = new Kept(state, System.nanoTime());
+    return state;
+  }
+
+  /** Waits briefly for the program's verdict. */
+  void refreshSelf() {
+    watcher
+        .client(config.id())
+        .thenAccept(state -> self = new Kept(state, System.nanoTime()))
+        .exceptionally(unanswered -> null)
+        .completeOnTimeout(null, FRESH.toMillis(), TimeUnit.MILLISECONDS)
+        .join();
+  }
+
+  /** Returns the program's last verdict without waiting, or null if no node has answered yet. */
+  @Nullable GroupState lastOfSelf() {
+    Kept last = self;
+    return last == null ? null : last.aged();
+  }
+}
