@@ -10,6 +10,7 @@ import io.phial.chaos.membership.MembershipArea;
 import io.phial.chaos.outage.OutageArea;
 import io.phial.chaos.phi.PhiArea;
 import io.phial.chaos.view.ViewArea;
+import io.phial.chaos.watcher.WatcherArea;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -24,6 +25,7 @@ final class Areas {
           new OutageArea(),
           new ClientsArea(),
           new BrokerArea(),
+          new WatcherArea(),
           new KubernetesArea());
 
   private Areas() {}
