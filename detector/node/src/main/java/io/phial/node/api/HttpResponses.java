@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.core.DurationText;
 import io.phial.node.sockets.ConnectionCloser;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -109,7 +110,7 @@ final class HttpResponses {
 
   private String sentence(Throwable cause) {
     return cause instanceof TimeoutException
-        ? "no answer within " + timeout.toMillis() + " ms, try again"
+        ? "no answer within " + DurationText.exact(timeout) + ", try again"
         : "the node cannot answer now, try again";
   }
 }

@@ -43,7 +43,7 @@ final class ApiOptions {
   @Option(
       names = "--node",
       paramLabel = "URL",
-      description = "The HTTP API of any node. Default: " + VARIABLE + " or " + DEFAULT)
+      description = {"The HTTP API of any node.", "Default: " + VARIABLE + " or " + DEFAULT})
   void node(String url) {
     api = url;
     source = "--node";

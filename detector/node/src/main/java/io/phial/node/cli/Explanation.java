@@ -33,15 +33,15 @@ final class Explanation {
             .formatted(client.duration("intervalMs"), client.text("intervalReason")));
     paragraphs.put(
         "beats",
-        "Node %s monitors it and has counted %s over %s. It has been silent for %s."
+        "Node %s monitors it over %s. It has been silent for %s."
             .formatted(
                 client.text("home"),
-                client.text("beats") + (client.number("beats") == 1 ? " beat" : " beats"),
                 ClientsCommand.protocol(client),
                 client.duration("silenceMs")));
     if (client.has("payload")) {
       paragraphs.put(
-          "payload", "Sent " + client.duration("payloadAgeMs") + " ago: " + client.text("payload"));
+          "payload",
+          "Received " + client.duration("payloadAgeMs") + " ago: " + client.text("payload"));
     }
     if (client.is("partial")) {
       warn(paragraphs, "a node that is out of reach may know better");
@@ -75,6 +75,9 @@ final class Explanation {
   }
 
   private static void addNode(Map<String, String> paragraphs, Fields node, Fields cluster) {
+    if (node.text("reason").equals("this node")) {
+      paragraphs.put("why", "It is the node that answered.");
+    }
     paragraphs.put("next", nextForNode(node.text("state")));
     paragraphs.put("beats", contact(node, cluster.text("self")));
     paragraphs.put(

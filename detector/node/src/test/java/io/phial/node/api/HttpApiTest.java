@@ -237,7 +237,7 @@ class HttpApiTest {
       assertThat(silent.get("/v1/nodes").statusCode()).isEqualTo(503);
       HttpResponse<String> live = silent.get("/livez");
       assertThat(live.statusCode()).isEqualTo(503);
-      assertThat(live.body()).contains("\"status\":\"failing\"", "no answer within 300 ms");
+      assertThat(live.body()).contains("\"status\":\"failing\"", "no answer within 300ms");
     }
   }
 
