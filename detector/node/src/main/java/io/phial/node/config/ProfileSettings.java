@@ -33,7 +33,7 @@ final class ProfileSettings {
           "interval-min",
           ValueTypes.duration("10ms", "1d"),
           List.of("250ms", "500ms", "20s", "1m"),
-          "Shortest interval assigned to clients, never below 50 ms. Longer: less load."
+          "Shortest interval assigned to clients, never below 50ms. Longer: less load."
               + " Shorter: faster detection.");
   static final Key<Duration> INTERVAL_MAX =
       key(
