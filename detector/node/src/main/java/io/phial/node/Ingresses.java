@@ -118,7 +118,7 @@ final class Ingresses {
   /** Beats over HTTP share the port of the API. */
   void attachTo(HttpApi api) {
     api.sockets(sockets);
-    api.others(http::take);
+    api.beats(http);
   }
 
   /**

@@ -1,20 +1,23 @@
 package io.phial.node.access;
 
+import io.netty.handler.codec.http.QueryStringDecoder;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.ClientTraitsText;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the parameters that clients pass in a URL. */
 public final class BeatUrlParameters {
-  private static final int PARAMETERS_MAX = 9;
+  /** More than any request has, so that a query that is cut off here is refused anyway. */
+  private static final int PARAMETERS_MAX = 32;
 
   private BeatUrlParameters() {}
 
@@ -27,6 +30,16 @@ public final class BeatUrlParameters {
       // No stack trace: bad input is expected and may be frequent.
       super(message, null, false, false);
     }
+
+    /** Creates an exception that names a parameter, its allowed values and the value given. */
+    public Unreadable(String name, String allowed, String given) {
+      this(
+          name
+              + " must be "
+              + allowed
+              + ", was "
+              + (given.isEmpty() ? "empty" : ClientIds.printable(given)));
+    }
   }
 
   /**
@@ -34,29 +47,44 @@ public final class BeatUrlParameters {
    *
    * @param known the allowed parameter names
    */
-  public static Map<String, String> parameters(@Nullable String query, java.util.Set<String> known)
+  public static Map<String, String> parameters(@Nullable String query, Set<String> known)
       throws Unreadable {
     Map<String, String> found = new HashMap<>();
     if (query == null || query.isEmpty()) {
       return found;
     }
-    String[] parts = query.split("&", PARAMETERS_MAX + 1);
-    for (String part : parts) {
-      int equals = part.indexOf('=');
-      String name = equals < 0 ? part : part.substring(0, equals);
-      if (!known.contains(name) || parts.length > PARAMETERS_MAX) {
-        throw new Unreadable("parameter must be one of " + String.join(", ", known));
+    for (Map.Entry<String, List<String>> given :
+        decoded("query", query, BeatUrlParameters::split).entrySet()) {
+      String name = given.getKey();
+      if (!known.contains(name)) {
+        throw new Unreadable(
+            "parameter", known.isEmpty() ? "absent" : "one of " + String.join(", ", known), name);
       }
-      if (found.putIfAbsent(name, decoded(equals < 0 ? "" : part.substring(equals + 1))) != null) {
-        throw new Unreadable(name + " must be given once");
+      if (given.getValue().size() > 1) {
+        throw new Unreadable(name, "given once", "given again");
       }
+      found.put(name, given.getValue().get(0));
     }
     return found;
   }
 
-  /** Decodes and validates a percent-encoded id. */
-  public static String id(String encoded) throws Unreadable {
-    String id = decoded(encoded.replace("+", "%2B"));
+  private static Map<String, List<String>> split(String query) {
+    return QueryStringDecoder.builder()
+        .hasPath(false)
+        .semicolonIsNormalChar(true)
+        .maxParams(PARAMETERS_MAX)
+        .build(query)
+        .parameters();
+  }
+
+  /** Decodes a path parameter, in which a plus sign is not a space. */
+  public static String segment(String name, String encoded) throws Unreadable {
+    return decoded(
+        name, encoded, text -> QueryStringDecoder.decodeComponent(text.replace("+", "%2B")));
+  }
+
+  /** Returns the decoded id if a client may choose it. */
+  public static String id(String id) throws Unreadable {
     if (!ClientIds.isValid(id)) {
       throw new Unreadable("id " + ClientIds.problem(id));
     }
@@ -125,15 +153,16 @@ public final class BeatUrlParameters {
     return Long.parseLong(text);
   }
 
-  private static String decoded(String encoded) throws Unreadable {
+  private static <T> T decoded(String name, String encoded, Function<String, T> decoder)
+      throws Unreadable {
     // Raw bytes arrive as Latin-1 and would register a garbled id.
     if (encoded.chars().anyMatch(c -> c >= 0x80)) {
-      throw new Unreadable("text must be percent-encoded UTF-8");
+      throw new Unreadable(name, "percent-encoded UTF-8", encoded);
     }
     try {
-      return URLDecoder.decode(encoded, StandardCharsets.UTF_8);
+      return decoder.apply(encoded);
     } catch (IllegalArgumentException e) {
-      throw new Unreadable("text must be percent-encoded UTF-8");
+      throw new Unreadable(name, "percent-encoded UTF-8", encoded);
     }
   }
 }

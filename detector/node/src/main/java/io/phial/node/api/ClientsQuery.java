@@ -1,13 +1,14 @@
 package io.phial.node.api;
 
 import io.phial.core.registry.Verdict;
+import io.phial.node.access.BeatUrlParameters.Unreadable;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Which clients to list.
  *
  * @param verdict only those with this verdict; null for all
- * @param limit at most this many, {@value #LIMIT_MIN} to {@value #LIMIT_MAX}
+ * @param limit at most this many, 0 to {@value #LIMIT_MAX}
  * @param after only ids that sort after this one; empty for the first page
  * @param local only clients that the queried node monitors
  * @param prefix only ids that match, see {@link io.phial.core.wire.ClientIds#hasPrefix}; empty for
@@ -26,22 +27,16 @@ public record ClientsQuery(
     this(verdict, limit, after, local, "");
   }
 
-  /** The minimum limit. It returns only the total, which is cheap without a prefix. */
-  public static final int LIMIT_MIN = 0;
-
-  /** The maximum limit. Larger results need paging. */
+  /** The maximum limit, as in {@code openapi.yaml}. Larger results need paging. */
   public static final int LIMIT_MAX = 10_000;
 
-  /** The limit when none is given. */
-  public static final int LIMIT_DEFAULT = 1000;
-
   /** Returns a copy for ids that start with these characters. An empty text changes nothing. */
-  ClientsQuery withSearch(String text) {
+  ClientsQuery withSearch(String text) throws Unreadable {
     if (text.isEmpty()) {
       return this;
     }
     if (!prefix.isEmpty()) {
-      throw new RequestException(400, "give either search or prefix, not both");
+      throw new Unreadable("give either search or prefix, not both");
     }
     return new ClientsQuery(verdict, limit, after, local, text + "*");
   }

@@ -3,6 +3,7 @@ package io.phial.node.api;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
 import io.vertx.core.Context;
@@ -18,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Tracks the readers of the event stream, limits their number and cleans up after them. */
 final class EventStreams {
-  private static final Set<String> PARAMETERS = Set.of("after", "tail", "since");
-
   private final Vertx vertx;
   private final EventJournal journal;
   private final int readersMax;
@@ -45,8 +44,8 @@ final class EventStreams {
   }
 
   /** Answers a request with the stream. */
-  void open(Context context, HttpServerRequest request) {
-    Map<String, String> parameters = RequestUriParser.parameters(request.query(), PARAMETERS);
+  void open(Context context, HttpServerRequest request, Map<String, String> parameters)
+      throws Unreadable {
     Supplier<EventJournal.Start> start =
         start(
             request,
@@ -83,7 +82,7 @@ final class EventStreams {
    * reconnecting browser sends the header along with the original URL.
    */
   private Supplier<EventJournal.Start> start(
-      HttpServerRequest request, @Nullable String after, EventWindow window) {
+      HttpServerRequest request, @Nullable String after, EventWindow window) throws Unreadable {
     String lastId = request.getHeader("last-event-id");
     if (lastId != null && !lastId.isEmpty()) {
       return () -> window.resume(journal, lastId);
@@ -92,8 +91,7 @@ final class EventStreams {
       return () -> window.start(journal);
     }
     if (!journal.isId(after)) {
-      throw RequestException.bad(
-          "after", "an id of this stream, or 0 for all retained events", after);
+      throw new Unreadable("after", "an id of this stream, or 0 for all retained events", after);
     }
     return () -> window.resume(journal, after);
   }

@@ -14,13 +14,10 @@ record EventWindow(@Nullable Long since, @Nullable Long tail) {
   private static final int PROBE_EVENTS = 64;
 
   static EventWindow of(@Nullable String since, @Nullable String tail) {
-    return new EventWindow(number("since", since), number("tail", tail));
+    return new EventWindow(number(since), number(tail));
   }
 
-  private static @Nullable Long number(String name, @Nullable String text) {
-    if (text != null && !text.matches("[0-9]{1,18}")) {
-      throw RequestException.bad(name, "a whole number, 0 or more", text);
-    }
+  private static @Nullable Long number(@Nullable String text) {
     return text == null ? null : Long.valueOf(text);
   }
 

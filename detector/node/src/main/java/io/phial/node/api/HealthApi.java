@@ -70,7 +70,9 @@ public final class HealthApi {
     apiLoop = vertx.getOrCreateContext();
     context = DedicatedEventLoop.of(vertx);
     return DedicatedEventLoop.call(
-        context, () -> routes.server(options).listen(port, bind).mapEmpty());
+        context,
+        () ->
+            routes.load().compose(loaded -> routes.server(options).listen(port, bind)).mapEmpty());
   }
 
   /** Closes the port. */

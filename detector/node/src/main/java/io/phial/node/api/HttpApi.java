@@ -1,6 +1,8 @@
 package io.phial.node.api;
 
 import io.phial.core.registry.Verdict;
+import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.access.http.HttpIngress;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
@@ -17,22 +19,17 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP API of a node. It answers queries and delegates other requests. Runs on one event loop.
+ * The HTTP API of a node. It handles the operations of {@code openapi.yaml}. Runs on one event
+ * loop.
  *
  * <p>Request and response sizes, connections, event readers and response times are bounded. An
- * invalid request gets <code>{"error":…}</code> with status 400, 404 or 405. If the node cannot
- * answer, the status is 503. Responses never contain stack traces.
+ * invalid request gets a problem document with status 400, 404 or 405. If the node cannot answer,
+ * the status is 503. Responses never contain stack traces.
  */
 public final class HttpApi {
   private static final int LINE_BYTES_MAX = 4096;
@@ -41,19 +38,13 @@ public final class HttpApi {
   /** Larger results are encoded on a worker thread, to keep the event loop free. */
   private static final int ROWS_ON_LOOP_MAX = 128;
 
-  private static final Set<String> CLIENTS_PARAMETERS =
-      new LinkedHashSet<>(List.of("verdict", "limit", "after", "local", "prefix", "search"));
-
   private final Vertx vertx;
   private final String bind;
   private final NodeConfig.Http http;
   private final NodeQueries queries;
-  private final HttpMeters meters;
   private final EventStreams events;
   private final HttpResponses answers;
   private final HttpRoutes routes;
-  private final CrossOriginReads crossOrigin;
-  private final PageHandler page;
   private ServerSocketSetup sockets = ServerSocketSetup.plain();
   private final ConnectionLimit room;
   private volatile int tlsPort;
@@ -76,32 +67,30 @@ public final class HttpApi {
     this.bind = bind;
     this.http = http;
     this.queries = queries;
-    this.meters = new HttpMeters(metrics.registry(), "phial.http");
+    HttpMeters meters = new HttpMeters(metrics.registry(), "phial.http");
     this.room = new ConnectionLimit(http.connectionsMax(), OpenFileBudget.of(vertx));
     this.events = new EventStreams(vertx, http, journal, metrics.registry());
     this.answers = new HttpResponses(vertx, meters, http.queryTimeout());
     this.routes = new HttpRoutes(vertx, meters, answers, room);
-    this.crossOrigin = new CrossOriginReads(http.corsOrigins(), queries::nodeUrls);
-    this.page = new PageHandler(queries::nodeUrls, null);
+    CrossOriginReads crossOrigin = new CrossOriginReads(http.corsOrigins(), queries::nodeUrls);
+    PageHandler page = new PageHandler(queries::nodeUrls, null);
     routes.others(request -> crossOrigin.take(request) || page.take(request));
-    routes.get("/v1/nodes", this::nodes);
-    routes.get("/v1/view", this::view);
-    routes.get("/v1/clients", this::clients);
-    routes.get("/v1/clients/{}", this::client);
-    routes.get("/v1/summary", this::summary);
-    routes.get("/v1/traces/{}", this::trace);
-    routes.get("/v1/events", this::events);
+    routes.add("listNodes", (request, none) -> nodes(request));
+    routes.add("getView", (request, none) -> answers.json(request, 200, queries.view()));
+    routes.add("listClients", this::clients);
+    routes.add("getClient", this::client);
+    routes.add("getSummary", (request, none) -> summary(request));
+    routes.add("getTrace", this::trace);
+    routes.add("streamEvents", this::events);
+    routes.add("getOpenApi", (request, none) -> document(request));
     routes.addMonitoring(queries, metrics, queries::live, http.queryTimeout());
   }
 
-  /**
-   * Sets a handler for requests other than queries. Call before starting.
-   *
-   * @param taker returns true if it handles the request; runs on the API's event loop
-   */
-  public void others(Predicate<HttpServerRequest> taker) {
-    routes.others(
-        request -> crossOrigin.take(request) || page.take(request) || taker.test(request));
+  /** Accepts beats and goodbyes too. Call before starting. */
+  public void beats(HttpIngress ingress) {
+    for (String operation : List.of("putBeat", "postBeat", "sayGoodbye")) {
+      routes.add(operation, ingress::take, ingress::refuseInvalid);
+    }
   }
 
   /** Sets the socket configuration, which TLS requires. Call before starting. */
@@ -121,13 +110,15 @@ public final class HttpApi {
   }
 
   private Future<Integer> open() {
-    return listen(options(), http.port())
+    return routes
+        .load()
+        .compose(loaded -> listen(options(), http.port()))
         .onSuccess(plain -> events.start())
         .compose(plain -> secure().map(plain.actualPort()));
   }
 
   private Future<HttpServer> listen(HttpServerOptions options, int wanted) {
-    return routes.server(options).invalidRequestHandler(this::handleInvalid).listen(wanted, bind);
+    return routes.server(options).listen(wanted, bind);
   }
 
   private Future<Void> secure() {
@@ -157,37 +148,28 @@ public final class HttpApi {
     return HttpRoutes.options(LINE_BYTES_MAX, HEADER_BYTES_MAX, http.idleTimeout());
   }
 
-  private void handleInvalid(HttpServerRequest request) {
-    meters.broken();
-    HttpServerRequest.DEFAULT_INVALID_REQUEST_HANDLER.handle(request);
+  private void document(HttpServerRequest request) {
+    answers.later(
+        request,
+        vertx.executeBlocking(ApiDocument::json, false),
+        json -> answers.send(request, 200, HttpResponses.JSON, Buffer.buffer(json)));
   }
 
   private void nodes(HttpServerRequest request) {
-    RequestUriParser.parameters(request.query(), Set.of());
     answers.later(request, queries.nodes(), found -> answers.json(request, 200, found));
   }
 
-  private void view(HttpServerRequest request) {
-    RequestUriParser.parameters(request.query(), Set.of());
-    answers.json(request, 200, queries.view());
-  }
-
-  private void clients(HttpServerRequest request) {
-    Map<String, String> parameters =
-        RequestUriParser.parameters(request.query(), CLIENTS_PARAMETERS);
+  private void clients(HttpServerRequest request, Map<String, String> parameters)
+      throws Unreadable {
+    String verdict = parameters.get("verdict");
     ClientsQuery query =
         new ClientsQuery(
-                verdict(parameters.get("verdict")),
-                RequestUriParser.integer(
-                    "limit",
-                    parameters.get("limit"),
-                    ClientsQuery.LIMIT_MIN,
-                    ClientsQuery.LIMIT_MAX,
-                    ClientsQuery.LIMIT_DEFAULT),
-                id("after", parameters.get("after")),
-                RequestUriParser.truth("local", parameters.get("local")),
-                id("prefix", parameters.get("prefix")))
-            .withSearch(id("search", parameters.get("search")));
+                verdict == null ? null : Verdict.valueOf(verdict),
+                Integer.parseInt(parameters.get("limit")),
+                parameters.getOrDefault("after", ""),
+                Boolean.parseBoolean(parameters.get("local")),
+                parameters.getOrDefault("prefix", ""))
+            .withSearch(parameters.getOrDefault("search", ""));
     answers.later(
         request,
         queries.clients(query).compose(this::clientsJson),
@@ -206,11 +188,9 @@ public final class HttpApi {
     return Buffer.buffer(Json.encode(new ClientsAnswer(answer.total(), answer.partial(), rows)));
   }
 
-  private void client(HttpServerRequest request) {
-    String segment = request.path().substring("/v1/clients/".length());
-    Map<String, String> parameters = RequestUriParser.parameters(request.query(), Set.of("local"));
-    String id = RequestUriParser.clientId(segment);
-    boolean isLocal = RequestUriParser.truth("local", parameters.get("local"));
+  private void client(HttpServerRequest request, Map<String, String> parameters) {
+    String id = parameters.get("id");
+    boolean isLocal = Boolean.parseBoolean(parameters.get("local"));
     answers.later(
         request,
         queries.client(id, isLocal),
@@ -221,13 +201,11 @@ public final class HttpApi {
   }
 
   private void summary(HttpServerRequest request) {
-    RequestUriParser.parameters(request.query(), Set.of());
     answers.later(request, queries.summary(), found -> answers.json(request, 200, found));
   }
 
-  private void trace(HttpServerRequest request) {
-    RequestUriParser.parameters(request.query(), Set.of());
-    String id = RequestUriParser.clientId(request.path().substring("/v1/traces/".length()));
+  private void trace(HttpServerRequest request, Map<String, String> parameters) {
+    String id = parameters.get("id");
     answers.later(
         request,
         queries.trace(id),
@@ -237,29 +215,11 @@ public final class HttpApi {
                 () -> answers.error(request, 404, "no client " + id)));
   }
 
-  private void events(HttpServerRequest request) {
-    events.open(vertx.getOrCreateContext(), request);
+  private void events(HttpServerRequest request, Map<String, String> parameters) throws Unreadable {
+    events.open(vertx.getOrCreateContext(), request, parameters);
     if (!request.response().ended()) {
       // If the hold fails, the stream still works but may be evicted at the connection limit.
       room.hold(request.connection());
     }
-  }
-
-  private static @Nullable Verdict verdict(@Nullable String text) {
-    if (text == null) {
-      return null;
-    }
-    for (Verdict verdict : Verdict.values()) {
-      if (verdict.name().equals(text.toUpperCase(Locale.ROOT))) {
-        return verdict;
-      }
-    }
-    String words =
-        Arrays.stream(Verdict.values()).map(Enum::name).collect(Collectors.joining(", "));
-    throw RequestException.bad("verdict", "one of " + words, text);
-  }
-
-  private static String id(String parameter, @Nullable String text) {
-    return text == null || text.isEmpty() ? "" : RequestUriParser.checkId(parameter, text);
   }
 }

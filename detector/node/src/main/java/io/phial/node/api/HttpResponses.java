@@ -1,7 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.core.DurationText;
-import io.phial.node.sockets.ConnectionCloser;
+import io.phial.node.access.Problem;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -9,13 +9,14 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,10 +54,24 @@ final class HttpResponses {
 
   /** Responds to a health request. A check that times out counts as failed. */
   void health(HttpServerRequest request, Supplier<Future<HealthReport>> check) {
-    RequestUriParser.parameters(request.query(), Set.of());
     inTime(check.get())
         .otherwise(cause -> new HealthReport(Map.of("answer", sentence(cause))))
-        .onSuccess(health -> json(request, health.isOk() ? 200 : 503, health));
+        .onSuccess(health -> report(request, health));
+  }
+
+  private void report(HttpServerRequest request, HealthReport health) {
+    if (health.isOk()) {
+      json(request, 200, health);
+      return;
+    }
+    String failures =
+        health.checks().entrySet().stream()
+            .filter(check -> !check.getValue().equals(HealthReport.OK))
+            .map(check -> check.getKey() + ": " + check.getValue())
+            .collect(Collectors.joining("; "));
+    JsonObject problem =
+        Problem.of(503, failures).put("checks", health.checks()).put("problems", health.problems());
+    send(request, 503, Problem.CONTENT_TYPE, problem.toBuffer());
   }
 
   /**
@@ -72,14 +87,9 @@ final class HttpResponses {
     return promise.future();
   }
 
-  /** Sends an error response. */
+  /** Sends a problem document. */
   void error(HttpServerRequest request, int status, String message) {
-    if (status == 405) {
-      request.response().putHeader("allow", "GET, HEAD");
-      // Skip any request body.
-      ConnectionCloser.afterAnswer(request);
-    }
-    json(request, status, Map.of("error", message));
+    send(request, status, Problem.CONTENT_TYPE, Problem.of(status, message).toBuffer());
   }
 
   /** Sends a 503. The cause appears only in the log. */

@@ -1,38 +1,62 @@
 package io.phial.node.api;
 
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.metrics.Metrics;
+import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.ConnectionLimit;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.ext.web.Route;
+import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import io.vertx.ext.web.openapi.router.OpenAPIRoute;
+import io.vertx.ext.web.openapi.router.RouterBuilder;
+import io.vertx.openapi.contract.OpenAPIContract;
+import io.vertx.openapi.contract.Operation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Read-only routes and their servers, with a connection limit. The API port and the health port
- * both use this class. Confined to one event loop.
+ * Serves operations of the OpenAPI document, with a connection limit. The API port and the health
+ * port both use this class. Confined to one event loop.
  */
 final class HttpRoutes {
+  /** Handles a request whose parameters match the document. */
+  @FunctionalInterface
+  interface Action {
+    void handle(HttpServerRequest request, Map<String, String> parameters) throws Unreadable;
+  }
+
+  /** Answers a request whose parameters are invalid. The id is as it was sent, or empty. */
+  @FunctionalInterface
+  interface Refusal {
+    void handle(HttpServerRequest request, String id, String reason);
+  }
+
+  private record Handlers(Action action, Refusal refusal) {}
+
   private final Vertx vertx;
   private final HttpMeters meters;
   private final HttpResponses answers;
   private final ConnectionLimit room;
-  private final Map<String, Consumer<HttpServerRequest>> routes = new HashMap<>();
+  private final Map<String, Handlers> operations = new HashMap<>();
   private final List<HttpServer> servers = new ArrayList<>();
   private Predicate<HttpServerRequest> others = request -> false;
+  private Handler<HttpServerRequest> routing = this::notFound;
 
   HttpRoutes(Vertx vertx, HttpMeters meters, HttpResponses answers, ConnectionLimit room) {
     this.vertx = vertx;
@@ -41,14 +65,13 @@ final class HttpRoutes {
     this.room = room;
   }
 
-  /**
-   * Adds a route.
-   *
-   * @param path the path; a trailing <code>/{}</code> matches the rest of a path, slashes included
-   * @param action throws {@link RequestException} for an invalid request
-   */
-  void get(String path, Consumer<HttpServerRequest> action) {
-    routes.put(path, action);
+  /** Serves an operation of the document. This port answers 404 for those that are not added. */
+  void add(String operationId, Action action) {
+    add(operationId, action, (request, id, reason) -> answers.error(request, 400, reason));
+  }
+
+  void add(String operationId, Action action, Refusal refusal) {
+    operations.put(operationId, new Handlers(action, refusal));
   }
 
   /** Adds {@code /livez} with its own timeout, {@code /readyz} and {@code /metrics}. */
@@ -58,12 +81,12 @@ final class HttpRoutes {
       Supplier<Future<HealthReport>> liveCheck,
       Duration liveTimeout) {
     HttpResponses live = new HttpResponses(vertx, meters, liveTimeout);
-    get("/livez", request -> live.health(request, liveCheck));
-    get("/readyz", request -> answers.health(request, queries::ready));
-    get("/metrics", request -> scrape(request, metrics));
+    add("getLiveness", (request, none) -> live.health(request, liveCheck));
+    add("getReadiness", (request, none) -> answers.health(request, queries::ready));
+    add("getMetrics", (request, none) -> scrape(request, metrics));
   }
 
-  /** As {@link HttpApi#others}. */
+  /** Sets a handler that sees each request before the router, and returns true to keep it. */
   void others(Predicate<HttpServerRequest> taker) {
     others = taker;
   }
@@ -79,12 +102,20 @@ final class HttpRoutes {
         .setReuseAddress(true);
   }
 
+  /** Builds the router on a worker thread. Call it after adding operations and before listening. */
+  Future<?> load() {
+    return vertx
+        .executeBlocking(this::buildRouter, false)
+        .andThen(built -> routing = built.result());
+  }
+
   /** A new server for these routes; it does not listen yet. */
   HttpServer server(HttpServerOptions options) {
     HttpServer server = vertx.createHttpServer(options);
     servers.add(server);
     return server
         .requestHandler(this::handle)
+        .invalidRequestHandler(request -> malformed(request, options))
         .connectionHandler(connection -> meters.connected(connection, room))
         .exceptionHandler(cause -> meters.broken());
   }
@@ -98,40 +129,98 @@ final class HttpRoutes {
     room.asked(request.connection());
     try {
       if (!others.test(request)) {
-        route(request);
+        routing.handle(request);
       }
-    } catch (RequestException e) {
-      answers.error(request, e.status(), e.getMessage());
     } catch (RuntimeException e) {
       answers.failed(request, e);
     }
   }
 
-  private void route(HttpServerRequest request) {
-    String route = routeOf(Objects.requireNonNullElse(request.path(), ""));
-    Consumer<HttpServerRequest> action = routes.get(route);
-    if (action == null) {
-      throw new RequestException(404, "no such path");
+  private Handler<HttpServerRequest> buildRouter() {
+    OpenAPIContract contract = ApiDocument.contract();
+    RouterBuilder builder = RouterBuilder.create(vertx, contract);
+    for (OpenAPIRoute route : builder.getRoutes()) {
+      route.setDoValidation(false).addHandler(handler(contract, route.getOperation()));
     }
-    if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
-      throw new RequestException(405, "method must be GET or HEAD");
-    }
-    meters.asked(route);
-    action.accept(request);
-  }
-
-  private String routeOf(String path) {
-    for (String route : routes.keySet()) {
-      int fixed = route.length() - "{}".length();
-      if (route.endsWith("{}") && path.length() > fixed && path.regionMatches(0, route, 0, fixed)) {
-        return route;
+    Router router = builder.createRouter();
+    Map<String, List<String>> methodsByPath = new HashMap<>();
+    for (Route route : router.getRoutes()) {
+      Operation operation = route.getMetadata(RouterBuilder.KEY_META_DATA_OPERATION);
+      if (operation != null && operations.containsKey(operation.getOperationId())) {
+        List<String> methods =
+            methodsByPath.computeIfAbsent(route.getPath(), path -> new ArrayList<>());
+        methods.add(operation.getHttpMethod().name());
+        if (operation.getHttpMethod().equals(HttpMethod.GET)) {
+          route.method(HttpMethod.HEAD);
+          methods.add("HEAD");
+        }
       }
     }
-    return path;
+    methodsByPath.forEach(
+        (path, methods) -> router.route(path).handler(call -> notAllowed(call.request(), methods)));
+    router
+        .route()
+        .handler(call -> notFound(call.request()))
+        .failureHandler(call -> answers.failed(call.request(), call.failure()));
+    // Normalizing would remove the ids "." and "..".
+    router.getRoutes().forEach(route -> route.useNormalizedPath(false));
+    IdEscaper ids = new IdEscaper(contract);
+    return request -> router.handle(ids.escape(request));
+  }
+
+  private Handler<RoutingContext> handler(OpenAPIContract contract, Operation operation) {
+    Handlers handlers = operations.get(operation.getOperationId());
+    if (handlers == null) {
+      return RoutingContext::next;
+    }
+    var validator = new ParameterValidator(operation, contract.getSchemaRepository());
+    String label = operation.getOpenAPIPath().replace("{id}", "{}");
+    return call -> {
+      HttpServerRequest request = call.request();
+      // Beats have their own counters.
+      if (operation.getHttpMethod().equals(HttpMethod.GET)) {
+        meters.asked(label);
+      }
+      try {
+        handlers.action().handle(request, validator.validate(call.pathParams(), request.query()));
+      } catch (Unreadable e) {
+        handlers
+            .refusal()
+            .handle(request, call.pathParams().getOrDefault("id", ""), e.getMessage());
+      }
+    };
+  }
+
+  private void notFound(HttpServerRequest request) {
+    answers.error(request, 404, "no such path");
+  }
+
+  private void notAllowed(HttpServerRequest request, List<String> methods) {
+    String allowed = String.join(", ", methods.stream().sorted().toList());
+    request.response().putHeader("allow", allowed);
+    // Skip any request body.
+    ConnectionCloser.afterAnswer(request);
+    answers.error(request, 405, "method must be one of " + allowed + ", was " + request.method());
+  }
+
+  private void malformed(HttpServerRequest request, HttpServerOptions limits) {
+    meters.broken();
+    Throwable cause = request.decoderResult().cause();
+    if (cause instanceof TooLongHttpLineException) {
+      answers.error(
+          request,
+          414,
+          "request line must be at most " + limits.getMaxInitialLineLength() + " bytes");
+    } else if (cause instanceof TooLongHttpHeaderException) {
+      answers.error(
+          request, 431, "headers must be at most " + limits.getMaxHeaderSize() + " bytes");
+    } else {
+      answers.error(request, 400, "malformed HTTP request");
+    }
+    request.connection().close();
   }
 
   private void scrape(HttpServerRequest request, Metrics metrics) {
-    RequestUriParser.parameters(request.query(), Set.of());
     answers.later(
         request,
         vertx.executeBlocking(metrics::scrape, false),

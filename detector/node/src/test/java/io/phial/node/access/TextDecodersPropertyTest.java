@@ -67,7 +67,8 @@ class TextDecodersPropertyTest {
   @Property(tries = 2_000)
   void shouldReadAnIdOrSayWhatIsWrong(@ForAll("queries") String encoded) {
     try {
-      assertThat(BeatUrlParameters.id(encoded)).hasSizeBetween(1, 128);
+      assertThat(BeatUrlParameters.id(BeatUrlParameters.segment("id", encoded)))
+          .hasSizeBetween(1, 128);
     } catch (BeatUrlParameters.Unreadable e) {
       assertThat(e).hasMessageContaining(" must be ");
     }

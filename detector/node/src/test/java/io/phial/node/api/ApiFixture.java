@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.node.access.http.HttpIngress;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.VerdictEvent;
@@ -48,9 +49,16 @@ public final class ApiFixture implements AutoCloseable {
       journal.caughtUp(0);
     }
     api = new HttpApi(vertx, "127.0.0.1", settings, queries, journal, metrics);
-    // A real node also takes beats on this port.
-    api.others(request -> false);
     port = await(api.start());
+  }
+
+  /** Starts an API that takes beats, and returns its port. It stops with Vert.x. */
+  public static int serve(Vertx vertx, HttpIngress beats, Metrics metrics) {
+    var api =
+        new HttpApi(
+            vertx, "127.0.0.1", SETTINGS, new FakeQueries(), new EventJournal(EVENTS), metrics);
+    api.beats(beats);
+    return await(api.start());
   }
 
   /** Appends to the log, as its follower does. */

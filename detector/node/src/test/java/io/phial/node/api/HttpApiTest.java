@@ -126,8 +126,8 @@ class HttpApiTest {
     for (int i = 0; i < 3000; i++) {
       api.queries.client("c" + i, Verdict.ALIVE);
     }
-    assertThat(json("/v1/clients?limit=10000").path("clients")).hasSize(3003);
-    assertThat(json("/v1/clients").path("clients")).hasSize(ClientsQuery.LIMIT_DEFAULT);
+    assertThat(json("/v1/clients?limit=" + ClientsQuery.LIMIT_MAX).path("clients")).hasSize(3003);
+    assertThat(json("/v1/clients").path("clients")).hasSize(1000);
   }
 
   @Test
@@ -172,7 +172,7 @@ class HttpApiTest {
     HttpResponse<String> response = api.get(path);
 
     assertThat(response.statusCode()).isEqualTo(400);
-    assertThat(Json.MAPPER.readTree(response.body()).path("error").textValue()).isEqualTo(message);
+    assertThat(Json.MAPPER.readTree(response.body()).path("detail").textValue()).isEqualTo(message);
   }
 
   @ParameterizedTest
@@ -190,7 +190,8 @@ class HttpApiTest {
     HttpResponse<String> response = api.get(path);
 
     assertThat(response.statusCode()).isEqualTo(404);
-    assertThat(keys(Json.MAPPER.readTree(response.body()))).containsExactly("error");
+    assertThat(keys(Json.MAPPER.readTree(response.body())))
+        .containsExactly("type", "title", "status", "detail");
   }
 
   @ParameterizedTest
@@ -223,7 +224,8 @@ class HttpApiTest {
     HttpResponse<String> response = api.get(path);
 
     assertThat(response.statusCode()).isEqualTo(503);
-    assertThat(response.body()).isEqualTo("{\"error\":\"the node cannot answer now, try again\"}");
+    assertThat(Json.MAPPER.readTree(response.body()).path("detail").textValue())
+        .isEqualTo("the node cannot answer now, try again");
   }
 
   @Test
@@ -237,7 +239,7 @@ class HttpApiTest {
       assertThat(silent.get("/v1/nodes").statusCode()).isEqualTo(503);
       HttpResponse<String> live = silent.get("/livez");
       assertThat(live.statusCode()).isEqualTo(503);
-      assertThat(live.body()).contains("\"status\":\"failing\"", "no answer within 300ms");
+      assertThat(live.body()).contains("\"status\":503", "no answer within 300ms");
     }
   }
 
@@ -252,8 +254,9 @@ class HttpApiTest {
 
     assertThat(response.statusCode()).isEqualTo(503);
     assertThat(response.body())
-        .isEqualTo(
-            "{\"status\":\"failing\",\"checks\":{\"gossip\":\"ok\",\"view\":\"not written yet\"}}");
+        .contains(
+            "\"detail\":\"view: not written yet\"",
+            "\"checks\":{\"gossip\":\"ok\",\"view\":\"not written yet\"}");
   }
 
   @Test
@@ -295,8 +298,25 @@ class HttpApiTest {
     String answer = send(request.getBytes(StandardCharsets.US_ASCII));
 
     assertThat(answer).matches("(?s)HTTP/1.[01] 4(14|31|00) .*");
-    assertThat(answer).doesNotContain("Exception");
+    assertThat(answer)
+        .contains("application/problem+json", "must be at most")
+        .doesNotContain("Exception");
     assertThat(api.counter("phial.http.invalid")).isPositive();
+  }
+
+  @Test
+  void shouldExplainBadEscapesAndNeedNoHostHeader() throws Exception {
+    Map<String, String> answers =
+        Map.of(
+            "/v1/clients/100%", "id must be percent-encoded UTF-8, was 100%",
+            "/v1/clients/a?local=%zz", "query must be percent-encoded UTF-8, was local=%zz",
+            "/v1/%zz", "no such path",
+            "*", "no such path",
+            "/v1/view", "200 OK");
+    for (Map.Entry<String, String> expected : answers.entrySet()) {
+      String request = "GET " + expected.getKey() + " HTTP/1.1\r\n\r\n";
+      assertThat(send(request.getBytes(StandardCharsets.US_ASCII))).contains(expected.getValue());
+    }
   }
 
   private String send(byte[] bytes) throws IOException {

@@ -3,6 +3,7 @@ package io.phial.node.access.grpc;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.node.access.Problem;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;
@@ -192,7 +193,12 @@ public final class GrpcHealthServer {
         || type == null
         || !CONTENT_TYPES.contains(type)) {
       malformed.increment();
-      request.response().setStatusCode(415).end().onFailure(failure -> malformed.increment());
+      request
+          .response()
+          .setStatusCode(415)
+          .putHeader("content-type", Problem.CONTENT_TYPE)
+          .end(Problem.of(415, "this port serves only gRPC over HTTP/2").toBuffer())
+          .onFailure(failure -> malformed.increment());
       return;
     }
     if (reading >= READING_MAX) {

@@ -9,6 +9,7 @@ import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.access.BeatUrlParameters;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.access.IngressCounters;
+import io.phial.node.access.Problem;
 import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.access.SessionlessBeatSink.Owner;
 import io.phial.node.sockets.ConnectionCloser;
@@ -20,8 +21,8 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.SocketAddress;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -32,12 +33,6 @@ import java.util.function.Consumer;
  * <p>The body is the payload. An oversized body is rejected without being buffered.
  */
 public final class HttpIngress {
-  private static final String PREFIX = "/v1/clients/";
-  private static final String SUFFIX = "/beat";
-  private static final Set<String> PARAMETERS =
-      new java.util.TreeSet<>(
-          Set.of("interval", "incarnation", "grace", "profile", "mode", "nat", "quiet", "zone"));
-
   /** A client without a profile that declares at least this interval is a job. */
   private static final long JOB_NANOS_MIN = 60_000_000_000L;
 
@@ -71,37 +66,22 @@ public final class HttpIngress {
     this.hop = new HttpBeatForwarder(vertx, forwardsMax);
   }
 
-  /** Handles the request and returns true if it is a beat or a goodbye. */
-  public boolean take(HttpServerRequest request) {
-    String path = request.path();
-    if (path == null
-        || !path.startsWith(PREFIX)
-        || !path.endsWith(SUFFIX)
-        || path.length() <= PREFIX.length() + SUFFIX.length()) {
-      return false;
-    }
-    String id = path.substring(PREFIX.length(), path.length() - SUFFIX.length());
-
-    try {
-      take(request, BeatUrlParameters.id(id));
-    } catch (Unreadable e) {
-      counters.malformed.increment();
-      counters.logRefused(id, address(request), String.valueOf(e.getMessage()));
-      answer(request, 400, error(e.getMessage()));
-    }
-    return true;
+  /** Counts, logs and answers a request whose id or parameters are invalid. */
+  public void refuseInvalid(HttpServerRequest request, String id, String reason) {
+    counters.malformed.increment();
+    counters.logRefused(id, address(request), reason);
+    problem(request, 400, reason);
   }
 
-  private void take(HttpServerRequest request, String id) throws Unreadable {
+  /**
+   * Handles a beat or a goodbye.
+   *
+   * @param parameters the decoded query parameters and {@code id}
+   * @throws Unreadable if the id is reserved or a duration is out of range
+   */
+  public void take(HttpServerRequest request, Map<String, String> parameters) throws Unreadable {
     boolean goodbye = request.method().equals(HttpMethod.DELETE);
-    if (!goodbye
-        && !request.method().equals(HttpMethod.PUT)
-        && !request.method().equals(HttpMethod.POST)) {
-      request.response().putHeader("allow", "PUT, POST, DELETE");
-      answer(request, 405, error("method must be PUT, POST or DELETE"));
-      return;
-    }
-    Map<String, String> parameters = BeatUrlParameters.parameters(request.query(), PARAMETERS);
+    String id = BeatUrlParameters.id(parameters.get("id"));
     ClientSpec spec = BeatUrlParameters.spec(id, Transport.UDP, parameters);
     ClientTraits usage = BeatUrlParameters.usage(parameters);
     int silenceMillis = BeatUrlParameters.silenceMillis(parameters.get("quiet"));
@@ -153,7 +133,7 @@ public final class HttpIngress {
               tooLong[0] = true;
               counters.connectionsExpelled.increment();
               if (!request.response().headWritten()) {
-                answer(request, 408, error("request body must arrive within 10 s"));
+                problem(request, 408, "request body must arrive within 10 s");
               }
               // Close after a rejection too, or the connection would wait for the rest of the body.
               request.connection().close().onFailure(failure -> counters.unsent.increment());
@@ -182,7 +162,7 @@ public final class HttpIngress {
     counters.oversized.increment();
     // Skip the rest of the body.
     ConnectionCloser.afterAnswer(request);
-    answer(request, 413, error("payload must be at most " + payloadBytesMax + " bytes"));
+    problem(request, 413, "payload must be at most " + payloadBytesMax + " bytes");
   }
 
   private void goodbyeHere(HttpServerRequest request, String id) {
@@ -198,7 +178,7 @@ public final class HttpIngress {
     if (payload.length() > sink.payloadBytesMax(spec)) {
       counters.oversized.increment();
       String bound = "payload must be at most " + sink.payloadBytesMax(spec) + " bytes";
-      answer(request, 413, error(bound + " for this profile"));
+      problem(request, 413, bound + " for this profile");
       return;
     }
     sink.sentFrom(spec, address(request));
@@ -218,7 +198,7 @@ public final class HttpIngress {
       counters.goodbyes.increment();
       answer(request, 200, new JsonObject().put("id", id));
     } else {
-      answer(request, 404, error("no client " + id));
+      problem(request, 404, "no client " + id);
     }
   }
 
@@ -260,18 +240,24 @@ public final class HttpIngress {
     counters.refused.increment();
     long seconds = Math.max(1, (retryAfterMillis + 999) / 1000);
     request.response().putHeader(HttpHeaders.RETRY_AFTER, Long.toString(seconds));
-    answer(request, 503, error(reason + ", try again"));
+    problem(request, 503, reason + ", try again");
   }
 
-  private static String address(HttpServerRequest request) {
+  /** Anyone can send the forwarding header, so only a node's own address is left out. */
+  private String address(HttpServerRequest request) {
+    SocketAddress sender = request.connection().remoteAddress();
     String forwarded = request.getHeader(HttpBeatForwarder.HEADER);
-    return forwarded == null
-        ? String.valueOf(request.remoteAddress())
-        : ClientIds.printable(forwarded);
+    if (forwarded == null) {
+      return String.valueOf(sender);
+    }
+    String claimed = ClientIds.printable(forwarded);
+    return sender != null && sink.isNode(sender.hostAddress())
+        ? claimed
+        : sender + " for " + claimed;
   }
 
-  private static JsonObject error(String message) {
-    return new JsonObject().put("error", message);
+  private void problem(HttpServerRequest request, int status, String detail) {
+    answer(request, status, Problem.of(status, detail));
   }
 
   private void answer(HttpServerRequest request, int status, JsonObject body) {
@@ -285,7 +271,7 @@ public final class HttpIngress {
     request
         .response()
         .setStatusCode(status)
-        .putHeader("content-type", "application/json")
+        .putHeader("content-type", status < 400 ? "application/json" : Problem.CONTENT_TYPE)
         .putHeader("cache-control", "no-store")
         .end(body)
         .onFailure(failure -> counters.unsent.increment());

@@ -23,6 +23,7 @@ import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
 import io.netty.util.ReferenceCountUtil;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.access.NettyConnection;
+import io.phial.node.access.Problem;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -97,9 +98,9 @@ final class UpgradeHandler extends NettyConnection {
 
   private void page(FullHttpRequest request) {
     if (!pathOf(request.uri()).equals("/")) {
-      refuse(HttpResponseStatus.NOT_FOUND, "");
+      refuse(HttpResponseStatus.NOT_FOUND, "no such path");
     } else if (!request.method().equals(HttpMethod.GET)) {
-      refuse(HttpResponseStatus.METHOD_NOT_ALLOWED, "");
+      refuse(HttpResponseStatus.METHOD_NOT_ALLOWED, "method must be GET");
     } else {
       respond(HttpResponseStatus.OK, "text/html; charset=utf-8", ingress.page());
     }
@@ -170,9 +171,9 @@ final class UpgradeHandler extends NettyConnection {
   }
 
   private void refuse(HttpResponseStatus status, String why) {
-    String text = why.isEmpty() ? "" : why + "\n";
+    String text = Problem.of(status.code(), why).encode();
     ByteBuf body = Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
-    respond(status, "text/plain; charset=utf-8", body);
+    respond(status, Problem.CONTENT_TYPE, body);
   }
 
   private void respond(HttpResponseStatus status, String type, ByteBuf content) {

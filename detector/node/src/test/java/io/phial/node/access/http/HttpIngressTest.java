@@ -7,7 +7,10 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.wire.Endpoint;
 import io.phial.node.access.Await;
 import io.phial.node.access.BeatSink.Registration;
+import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.access.SessionlessBeatSink;
+import io.phial.node.api.ApiFixture;
+import io.phial.node.metrics.Metrics;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientOptions;
@@ -28,6 +31,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +50,7 @@ class HttpIngressTest {
   private final Vertx vertx = Vertx.vertx();
   private final Recording first = new Recording();
   private final Recording second = new Recording();
+  private final Metrics metrics = new Metrics("test", "n1");
   private int firstPort;
   private int secondPort;
 
@@ -53,6 +58,18 @@ class HttpIngressTest {
     final List<String> calls = new CopyOnWriteArrayList<>();
     volatile Owner owner = new Owner.Here();
     volatile Registration answer = new Registration.Accepted(0);
+    volatile boolean isSenderANode;
+    volatile String sender = "";
+
+    @Override
+    public boolean isNode(String host) {
+      return isSenderANode;
+    }
+
+    @Override
+    public void sentFrom(ClientSpec spec, String address) {
+      sender = address;
+    }
 
     @Override
     public Owner ownerOf(String id) {
@@ -85,21 +102,18 @@ class HttpIngressTest {
     secondPort = serve(second);
   }
 
-  private int serve(SessionlessBeatSink sink) throws Exception {
-    HttpIngress beats = new HttpIngress(vertx, sink, 16, 8, new SimpleMeterRegistry());
-    HttpServer server = vertx.createHttpServer();
-    server.requestHandler(
-        request -> {
-          if (!beats.take(request)) {
-            request.response().setStatusCode(404).end();
-          }
-        });
-    return Await.completed(server.listen(0, "127.0.0.1")).actualPort();
+  private int serve(SessionlessBeatSink sink) {
+    return ApiFixture.serve(vertx, ingress(sink), metrics);
+  }
+
+  private HttpIngress ingress(SessionlessBeatSink sink) {
+    return new HttpIngress(vertx, sink, 16, 8, new SimpleMeterRegistry());
   }
 
   @AfterEach
   void stop() throws Exception {
     Await.completed(vertx.close());
+    metrics.close();
   }
 
   @Test
@@ -181,6 +195,30 @@ class HttpIngressTest {
   }
 
   @Test
+  void shouldForwardIdsThatLookLikePathsUnchanged() throws Exception {
+    first.owner = new SessionlessBeatSink.Owner.There("n2", new Endpoint("127.0.0.1", secondPort));
+    for (String id : List.of("a/../b", "a//b", "..", "/", "100%", "a%2Fb", "a+b;c")) {
+      send("PUT", "/v1/clients/" + id.replace("%", "%25") + "/beat", "");
+      assertThat(second.calls).endsWith(id + " 0 http ");
+    }
+  }
+
+  @Test
+  void shouldBelieveAForwardedAddressOnlyFromANode() throws Exception {
+    HttpRequest forged =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + firstPort + "/v1/clients/a/beat"))
+            .header(HttpBeatForwarder.HEADER, "10.9.8.7:6")
+            .PUT(HttpRequest.BodyPublishers.noBody())
+            .build();
+    HTTP.send(forged, HttpResponse.BodyHandlers.discarding());
+    assertThat(first.sender).startsWith("127.0.0.1:").endsWith(" for 10.9.8.7:6");
+
+    first.isSenderANode = true;
+    HTTP.send(forged, HttpResponse.BodyHandlers.discarding());
+    assertThat(first.sender).isEqualTo("10.9.8.7:6");
+  }
+
+  @Test
   void shouldRefuseWhatItCannotTake() throws Exception {
     assertThat(send("PUT", "/v1/clients/a/beat", "x".repeat(17)).statusCode()).isEqualTo(413);
     assertThat(send("PUT", "/v1/clients/a%0Ab/beat", "").statusCode()).isEqualTo(400);
@@ -188,7 +226,7 @@ class HttpIngressTest {
     assertThat(send("PUT", "/v1/clients/a/beat?interval=1", "").statusCode()).isEqualTo(400);
     assertThat(send("PUT", "/v1/clients/a/beat?intervall=1s", "").statusCode()).isEqualTo(400);
     assertThat(send("GET", "/v1/clients/a/beat", "").statusCode()).isEqualTo(405);
-    assertThat(send("PUT", "/v1/clients/a/b", "").statusCode()).isEqualTo(404);
+    assertThat(send("PUT", "/v1/clients/a/b", "").statusCode()).isEqualTo(405);
     first.answer = new Registration.Refused("node full", 5000);
     HttpResponse<String> full = send("PUT", "/v1/clients/a/beat", "");
     assertThat(full.statusCode()).isEqualTo(503);
@@ -199,12 +237,25 @@ class HttpIngressTest {
   @CsvSource({"HTTP_1_1, close", "HTTP_2,"})
   void shouldCloseTheConnectionAfterARefusalOnlyInHttp1(HttpVersion version, String expected)
       throws Exception {
+    // The API's plain port has no HTTP/2.
+    HttpServer server =
+        vertx
+            .createHttpServer()
+            .requestHandler(
+                beat -> {
+                  try {
+                    ingress(first).take(beat, Map.of("id", "a"));
+                  } catch (Unreadable e) {
+                    throw new AssertionError(e);
+                  }
+                });
+    int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
     HttpClientOptions options = new HttpClientOptions().setProtocolVersion(version);
     HttpClientRequest request =
         Await.completed(
             vertx
                 .createHttpClient(options)
-                .request(HttpMethod.PUT, firstPort, "127.0.0.1", "/v1/clients/a/beat"));
+                .request(HttpMethod.PUT, port, "127.0.0.1", "/v1/clients/a/beat"));
     HttpClientResponse refused = Await.completed(request.send("x".repeat(17)));
     assertThat(refused.version()).isEqualTo(version);
     assertThat(refused.statusCode()).isEqualTo(413);

@@ -1,0 +1,347 @@
+# Nodes route and validate requests by this file, and serve it at /openapi.json together with
+# schemas.yaml. To add an endpoint, describe it here and handle its operationId in HttpApi.
+#
+# Share parameters with YAML anchors: a starting node does not resolve $ref.
+# "x-must-be" completes the error "NAME must be ..., was VALUE". Enums, booleans and integer ranges
+# need none.
+openapi: 3.1.0
+info:
+  title: Phial
+  version: '1'
+  summary: Send heartbeats, and find out which clients and nodes are alive.
+  description: >-
+    Every node answers for the whole cluster. There is no authentication. Every GET also accepts
+    HEAD. Unknown and repeated query parameters are refused. Errors are problem documents
+    (RFC 9457). Later versions may add fields to any response.
+tags:
+  - {name: clients, description: The verdicts about monitored programs and devices.}
+  - {name: beats, description: Heartbeats as HTTP requests.}
+  - {name: cluster, description: The nodes and their events.}
+  - {name: monitoring, description: 'Probes and metrics. `health.port`, if set, also serves these.'}
+
+paths:
+  /v1/clients:
+    get:
+      operationId: listClients
+      tags: [clients]
+      summary: List clients, sorted by id
+      parameters:
+        - name: verdict
+          in: query
+          description: Only clients with this verdict. Lower case is accepted too.
+          schema: {type: string, enum: [UNKNOWN, ALIVE, SUSPECT, DEAD, LEFT]}
+        - name: limit
+          in: query
+          description: The page size. 0 returns only the total.
+          schema: {type: integer, minimum: 0, maximum: 10000, default: 1000}
+        - name: after
+          in: query
+          description: The last id of the previous page.
+          schema: &idText
+            type: string
+            format: client-id
+            maxLength: 128
+            examples: [shop/web-0]
+            x-must-be: 1 to 128 bytes of printable UTF-8
+        - &local
+          name: local
+          in: query
+          description: Only clients that the answering node monitors.
+          schema: {type: boolean, default: false}
+        - name: prefix
+          in: query
+          description: >-
+            Whole path segments at the start of the id. `shop/web` selects `shop/web/0`, but not
+            `shop/webhooks`. Any text may follow a prefix that ends in one of `/ - _ . :`, and a
+            final `*` stands for any text.
+          schema: *idText
+        - name: search
+          in: query
+          description: Only ids that start with these characters. Use it instead of `prefix`.
+          schema: *idText
+      responses:
+        '200':
+          description: One page of clients.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/ClientPage'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/clients/{id}:
+    get:
+      operationId: getClient
+      tags: [clients]
+      summary: Show one client and its last verdicts
+      parameters:
+        - &id
+          name: id
+          in: path
+          required: true
+          description: >-
+            The client's id, percent-encoded. Slashes may stay, except when you read a client whose
+            id ends in `/beat`.
+          schema: *idText
+        - *local
+      responses:
+        '200':
+          description: The client, with the fields that lists omit.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Client'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '404': {$ref: '#/components/responses/UnknownClient'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/traces/{id}:
+    get:
+      operationId: getTrace
+      tags: [clients]
+      summary: Show a client's beats and phi over the last five minutes
+      description: >-
+        A node always records a limited number of clients. It records any other client from the
+        first request on.
+      parameters: [*id]
+      responses:
+        '200':
+          description: The recording, ready to draw.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Trace'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '404': {$ref: '#/components/responses/UnknownClient'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/clients/{id}/beat:
+    parameters:
+      - *id
+      - name: interval
+        in: query
+        description: The time between beats, 10ms to 31d. Without it, the node learns the interval.
+        schema: &jobTime
+          type: string
+          pattern: &duration '^[0-9]{1,10}(ms|s|m|h|d)$'
+          examples: [5s, 1d]
+          x-must-be: 10ms to 31d (digits and ms, s, m, h or d)
+      - name: grace
+        in: query
+        description: Makes the client a job, which is DEAD when a beat is this late. 10ms to 31d.
+        schema: *jobTime
+      - name: quiet
+        in: query
+        description: Announces a silence of 10ms to 24h. The next beat ends it.
+        schema:
+          type: string
+          pattern: *duration
+          examples: [30m]
+          x-must-be: 10ms to 24h (digits and ms, s, m, h or d)
+      - name: incarnation
+        in: query
+        description: A number that grows with each restart of the client, such as its start time.
+        schema:
+          type: string
+          pattern: '^[0-9]{1,18}$'
+          examples: ['1795417000000']
+          x-must-be: 1 to 18 digits
+      - name: profile
+        in: query
+        description: The profile to judge by. The client must follow `intervalMs` in each reply.
+        schema:
+          type: string
+          pattern: '^[a-z0-9-]{1,16}$'
+          examples: [service]
+          x-must-be: 1 to 16 of a-z 0-9 -
+      - name: mode
+        in: query
+        description: Send `background` to save battery.
+        schema: {type: string, enum: [foreground, background]}
+      - name: nat
+        in: query
+        description: The idle timeout of the network path, in whole seconds from 0s to 18h.
+        schema:
+          type: string
+          pattern: *duration
+          examples: [90s]
+          x-must-be: 0s to 18h (digits and s, m or h)
+      - name: zone
+        in: query
+        description: The client's failure domain.
+        schema:
+          type: string
+          pattern: '^[A-Za-z0-9._-]{1,64}$'
+          examples: [rack-7]
+          x-must-be: 1 to 64 of A-Z a-z 0-9 . _ -
+    put:
+      operationId: putBeat
+      tags: [beats]
+      summary: Send a beat
+      description: >-
+        The first beat registers the client, whose id must not begin with `tcp:`. A beat is safe to
+        retry. Any node accepts it and forwards it to the node that monitors the client.
+      requestBody: &payload
+        description: The payload, of any content type. An empty body keeps the previous payload.
+        content: {application/octet-stream: {}}
+      responses: &beatResponses
+        '200':
+          description: The beat was counted.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/BeatReply'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '408': {$ref: '#/components/responses/SlowBody'}
+        '413': {$ref: '#/components/responses/LongBody'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    post:
+      operationId: postBeat
+      tags: [beats]
+      summary: Send a beat, for tools that cannot PUT
+      requestBody: *payload
+      responses: *beatResponses
+    delete:
+      operationId: sayGoodbye
+      tags: [beats]
+      summary: Say goodbye
+      description: The query parameters have no effect. You can reuse the URL of a beat.
+      responses:
+        '200':
+          description: The client is now LEFT.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/GoodbyeReply'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '404': {$ref: '#/components/responses/UnknownClient'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/summary:
+    get:
+      operationId: getSummary
+      tags: [cluster]
+      summary: Count the clients and show what every node sees
+      description: Cheap enough to poll once a second, whatever the number of clients.
+      responses:
+        '200':
+          description: The state of the whole cluster.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Summary'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/nodes:
+    get:
+      operationId: listNodes
+      tags: [cluster]
+      summary: List the nodes
+      responses:
+        '200':
+          description: The nodes as the answering node sees them.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/NodeList'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/view:
+    get:
+      operationId: getView
+      tags: [cluster]
+      summary: Show which node owns which slot
+      responses:
+        '200':
+          description: The answering node's view.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/View'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+
+  /v1/events:
+    get:
+      operationId: streamEvents
+      tags: [cluster]
+      summary: Follow verdict changes as server-sent events
+      parameters:
+        - name: after
+          in: query
+          description: >-
+            The id of the last event received, or 0 for all retained events. Without parameters,
+            the stream starts with the next event.
+          schema: {type: string, examples: ['0']}
+        - name: since
+          in: query
+          description: Start near this Unix time in milliseconds.
+          schema: &count
+            type: integer
+            format: int64
+            minimum: 0
+            examples: [100, 1795417442333]
+            x-must-be: a whole number, 0 or more
+        - name: tail
+          in: query
+          description: >-
+            Start this many events before `since`, or before the present. When you resume, unread
+            events before that start are reported as missed.
+          schema: *count
+        - name: Last-Event-ID
+          in: header
+          description: Takes precedence over `after`. Browsers send it when they reconnect.
+          schema: {type: string}
+      responses:
+        '200':
+          description: >-
+            An endless stream. The data of a `verdict` event is a VerdictEvent, and that of a
+            `missed` event is a MissedEvents. A node with too many readers sends a `: refused:`
+            comment and ends the stream.
+          content: {text/event-stream: {schema: {type: string}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+
+  /livez:
+    get:
+      operationId: getLiveness
+      tags: [monitoring]
+      summary: Check that the node's event loops run
+      responses: &healthResponses
+        '200':
+          description: Every check passed.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Health'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '503':
+          description: A check failed.
+          content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+
+  /readyz:
+    get:
+      operationId: getReadiness
+      tags: [monitoring]
+      summary: Check that the node is in the view and able to judge
+      description: Losing the shared store or most peers does not make a node unready.
+      responses: *healthResponses
+
+  /metrics:
+    get:
+      operationId: getMetrics
+      tags: [monitoring]
+      summary: Scrape the node's metrics
+      responses:
+        '200':
+          description: The Prometheus text format.
+          content: {text/plain: {schema: {type: string}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /openapi.json:
+    get:
+      operationId: getOpenApi
+      tags: [cluster]
+      summary: Download this document
+      responses:
+        '200':
+          description: The OpenAPI document.
+          content: {application/json: {schema: {type: object}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+components:
+  responses:
+    Invalid:
+      description: A parameter is unknown, repeated or invalid.
+      content: &problem {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+    UnknownClient:
+      description: No client has this id.
+      content: *problem
+    SlowBody:
+      description: The body took over 10 s to arrive.
+      content: *problem
+    LongBody:
+      description: The payload exceeds the limit of the node or of the client's profile.
+      content: *problem
+    Unavailable:
+      description: The node is starting, is busy or cannot reach another node. Try again.
+      headers:
+        Retry-After:
+          description: The seconds to wait. Sent for beats and goodbyes.
+          schema: {type: integer}
+      content: *problem

@@ -1,0 +1,383 @@
+# The response bodies of openapi.yaml. OpenApiPropertyTest checks them against a running node, and
+# fails for a field that is missing here.
+Time: {type: integer, format: int64, description: Unix time in milliseconds.}
+
+Verdict:
+  description: What the cluster thinks of a client.
+  type: string
+  enum: [UNKNOWN, ALIVE, SUSPECT, DEAD, LEFT]
+
+NodeState:
+  description: What a node thinks of another node.
+  type: string
+  enum: [UNKNOWN, ALIVE, SUSPECT, UNREACHABLE, DEAD, LEFT]
+
+Checks:
+  description: Maps the name of each health check to `ok` or to the reason why it failed.
+  type: object
+  additionalProperties: {type: string}
+
+Problem:
+  description: An error, as RFC 9457 defines it.
+  type: object
+  required: [type, title, status, detail]
+  properties:
+    type: {type: string, description: "Always `about:blank`. The status tells errors apart."}
+    title: {type: string, description: The name of the HTTP status.}
+    status: {type: integer, description: The HTTP status.}
+    detail: {type: string, description: "What was wrong, in one sentence."}
+    checks: {$ref: '#/Checks', description: Only from `/livez` and `/readyz`.}
+    problems:
+      type: array
+      items: {type: string}
+      description: As in Health. Only from `/livez` and `/readyz`.
+
+ClientPage:
+  description: One page of the clients that match.
+  type: object
+  required: [total, partial, clients]
+  properties:
+    total: {type: integer, format: int64, description: The matching clients on all pages.}
+    partial:
+      type: boolean
+      description: >-
+        The list may be incomplete, because a node did not respond within a second, a takeover is
+        running, or this node has no view yet.
+    clients: {type: array, items: {$ref: '#/Client'}, description: Sorted by id.}
+
+Client:
+  description: A monitored program or device.
+  type: object
+  required: [id, verdict, reason, phi, transport, intervalMs, silenceMs, beats, lossRate, home,
+    slot]
+  properties:
+    id: {type: string, description: "The id that the client chose, or `tcp:` and its address."}
+    verdict: {$ref: '#/Verdict', description: The current verdict.}
+    reason:
+      type: string
+      description: Explains the verdict. A DEAD or LEFT client keeps the reason that decided it.
+    phi: {type: number, description: The suspicion. It grows with the silence.}
+    transport:
+      type: string
+      enum: [UDP, TCP]
+      description: TCP if the client uses a protocol on top of TCP.
+    protocol: {type: string, description: "The protocol of its beats if known, such as `http`."}
+    intervalMs:
+      type: integer
+      format: int64
+      description: The agreed or learned time between beats.
+    graceMs: {type: integer, format: int64, description: How late a job may be. Only for jobs.}
+    silenceMs: {type: integer, format: int64, description: The time since the last beat.}
+    beats: {type: integer, format: int64, description: The beats since it registered.}
+    lossRate: {type: number, description: "The recent share of lost beats, from 0 to 1."}
+    home: {type: string, description: The node that monitors it.}
+    slot: {type: integer, description: "The slot that its id hashes to, from 0 to 4095."}
+    payload:
+      type: string
+      description: >-
+        The latest payload, as text or as Base64 after `base64:`. Payloads do not survive a
+        takeover.
+    duplicateAddresses:
+      type: array
+      items: {type: string}
+      description: Present while two senders use this id.
+    payloadAgeMs: {type: integer, format: int64, description: The payload's age. Not in lists.}
+    profile: {type: string, description: The name of its profile. Not in lists.}
+    intervalReason: {type: string, description: Explains the interval. Not in lists.}
+    suspectInMs:
+      type: integer
+      format: int64
+      description: >-
+        The time until SUSPECT if it stays silent, negative if overdue. Not in lists, and not for
+        DEAD or LEFT clients.
+    deadInMs: {type: integer, format: int64, description: "Like `suspectInMs`, until DEAD."}
+    partial: {type: boolean, description: A node out of reach may know better. Not in lists.}
+    history:
+      type: array
+      items: {$ref: '#/PastVerdict'}
+      description: The last five verdicts, oldest first. Not in lists.
+
+PastVerdict:
+  description: One of a client's last verdicts.
+  type: object
+  required: [at, verdict, evidence, reason]
+  properties:
+    at: {$ref: '#/Time', description: When it was decided.}
+    verdict: {$ref: '#/Verdict', description: The verdict.}
+    evidence:
+      type: string
+      enum: [REGISTERED, BEAT, SILENCE, CONNECTION_CLOSED, GOODBYE, REPORTED, TAKEOVER, BROKER_AWAY]
+      description: What decided it.
+    reason: {type: string, description: Its explanation at that time.}
+
+Trace:
+  description: A client's recent beats and suspicion.
+  type: object
+  required: [now, since, beats, phi, suspectPhi, deadPhi, suspectAt, deadAt, graceMs]
+  properties:
+    now: {$ref: '#/Time', description: The time on the node that monitors the client.}
+    since: {$ref: '#/Time', description: When the recording starts.}
+    beats:
+      type: array
+      items: {$ref: '#/Time'}
+      description: When beats, registrations and announcements arrived, oldest first.
+    phi:
+      type: array
+      items: {type: array, items: {type: number}}
+      description: >-
+        Pairs of Unix time in milliseconds and phi, oldest first, to join with straight lines. A
+        beat has two at the same time, the peak and 0.
+    suspectPhi: {type: number, description: The threshold for SUSPECT.}
+    deadPhi: {type: number, description: The threshold for DEAD.}
+    suspectAt:
+      type: [integer, 'null']
+      format: int64
+      description: >-
+        When silence makes it SUSPECT, in Unix milliseconds. Null once it is SUSPECT, DEAD or LEFT.
+    deadAt:
+      type: [integer, 'null']
+      format: int64
+      description: When silence makes it DEAD. Null once it is DEAD or LEFT.
+    graceMs:
+      type: [integer, 'null']
+      format: int64
+      description: The grace of a job, otherwise null.
+
+BeatReply:
+  description: Confirms a beat.
+  type: object
+  required: [id, intervalMs]
+  properties:
+    id: {type: string, description: The client's id.}
+    intervalMs:
+      type: [integer, 'null']
+      format: int64
+      description: The interval that the node chose or this beat declared, otherwise null.
+
+GoodbyeReply:
+  description: Confirms a goodbye.
+  type: object
+  required: [id]
+  properties:
+    id: {type: string, description: The client's id.}
+
+Summary:
+  description: The whole cluster at one moment.
+  type: object
+  required: [at, self, cluster, partial, clients, beatsPerSecond, mistakes, nodes]
+  properties:
+    at: {$ref: '#/Time', description: The time on the answering node.}
+    self: {type: string, description: The answering node.}
+    cluster: {type: string, description: The cluster's name.}
+    partial:
+      type: boolean
+      description: >-
+        The view is partial, or one of its nodes did not answer and is missing from the totals.
+    clients:
+      $ref: '#/VerdictCounts'
+      description: >-
+        The clients of all nodes that answered. A client that is moving between nodes may count
+        twice or not at all.
+    beatsPerSecond: {type: number, description: The beats accepted in the last second.}
+    mistakes: {$ref: '#/Mistakes', description: Counted since these nodes started.}
+    nodes: {type: array, items: {$ref: '#/NodeSummary'}, description: Sorted by id.}
+
+VerdictCounts:
+  description: The number of clients with each verdict.
+  type: object
+  required: [ALIVE, SUSPECT, DEAD, LEFT, UNKNOWN]
+  properties:
+    ALIVE: {type: integer, format: int64, description: Beating on time.}
+    SUSPECT: {type: integer, format: int64, description: Late or disconnected.}
+    DEAD: {type: integer, format: int64, description: Considered failed.}
+    LEFT: {type: integer, format: int64, description: Said goodbye.}
+    UNKNOWN: {type: integer, format: int64, description: Not heard by their node yet.}
+
+Mistakes:
+  description: How often living clients were accused.
+  type: object
+  required: [beats, suspect, dead]
+  properties:
+    beats: {type: integer, format: int64, description: The beats judged.}
+    suspect: {$ref: '#/MistakeCounts', description: Wrong SUSPECT verdicts.}
+    dead: {$ref: '#/MistakeCounts', description: Wrong DEAD verdicts.}
+
+MistakeCounts:
+  description: Promised against observed mistakes.
+  type: object
+  required: [promised, observed]
+  properties:
+    promised:
+      type: number
+      description: The mistakes that the phi thresholds allow for the beats judged.
+    observed:
+      type: integer
+      format: int64
+      description: Verdicts from silence that the same incarnation refuted with a beat.
+
+NodeSummary:
+  description: A node and what it reports.
+  type: object
+  required: [id, state, reason, zone, url, slots, answered, clients, beatsPerSecond, impaired,
+    problems, peers]
+  properties:
+    id: {type: string, description: The node's name.}
+    state: {$ref: '#/NodeState', description: As the answering node sees it.}
+    reason: {type: string, description: Explains the state.}
+    zone: {type: string, description: Its failure domain. May be empty.}
+    url: {type: string, description: The address of its API.}
+    slots: {type: integer, description: The number of slots it owns.}
+    answered: {type: boolean, description: It contributed to this summary.}
+    clients:
+      type: [integer, 'null']
+      format: int64
+      description: The clients it monitors. Null if it did not answer.
+    beatsPerSecond: {type: [number, 'null'], description: Null if it did not answer.}
+    impaired: {type: [string, 'null'], description: "Why it has paused judging, or null."}
+    problems:
+      type: array
+      items: {type: string}
+      description: >-
+        Its misconfigurations. A node that finds none of the nodes in `join` says so after 15 to 20
+        s.
+    peers:
+      type: array
+      items: {$ref: '#/Peer'}
+      description: Its own view of the other nodes. Empty if it did not answer.
+
+Peer:
+  description: What one node sees of another.
+  type: object
+  required: [id, state, observed, phi, silenceMs, roundTripMs, heard]
+  properties:
+    id: {type: string, description: The peer's name.}
+    state: {$ref: '#/NodeState', description: The peer's state.}
+    observed: {type: boolean, description: The node is one of the peer's observers.}
+    phi: {type: number, description: The suspicion.}
+    silenceMs:
+      type: integer
+      format: int64
+      description: The time since the last direct message, or -1.
+    roundTripMs: {type: number, description: "The latest round-trip time, or -1."}
+    heard:
+      type: boolean
+      description: >-
+        False if expected heartbeats from the peer do not arrive. If only one of two nodes hears the
+        other, their link works one way.
+
+NodeList:
+  description: The nodes as one of them sees them.
+  type: object
+  required: [self, epoch, usable, problems, nodes]
+  properties:
+    self: {type: string, description: The answering node.}
+    epoch: {type: integer, format: int64, description: "The view's version, 0 before the first."}
+    usable: {type: boolean, description: The shared store responds.}
+    problems:
+      type: array
+      items: {type: string}
+      description: Misconfigurations, one sentence each.
+    nodes:
+      type: array
+      items: {$ref: '#/Node'}
+      description: Sorted by id, including the answering node.
+
+Node:
+  description: A member of the cluster.
+  type: object
+  required: [id, zone, state, reason, incarnation, phi, silenceMs, roundTripMs, observed, slots,
+    endpoints]
+  properties:
+    id: {type: string, description: The node's name.}
+    zone: {type: string, description: Its failure domain. May be empty.}
+    state: {$ref: '#/NodeState', description: Its state.}
+    reason: {type: string, description: Explains the state.}
+    incarnation:
+      type: integer
+      format: int64
+      description: Grows when it restarts or refutes a suspicion.
+    phi: {type: number, description: The suspicion.}
+    silenceMs:
+      type: integer
+      format: int64
+      description: The time since its last direct message, or -1.
+    roundTripMs: {type: number, description: "The latest round-trip time, or -1."}
+    observed: {type: boolean, description: The answering node is one of its observers.}
+    slots: {type: integer, description: The number of slots it owns.}
+    endpoints: {$ref: '#/Endpoints', description: Its addresses.}
+
+Endpoints:
+  description: A node's addresses, each as `host:port`.
+  type: object
+  required: [gossip, tcp, udp, http]
+  properties:
+    gossip: {type: string, description: For other nodes.}
+    tcp: {type: string, description: For beats over TCP.}
+    udp: {type: string, description: For beats over UDP.}
+    http: {type: string, description: For this API.}
+
+View:
+  description: Which node owns which slot.
+  type: object
+  required: [epoch, partial, nodes, owners]
+  properties:
+    epoch: {type: integer, format: int64, description: "The view's version, 0 before the first."}
+    partial:
+      type: boolean
+      description: >-
+        The view contains an unreachable node or belongs to the smaller side of a partition.
+    nodes: {type: array, items: {type: string}, description: "The nodes' ids, sorted."}
+    owners:
+      type: array
+      items: {type: integer}
+      description: An index into `nodes` for each of the 4,096 slots. Empty before the first view.
+
+VerdictEvent:
+  description: A verdict change. Use `judge`, `life` and `number` together to skip duplicates.
+  type: object
+  required: [at, kind, id, incarnation, from, to, reason, phi, judge, life, number, epoch, partial]
+  properties:
+    at: {$ref: '#/Time', description: When it was decided.}
+    kind: {type: string, enum: [client, node], description: What the subject is.}
+    id: {type: string, description: The subject.}
+    incarnation: {type: integer, format: int64, description: "The subject's incarnation, or 0."}
+    from:
+      $ref: '#/NodeState'
+      description: The previous verdict or state. UNKNOWN for a new subject.
+    to: {$ref: '#/NodeState', description: The new verdict or state. Only nodes become UNREACHABLE.}
+    reason: {type: string, description: Explains the change.}
+    phi: {type: number, description: The suspicion at that moment.}
+    judge: {type: string, description: The deciding node.}
+    life: {type: integer, format: int64, description: Identifies the judge's run.}
+    number:
+      type: integer
+      format: int64
+      description: The sequence number in that run. Negative for events outside the shared log.
+    epoch: {type: integer, format: int64, description: The version of the judge's view.}
+    partial:
+      type: boolean
+      description: >-
+        Another node may know better. The judge could not reach all nodes, or has not heard the
+        client since a takeover or since losing a peer.
+
+MissedEvents:
+  description: Marks a gap in the event stream.
+  type: object
+  required: [missed]
+  properties:
+    missed:
+      type: [integer, 'null']
+      format: int64
+      description: The number of lost events, or null if unknown.
+
+Health:
+  description: The result of a probe that passed.
+  type: object
+  required: [status, checks]
+  properties:
+    status: {type: string, enum: [ok], description: Always `ok`.}
+    checks: {$ref: '#/Checks', description: The checks that ran.}
+    problems:
+      type: array
+      items: {type: string}
+      description: What an operator should fix although the node works.
