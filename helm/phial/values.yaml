@@ -126,6 +126,18 @@ serviceMonitor:
   interval: 30s
   labels: {}
 
+# The alerts and the dashboard select job="<fullname>" and namespace="<namespace>". The ServiceMonitor sets both labels.
+prometheusRule:
+  enabled: false     # needs the Prometheus operator
+  labels: {}
+  disabled: []       # alerts of monitoring/alerts.yaml to leave out, such as PhialClientsDied
+
+# A ConfigMap for Grafana's dashboard sidecar, which must watch this namespace.
+grafanaDashboard:
+  enabled: false
+  labels: {}         # grafana_dashboard: "1" when empty
+  annotations: {}
+
 serviceAccount:
   create: true
   name: ""

@@ -24,6 +24,10 @@ final class StrictReader {
   static void check(Map<String, Object> object) {
     String version = String.valueOf(object.get("apiVersion"));
     String kind = String.valueOf(object.get("kind"));
+    if (kind.equals("PrometheusRule")) {
+      checkRules(object);
+      return;
+    }
     if (version.startsWith("monitoring.coreos.com/")) {
       checkMonitor(object);
       return;
@@ -51,9 +55,20 @@ final class StrictReader {
     }
   }
 
+  private static void checkRules(Map<String, Object> object) {
+    Map<String, Object> spec = Manifests.map(object.get("spec"));
+    requireWithin(spec.keySet(), Set.of("groups"));
+    for (Map<String, Object> group : Manifests.list(spec.get("groups"))) {
+      requireWithin(group.keySet(), Set.of("name", "rules"));
+      for (Map<String, Object> rule : Manifests.list(group.get("rules"))) {
+        requireWithin(rule.keySet(), Set.of("alert", "expr", "for", "labels", "annotations"));
+      }
+    }
+  }
+
   private static void requireWithin(Set<String> fields, Set<String> known) {
     if (!known.containsAll(fields)) {
-      throw new IllegalArgumentException("ServiceMonitor: unknown field among " + fields);
+      throw new IllegalArgumentException("fields must be among " + known + ", were " + fields);
     }
   }
 }

@@ -74,6 +74,7 @@ class ChartTest {
   @CsvSource(
       delimiter = '|',
       value = {
+        "prometheusRule: {enabled: true, disabled: [PhialDwon]} | disabled has PhialDwon",
         "replicas: many | replicas",
         "networkPolicy: {enabled: 'yes'} | networkPolicy",
         "tls: {ports: {mqtt: 8883}} | tls.ports.mqtt needs a certificate",
@@ -100,6 +101,52 @@ class ChartTest {
     Path tcp = charts.values("services: {tcp: {type: NodePort}}");
     assertThat(charts.render(charts.nodes(), "rel", "ns", tcp))
         .contains("- namespaceSelector: {}", "clients.redirect: false");
+  }
+
+  @Test
+  void shouldInstallAlertsAndDashboardOnlyWhenAsked() {
+    assertThat(charts.render(charts.nodes(), "rel", "ns"))
+        .doesNotContain("PrometheusRule", "grafana_dashboard");
+  }
+
+  @Test
+  void shouldAlertOnlyOnTheNodesOfItsRelease() {
+    Manifests release = monitored("ns");
+    // The operator names the job after the Service that it scrapes.
+    assertThat(release.serviceNames("ns")).contains("rel-phial");
+    assertThat(release.only("PrometheusRule").toString())
+        .contains("PhialDown", "up{job=\"rel-phial\"", "{{ $labels.instance }}")
+        .doesNotContain("PhialClientsDied")
+        .doesNotContainPattern("job=(?!\"rel-phial\", namespace=\"ns\")");
+  }
+
+  @Test
+  void shouldGiveEachReleaseItsOwnDashboard() {
+    Map<String, Object> one = dashboard("ns");
+    assertThat(dashboard("other"))
+        .doesNotContainEntry("uid", one.get("uid"))
+        .doesNotContainEntry("title", one.get("title"));
+    assertThat(one.toString())
+        .contains("up{job=\"rel-phial\"", "{{instance}}", "name=datasource")
+        .doesNotContain("$job", "name=job")
+        .doesNotContainPattern("job=(?!\"rel-phial\", namespace=\"ns\")");
+  }
+
+  private static Manifests monitored(String namespace) {
+    Path values = charts.nodes().resolve("ci/monitoring-values.yaml");
+    return new Manifests(charts.render(charts.nodes(), "rel", namespace, values));
+  }
+
+  private static Map<String, Object> dashboard(String namespace) {
+    Map<String, Object> files =
+        monitored(namespace).every("ConfigMap").stream()
+            .filter(map -> map.get("metadata").toString().contains("grafana_dashboard=1"))
+            .map(map -> Manifests.map(map.get("data")))
+            .findFirst()
+            .orElseThrow();
+    Map<String, Object> dashboard = Manifests.parse(files.values().iterator().next().toString());
+    assertThat(files).containsOnlyKeys(dashboard.get("uid") + ".json");
+    return dashboard;
   }
 
   /** If this test fails, copy the expected value into the schema. */

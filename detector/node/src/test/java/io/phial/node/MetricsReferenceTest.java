@@ -73,7 +73,7 @@ class MetricsReferenceTest {
     }
   }
 
-  private static String scrapeNode(Path directory) throws Exception {
+  static String scrapeNode(Path directory) throws Exception {
     Map<String, String> settings = allFeatures(directory);
     PhialNode node = new PhialNode(config("n1", settings), "test");
     try {

@@ -1,0 +1,108 @@
+# Prometheus alert rules for Phial. See docs/guides/alerting.md.
+# Every selector starts with the same job matcher, which the chart replaces with that of its release.
+groups:
+  - name: phial
+    rules:
+      - alert: PhialDown
+        expr: max by (job, namespace) (up{job="phial"}) == 0 or absent(up{job="phial"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: No Phial node answers Prometheus.
+          description: If all nodes are down, nobody monitors the clients and no webhook can tell you.
+
+      - alert: PhialNodeDown
+        expr: up{job="phial"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} does not answer Prometheus.
+          description: Run `phial members` to see what the other nodes know about it.
+
+      - alert: PhialNodeUnreachable
+        expr: phial_gossip_members{job="phial", state="unreachable"} > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} cannot reach all other nodes.
+          description: The network may be partitioned. Run `phial members` on each side.
+
+      - alert: PhialNodeImpaired
+        expr: phial_gossip_impaired{job="phial"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} cannot judge other nodes.
+          description: It keeps pausing or hears no peers. Check its CPU limit and its gossip port.
+
+      - alert: PhialNodeMisconfigured
+        expr: increase(phial_cluster_problems_total{job="phial"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} found a configuration conflict.
+          description: Run `phial members` to see which node differs, and how.
+
+      - alert: PhialNodeOverloaded
+        expr: phial_load_steps{job="phial"} > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} is overloaded.
+          description: It assigns longer intervals, so it finds failures later. Add CPU or nodes.
+
+      - alert: PhialStoreUnavailable
+        expr: phial_cluster_usable{job="phial"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} cannot reach the shared store.
+          description: It still judges its clients, but cannot save them. Check the Hazelcast port.
+
+      - alert: PhialBeatsDropped
+        expr: |
+          rate(phial_ingress_unread_total{job="phial"}[5m]) > 0
+          or rate(phial_shard_inbox_overflow_total{job="phial"}[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} keeps dropping heartbeats.
+          description: Raise net.core.rmem_max, or add CPU or nodes.
+
+      - alert: PhialEventsLost
+        expr: |
+          increase(phial_events_dropped_total{job="phial"}[10m]) > 0
+          or increase(phial_webhooks_events_missed_total{job="phial"}[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Node {{ $labels.instance }} lost verdict events.
+          description: You may have missed a death. List the DEAD clients, and raise events.capacity.
+
+      - alert: PhialWebhooksFailing
+        expr: increase(phial_webhooks_requests_failed_total{job="phial"}[3m]) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Node {{ $labels.instance }} cannot deliver webhooks.
+          description: The node keeps retrying. Check its log and your receiver.
+
+      # The factor and the margin keep chance from raising this alert.
+      - alert: PhialFalseDeaths
+        expr: |
+          sum by (job, namespace) (
+            increase(phial_mistakes_observed_total{job="phial", verdict="DEAD"}[1h])
+            - 2 * increase(phial_mistakes_promised_total{job="phial", verdict="DEAD"}[1h])
+          ) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: Clients return from DEAD more often than the phi threshold allows.
+          description: Look for network outages and long pauses, or raise clients.grace-min.
+
+      - alert: PhialClientsDied
+        expr: |
+          sum by (job, namespace) (
+            increase(phial_client_verdicts_total{job="phial", to="DEAD"}[5m])
+          ) > 0
+        labels: {severity: info}
+        annotations:
+          summary: Clients died in the last five minutes.
+          description: The timeline on the page of any node names them and gives the reasons.

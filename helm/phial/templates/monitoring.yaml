@@ -1,0 +1,56 @@
+{{- /* The labels that the ServiceMonitor gives to the metrics of this release, and of no other. */}}
+{{- $name := include "phial.fullname" . }}
+{{- $scope := printf "job=%q, namespace=%q" $name .Release.Namespace }}
+{{- if .Values.prometheusRule.enabled }}
+{{- $file := .Files.Get "monitoring/alerts.yaml" | replace `job="phial"` $scope | fromYaml }}
+{{- $rules := dict }}
+{{- range (first $file.groups).rules }}
+{{- $_ := set $rules .alert . }}
+{{- end }}
+{{- range uniq .Values.prometheusRule.disabled }}
+{{- if not (hasKey $rules .) }}
+{{- fail (printf "prometheusRule.disabled has %s, which is not among %s" . (keys $rules | sortAlpha | join ", ")) }}
+{{- end }}
+{{- $_ := unset $rules . }}
+{{- end }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "phial.labels" . | nindent 4 }}
+    {{- with .Values.prometheusRule.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+spec:
+  groups:
+    - name: phial
+      rules:
+        {{- range $rules }}
+        {{- list . | toYaml | nindent 8 }}
+        {{- else }} []
+        {{- end }}
+{{- end }}
+{{- if .Values.grafanaDashboard.enabled }}
+{{- $text := .Files.Get "monitoring/dashboard.json" }}
+{{- $dashboard := replace `job=\"$job\"` (replace `"` `\"` $scope) $text | mustFromJson }}
+{{- /* Grafana collects the dashboards of all releases, so each needs its own uid, title and file name. */}}
+{{- $release := printf "%s/%s" .Release.Namespace $name }}
+{{- $uid := printf "phial-%s" (sha256sum $release | trunc 16) }}
+{{- $_ := set $dashboard "uid" $uid }}
+{{- $_ = set $dashboard "title" (printf "Phial (%s)" $release) }}
+{{- /* The job is fixed, so the data source is the only variable left. */}}
+{{- $_ = set $dashboard.templating "list" (list (first $dashboard.templating.list)) }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-dashboard
+  labels:
+    {{- include "phial.labels" . | nindent 4 }}
+    {{- .Values.grafanaDashboard.labels | default (dict "grafana_dashboard" "1") | toYaml | nindent 4 }}
+  {{- with .Values.grafanaDashboard.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+data:
+  {{ $uid }}.json: | {{- toPrettyJson $dashboard | nindent 4 }}
+{{- end }}
