@@ -66,7 +66,8 @@ final class LocalApi {
         answer = error(503, String.valueOf(e.getCause().getMessage()));
       }
       if (answer != null) {
-        exchange.getResponseHeaders().set("content-type", "application/json");
+        String type = answer.status < 400 ? "application/json" : "application/problem+json";
+        exchange.getResponseHeaders().set("content-type", type);
         EmbeddedHttpServer.respond(exchange, answer.status, answer.json);
       }
     }
@@ -202,8 +203,24 @@ final class LocalApi {
     }
   }
 
+  /** Creates a problem document (RFC 9457), as nodes do. */
   private static Answer error(int status, String message) {
-    return object(status, json -> json.writeStringField("error", message));
+    String title =
+        switch (status) {
+          case 400 -> "Bad Request";
+          case 404 -> "Not Found";
+          case 405 -> "Method Not Allowed";
+          case 409 -> "Conflict";
+          default -> "Service Unavailable";
+        };
+    return object(
+        status,
+        json -> {
+          json.writeStringField("type", "about:blank");
+          json.writeStringField("title", title);
+          json.writeNumberField("status", status);
+          json.writeStringField("detail", message);
+        });
   }
 
   private static Answer object(int status, LocalJson.Fields fields) {

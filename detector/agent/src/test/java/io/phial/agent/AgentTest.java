@@ -110,7 +110,7 @@ class AgentTest {
         assertThat(send("GET", port, "/v1/self", "").body())
             .contains("\"id\":\"g/a\"", "\"phase\":\"LEFT\"", "\"verdict\":\"ALIVE\"");
         assertThat(send("GET", port, "/v1/other", "").statusCode()).isEqualTo(404);
-        assertThat(send("GET", port, "/v1/beat", "").statusCode()).isEqualTo(405);
+        assertProblem(send("GET", port, "/v1/beat", ""), 405, "method must be PUT");
         assertThat(send("GET", port, "/v1/peers?grp=x", "").statusCode()).isEqualTo(400);
         assertThat(send("GET", port, "/v1/peers?group=never", "").statusCode()).isEqualTo(503);
         assertThat(PreStopHook.tell(Integer.toString(port))).isTrue();
@@ -137,6 +137,12 @@ class AgentTest {
           .isInstanceOf(IOException.class);
     }
     new ServerSocket(free, 1, InetAddress.getLoopbackAddress()).close();
+  }
+
+  private static void assertProblem(HttpResponse<String> response, int status, String detail) {
+    assertThat(response.statusCode()).isEqualTo(status);
+    assertThat(response.headers().firstValue("content-type")).contains("application/problem+json");
+    assertThat(response.body()).contains("\"detail\":\"" + detail);
   }
 
   private void shouldListTheLivingFirst(int port) throws Exception {
