@@ -7,6 +7,7 @@ import io.phial.node.sockets.OpenFileBudget;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.dns.AddressResolverOptions;
+import io.vertx.core.file.FileSystemOptions;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +39,8 @@ final class NodeVertx {
     return new VertxOptions()
         // Include the stack trace in every warning about a blocked event loop.
         .setWarningExceptionTime(1)
+        // Vert.x would otherwise need a writable temporary directory.
+        .setFileSystemOptions(new FileSystemOptions().setClassPathResolvingEnabled(false))
         .setAddressResolverOptions(resolverOptions())
         .setEventLoopPoolSize(
             node.eventLoops()
