@@ -24,7 +24,7 @@ export class ClientDetail {
   /** The extension may fill this element. */
   slot = element(h("div.slot"));
   #chart = new PhiChart();
-  #spanMs = 300_000;
+  #spanMs = innerWidth < 600 ? 60_000 : 300_000;
   #client;
   #trace;
   #error;

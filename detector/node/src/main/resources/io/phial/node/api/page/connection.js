@@ -2,7 +2,7 @@ import { getJson, Poller, readEvents, sleep } from "./api.js";
 import { EventLog } from "./event-log.js";
 import { withQuery } from "./format.js";
 
-/** A healthy node may wait one second for a frozen peer. After this long, others are asked too. */
+/** A node that takes longer may be frozen, so others are asked too. The first answer wins. */
 const PATIENCE_MS = 1800;
 const SUMMARY_MS_MAX = 5000;
 const STALE_MS = 3000;
@@ -65,7 +65,6 @@ export class Connection {
       this.#onChange();
     };
     const timer = setTimeout(markStale, STALE_MS);
-    this.#nodeEvents.clear();
     const own = this.#ask(this.url, signal);
     const others = Promise.race([own, sleep(PATIENCE_MS)])
       .catch(() => null)
@@ -102,6 +101,9 @@ export class Connection {
     Object.assign(this, { url, summary, state: "live", answeredAt: Date.now() });
     this.rates = this.rates.filter(([at]) => at > this.answeredAt - RATE_HISTORY_MS);
     this.rates.push([this.answeredAt, summary.beatsPerSecond ?? 0]);
+    for (const [id, { at }] of this.#nodeEvents) {
+      if (isNew || at < summary.at) this.#nodeEvents.delete(id);
+    }
     this.#applyNodeEvents();
     if (isNew) this.#events.restart();
     this.#onChange(isNew);

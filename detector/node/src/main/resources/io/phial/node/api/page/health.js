@@ -11,7 +11,7 @@ export function linksOf({ nodes }) {
   const statusOf = (observer, peer) => {
     if (peer.heard) return "heard";
     const back = running.get(peer.id).peers.find(({ id }) => id === observer.id);
-    return back?.heard ? "one-way" : "silent";
+    return back?.observed && back.heard ? "one-way" : "silent";
   };
   return [...running.values()].flatMap((node) =>
     node.peers
@@ -37,7 +37,10 @@ export function findingsOf(summary) {
   for (const { observer, id, status } of linksOf(summary)) {
     const advice = `Check firewalls and routes from ${id} to the gossip port of ${observer}.`;
     if (status === "one-way") {
-      add(`One-way link: ${id} hears ${observer}, but ${observer} does not hear ${id}`, advice);
+      add(
+        `One-way link between ${id} and ${observer}`,
+        `${id} hears ${observer}, but ${observer} does not hear ${id}. ${advice}`,
+      );
     } else if (status === "silent" && alive.has(id)) {
       add(`Node ${observer} does not hear ${id}`, advice);
     }

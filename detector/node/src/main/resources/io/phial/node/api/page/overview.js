@@ -10,6 +10,7 @@ import {
   intro,
   isReadingEvents,
   nodeLink,
+  PHI_EXPLAINED,
   table,
   verdict,
 } from "./widgets.js";
@@ -19,7 +20,7 @@ const EVENTS_SHOWN = 8;
 const MEANINGS = {
   ALIVE: "clients beating on time",
   SUSPECT: "late or disconnected",
-  DEAD: "silent too long, or crashed",
+  DEAD: "crashed or long silent",
 };
 
 export class Overview {
@@ -59,6 +60,7 @@ export class Overview {
       card(
         { title, action: h("a", { href: "#/timeline" }, "Full timeline") },
         this.#events.length ? eventList(this.#events) : empty("No verdicts yet."),
+        h("p.footnote", PHI_EXPLAINED),
       ),
     ];
   }
@@ -155,7 +157,7 @@ function mistakesCard({ beats, suspect, dead }) {
     },
     table(
       "False alarms",
-      ["Verdict", "Promised.number", "Observed.number"],
+      ["Verdict", "Promised at most.number", "Observed.number"],
       [row("SUSPECT", suspect), row("DEAD", dead)],
     ),
     h("p.footnote", `${count(beats, "beat")} judged. ${conclusion}`),

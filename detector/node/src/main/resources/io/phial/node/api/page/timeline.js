@@ -2,7 +2,16 @@ import { Poller, readEvents } from "./api.js";
 import { h } from "./dom.js";
 import { EventLog, EVENTS_MAX } from "./event-log.js";
 import { count, moment, number, withQuery } from "./format.js";
-import { button, empty, eventList, intro, isReadingEvents, searchBox, warning } from "./widgets.js";
+import {
+  button,
+  empty,
+  eventList,
+  intro,
+  isReadingEvents,
+  PHI_EXPLAINED,
+  searchBox,
+  warning,
+} from "./widgets.js";
 
 const ROWS = 100;
 const ROWS_ABOVE_MOMENT = 5;
@@ -156,6 +165,7 @@ export class Timeline {
             button("Newer", this.#offset > 0, () => this.#turn(-ROWS)),
             button("Older", this.#offset + ROWS < matching.length, () => this.#turn(ROWS)),
           ),
+          h("p.muted", PHI_EXPLAINED),
         ),
         shown.length
           ? eventList(shown, { filter, marked: this.#marked })
