@@ -155,7 +155,7 @@ final class ConfigRules {
   private void checkPorts() {
     distinct(
         List.of(
-            Settings.GOSSIP_PORT,
+            gossipBindPort(),
             Settings.HAZELCAST_PORT,
             Settings.HAZELCAST_BUS_PORT,
             Settings.TCP_PORT,
@@ -168,7 +168,11 @@ final class ConfigRules {
             Settings.HTTP_TLS_PORT,
             Settings.WEBSOCKET_TLS_PORT,
             Settings.MQTT_TLS_PORT));
-    distinct(List.of(Settings.GOSSIP_PORT, Settings.UDP_PORT));
+    distinct(List.of(gossipBindPort(), Settings.UDP_PORT));
+  }
+
+  private Setting<Integer> gossipBindPort() {
+    return of(Settings.GOSSIP_BIND_PORT) == 0 ? Settings.GOSSIP_PORT : Settings.GOSSIP_BIND_PORT;
   }
 
   private void distinct(List<Setting<Integer>> ports) {
@@ -262,6 +266,7 @@ final class ConfigRules {
   private NodeConfig.Gossip gossip() {
     return new NodeConfig.Gossip(
         of(Settings.GOSSIP_PORT),
+        of(gossipBindPort()),
         of(Settings.GOSSIP_SEAL),
         keys(),
         of(Settings.GOSSIP_KEYS_FILE),

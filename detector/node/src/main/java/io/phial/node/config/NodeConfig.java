@@ -84,6 +84,7 @@ public record NodeConfig(
    * Gossip settings.
    *
    * @param port UDP and TCP, 1 to 65535
+   * @param bindPort where the node listens; differs from {@code port} behind a relay
    * @param seal how frames are protected
    * @param keys encryption keys; null only in plain mode
    * @param keysFile file to reload the keys from; empty for none
@@ -92,6 +93,7 @@ public record NodeConfig(
    */
   public record Gossip(
       int port,
+      int bindPort,
       SealKind seal,
       @Nullable KeyRing keys,
       String keysFile,

@@ -96,6 +96,9 @@ public final class Settings {
   static final Setting<Integer> GOSSIP_PORT =
       option("gossip.port", ValueTypes.integer(1, 65535), "7946")
           .help("UDP and TCP port for other nodes.");
+  static final Setting<Integer> GOSSIP_BIND_PORT =
+      option("gossip.bind-port", ValueTypes.integer(0, 65535), "0")
+          .help("Port to listen on if a relay forwards `gossip.port` to it. 0: `gossip.port`.");
   static final Setting<SealKind> GOSSIP_SEAL =
       option("gossip.seal", ValueTypes.choice(SealKind.class), "sealed")
           .help(

@@ -166,7 +166,7 @@ public final class GossipLoop extends VerticleBase {
         new GossipTransport(
             vertx, context, id, config.gossip(), seal, meters, new TransportListener());
     return transport
-        .start(new Endpoint(config.node().bind(), self.gossip().port()))
+        .start(new Endpoint(config.node().bind(), config.gossip().bindPort()))
         .onSuccess(
             v -> {
               seal.watch(vertx);

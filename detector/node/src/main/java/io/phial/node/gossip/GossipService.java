@@ -60,9 +60,9 @@ public final class GossipService implements MembershipSource {
     GossipLoop opening =
         new GossipLoop(config, self, incarnation, keys, problems, meters, listener);
     loop = opening;
-    return StartException.naming(
-            "gossip.port", config.gossip().port(), vertx.deployVerticle(opening))
-        .mapEmpty();
+    int port = config.gossip().bindPort();
+    String setting = port == config.gossip().port() ? "gossip.port" : "gossip.bind-port";
+    return StartException.naming(setting, port, vertx.deployVerticle(opening)).mapEmpty();
   }
 
   /** Looks for other nodes at the configured addresses and at those of the previous run. */
