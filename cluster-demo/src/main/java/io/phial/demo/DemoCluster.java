@@ -46,6 +46,7 @@ public final class DemoCluster implements AutoCloseable {
   private @Nullable Programs programs;
   private List<DemoNode> nodes = List.of();
   private @Nullable Fleet fleet;
+  private Runnable beforeLaunch = () -> {};
   private int clientsStarted;
   private boolean closed;
 
@@ -99,12 +100,18 @@ public final class DemoCluster implements AutoCloseable {
       all.add(new DemoNode(id, NodePorts.from(block.first() + all.size() * NodePorts.COUNT)));
     }
     nodes = List.copyOf(all);
+    beforeLaunch.run();
     for (DemoNode node : nodes) {
       launcher.begin(node, nodes);
     }
     for (DemoNode node : nodes) {
       launcher.awaitReady(node, nodes);
     }
+  }
+
+  /** Sets what {@link #start()} does when the nodes have their ports but no processes yet. */
+  void beforeLaunch(Runnable action) {
+    beforeLaunch = action;
   }
 
   /** The names of a cluster's nodes. */
@@ -233,6 +240,21 @@ public final class DemoCluster implements AutoCloseable {
     } catch (NodeLauncher.PortClash clash) {
       throw new DemoException(clash.getMessage());
     }
+  }
+
+  /** Restarts an exited node without waiting for it. */
+  ChildProcess respawn(DemoNode node) throws IOException {
+    children.removeIf(child -> !child.isRunning());
+    new NodeLauncher(spec, identity, started(logs), started(warden), verdicts, children::add)
+        .spawn(node, nodes);
+    return node.process();
+  }
+
+  /** Starts or restarts a UDP client that beats to these addresses. */
+  ChildProcess spawnUdpClient(String id, List<Endpoint> targets) throws IOException {
+    children.removeIf(child -> !child.isRunning());
+    List<String> command = started(programs).udp(id, targets, spec.interval());
+    return startChild(id.replace('/', '-'), command, line -> {});
   }
 
   /** Starts the fleet; there is one at most. */

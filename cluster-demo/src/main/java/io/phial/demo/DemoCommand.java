@@ -19,7 +19,7 @@ import picocli.CommandLine.Spec;
     name = "phial-demo",
     description = {
       "Starts Phial nodes and clients on this machine to demonstrate failure detection.",
-      "Without --script it runs until Ctrl-C."
+      "Without --script it serves a page where you can break them, until Ctrl-C."
     },
     mixinStandardHelpOptions = true,
     versionProvider = DemoCommand.Version.class,
@@ -41,6 +41,11 @@ final class DemoCommand implements Callable<Integer> {
   private boolean json;
 
   @Option(
+      names = "--port",
+      description = "Port of the page. Default: " + DemoServer.DEFAULT_PORT + ", or any free one.")
+  private @Nullable Integer port;
+
+  @Option(
       names = "--nodes",
       description = "Number of nodes; the script needs 3. Default: ${DEFAULT-VALUE}.",
       defaultValue = "3")
@@ -48,7 +53,7 @@ final class DemoCommand implements Callable<Integer> {
 
   @Option(
       names = "--clients",
-      description = "Clients in the fleet, half UDP and half TCP. Default: ${DEFAULT-VALUE}.",
+      description = "Number of clients. Default: ${DEFAULT-VALUE}.",
       defaultValue = "300")
   private int clients;
 
@@ -124,10 +129,11 @@ final class DemoCommand implements Callable<Integer> {
       int tcpClients = clients / 2;
       LiveStage stage = new LiveStage(processes, cluster, clients - tcpClients, tcpClients);
       try {
-        boolean ok =
-            script
-                ? new Tour(stage, seed, Patience.USUAL, narrator).play()
-                : new Show(processes, stage, narrator).run();
+        if (!script) {
+          new Show(processes, cluster, narrator, clients, port).run();
+          return 0;
+        }
+        boolean ok = new Tour(stage, seed, Patience.USUAL, narrator).play();
         if (!ok) {
           keepLogs(processes);
         }
@@ -152,6 +158,9 @@ final class DemoCommand implements Callable<Integer> {
         "--nodes",
         Tour.NODES_MIN + " or more for --script",
         nodes);
+    if (port != null) {
+      require(port >= 0 && port <= 65_535, "--port", "0 to 65535", port);
+    }
     if (javaHome != null) {
       boolean usable = Files.isExecutable(javaHome.resolve("bin").resolve("java"));
       require(usable, "--node-java-home", "a directory with bin/java", javaHome);

@@ -1,5 +1,6 @@
 package io.phial.demo;
 
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,7 @@ public final class DemoNode {
   private final AtomicLong oddLines = new AtomicLong();
   private volatile @Nullable ChildProcess process;
   private volatile boolean leaving;
+  private volatile List<String> extraArgs = List.of();
 
   DemoNode(String id, NodePorts ports) {
     this.id = id;
@@ -56,6 +58,15 @@ public final class DemoNode {
   void process(ChildProcess started) {
     process = started;
     leaving = false;
+  }
+
+  /** Arguments for every start of this node alone. */
+  List<String> extraArgs() {
+    return extraArgs;
+  }
+
+  void extraArgs(List<String> args) {
+    extraArgs = List.copyOf(args);
   }
 
   boolean isStarted() {

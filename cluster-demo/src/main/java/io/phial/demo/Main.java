@@ -11,6 +11,8 @@ public final class Main {
   public static void main(String[] args) {
     // Libraries format their messages in the default locale.
     Locale.setDefault(Locale.ROOT);
+    // Without a network card, Netty would print a warning before the page's address.
+    System.setProperty("io.netty.machineId", "02:00:00:00:00:01");
     System.exit(commandLine().execute(args));
   }
 

@@ -187,6 +187,7 @@ final class NodeLauncher {
     args.addAll(List.of("--join", gossip(all)));
     args.addAll(List.of("--view", "hazelcast", "--print-events"));
     spec.nodeArgs().forEach(arg -> args.add(arg.replace("{node}", node.id())));
+    args.addAll(node.extraArgs());
     return args;
   }
 

@@ -1,47 +1,170 @@
 package io.phial.demo;
 
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.file.FileSystemOptions;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** The interactive demo. Prints commands to try, then the cluster's status until Ctrl-C. */
+/**
+ * The interactive demo. Serves the page, starts nodes and clients behind relays, and prints the
+ * cluster's status until Ctrl-C. Gossip has its own event loop, so that busy clients do not delay
+ * it. Everything else shares another.
+ */
 final class Show {
   private static final Duration PACE = Duration.ofSeconds(10);
+  private static final Duration READY_LIMIT = Duration.ofMinutes(2);
   private static final int VERDICTS_SHOWN_MAX = 8;
 
   private final DemoCluster cluster;
-  private final LiveStage stage;
+  private final ClusterSpec spec;
   private final Narrator narrator;
+  private final int clientCount;
+  private final @Nullable Integer port;
+  private final Vertx vertx =
+      Vertx.vertx(
+          new VertxOptions()
+              .setEventLoopPoolSize(2)
+              .setMaxEventLoopExecuteTime(Duration.ofSeconds(30).toNanos())
+              .setFileSystemOptions(new FileSystemOptions().setClassPathResolvingEnabled(false)));
+  private final Context loop = vertx.getOrCreateContext();
+  private final ExecutorService processes = Executors.newSingleThreadExecutor();
+  private @Nullable FaultInjector injector;
+  private volatile boolean stopping;
 
-  Show(DemoCluster cluster, LiveStage stage, Narrator narrator) {
+  Show(
+      DemoCluster cluster,
+      ClusterSpec spec,
+      Narrator narrator,
+      int clientCount,
+      @Nullable Integer port) {
     this.cluster = cluster;
-    this.stage = stage;
+    this.spec = spec;
     this.narrator = narrator;
+    this.clientCount = clientCount;
+    this.port = port;
   }
 
-  /** Runs until the process is stopped. Returns false if all nodes have exited. */
-  boolean run() throws IOException, InterruptedException {
-    narrator.say("starting " + stage.nodeIds().size() + " nodes, one after another");
-    stage.startNodes();
-    stage.startClients(stage.nodeIds().get(0));
-    whereToLook();
+  /** Runs until the process is stopped. The relays stay open, so that nodes can say goodbye. */
+  void run() throws IOException, InterruptedException {
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> stopping = true, "show-shutdown"));
+    try (PortBlock hidden = PortBlock.reserve(spec.nodes(), new SplittableRandom())) {
+      cluster.beforeLaunch(() -> openPageAndRelays(hidden.first()));
+      cluster.start();
+      FaultInjector faults = Objects.requireNonNull(injector);
+      execute(() -> loop.runOnContext(v -> faults.enable()));
+      whereToLook();
+      narrate();
+    } catch (DemoException e) {
+      if (!stopping) {
+        throw e;
+      }
+    } finally {
+      stopping = true;
+    }
+  }
+
+  private void openPageAndRelays(int firstHiddenPort) {
+    if (injector != null) {
+      throw new DemoException("another program took a node's port; start the demo again");
+    }
+    List<DemoNode> nodes = cluster.nodes();
+    var network =
+        new FaultyNetwork(vertx, nodes, new ActiveFaults(), new SplittableRandom(spec.seed()));
+    FaultInjector faults = new FaultInjector(network, cluster, spec, this::execute);
+    injector = faults;
+    DemoServer server = new DemoServer(nodes.stream().map(n -> n.ports().url()).toList(), faults);
+    List<String> origins = DemoServer.origins(onLoop(() -> server.listen(vertx, port)));
+    String url = origins.get(0) + "/";
+    narrator.tell(url, Map.of("page", url));
+    narrator.say("Open this page. Starting " + nodes.size() + " nodes and their clients...");
+    DesktopBrowser.open(url);
+    var gossip =
+        new FaultyNetwork(vertx, nodes, network.faults(), new SplittableRandom(spec.seed()));
+    vertx.deployVerticle(context -> new GossipRelay(gossip, firstHiddenPort).start()).await();
+    for (int i = 0; i < nodes.size(); i++) {
+      nodes
+          .get(i)
+          .extraArgs(
+              List.of(
+                  "--gossip-bind-port=" + (firstHiddenPort + i),
+                  "--http-cors-origins=" + String.join(",", origins)));
+    }
+    execute(() -> startClients(faults));
+  }
+
+  // Clients that are refused back off, so starting them earlier would make them later.
+  private void startClients(FaultInjector faults) {
+    try {
+      onLoop(
+          () ->
+              faults
+                  .openClients(clientCount)
+                  .recover(e -> Future.failedFuture(new DemoException(e.toString()))));
+      Poll.until(READY_LIMIT, this::isAnyNodeReady);
+      loop.runOnContext(v -> faults.startClients());
+    } catch (DemoException e) {
+      System.err.println(
+          "phial-demo: no sockets for --clients " + clientCount + ": " + e.getMessage());
+      System.exit(1);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private boolean isAnyNodeReady() throws InterruptedException {
+    for (DemoNode node : cluster.nodesUp()) {
+      if (node.api().isReady()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Runs blocking work in order. After Ctrl-C, nothing may start or freeze a process. */
+  private void execute(Runnable work) {
+    processes.execute(
+        () -> {
+          if (!stopping) {
+            work.run();
+          }
+        });
+  }
+
+  private <T> T onLoop(Supplier<Future<T>> work) {
+    Promise<T> result = Promise.promise();
+    loop.runOnContext(v -> Future.succeededFuture().compose(none -> work.get()).onComplete(result));
+    return result.future().await();
+  }
+
+  private void narrate() throws InterruptedException {
     long seen = cluster.verdicts().position();
-    while (!stage.nodesUp().isEmpty()) {
+    while (true) {
       long from = seen;
       // Print node verdicts immediately. Other events wait for the next status line.
       cluster.verdicts().await(isNews(from), PACE);
+      if (stopping) {
+        return;
+      }
       seen = cluster.verdicts().position();
       tellVerdicts(cluster.verdicts().since(from));
       tellStanding();
     }
-    narrator.say("all nodes have exited");
-    return false;
   }
 
   private java.util.function.Predicate<Sighting> isNews(long position) {
@@ -89,6 +212,7 @@ final class Show {
                     s.event().kind().equals(VerdictEvent.NODE)
                         || s.event().to().equals("DEAD")
                         || s.event().to().equals("SUSPECT"))
+            .filter(s -> s.observer().equals(s.event().judge()))
             .toList();
     for (Sighting s : notable.subList(0, Math.min(VERDICTS_SHOWN_MAX, notable.size()))) {
       narrator.say("  " + s);
@@ -99,23 +223,20 @@ final class Show {
   }
 
   private void tellStanding() throws InterruptedException {
-    for (String observer : new ArrayList<>(stage.nodesUp())) {
-      Optional<NodesView> nodes = stage.nodes(observer);
-      Optional<Map<String, ClientRow>> clients = stage.clients(observer);
+    for (DemoNode observer : cluster.nodesUp()) {
+      Optional<NodesView> nodes = observer.api().nodes();
+      Optional<Map<String, ClientRow>> clients = observer.api().clients();
       if (nodes.isPresent() && clients.isPresent()) {
         Map<String, Long> nodeStates = new TreeMap<>();
         nodes.get().nodes().forEach(r -> nodeStates.merge(r.state(), 1L, Long::sum));
         Map<String, Long> verdicts = new TreeMap<>();
         clients.get().values().forEach(r -> verdicts.merge(r.verdict(), 1L, Long::sum));
         Map<String, Object> object = new LinkedHashMap<>();
-        object.put("at", stage.nowMillis());
-        object.put("observer", observer);
+        object.put("at", System.currentTimeMillis());
+        object.put("observer", observer.id());
         object.put("nodes", nodeStates);
         object.put("clients", verdicts);
-        object.put("datagrams", stage.datagrams());
-        narrator.tell(
-            "nodes " + nodeStates + "  clients " + verdicts + "  datagrams " + stage.datagrams(),
-            object);
+        narrator.tell("nodes " + nodeStates + "  clients " + verdicts, object);
         return;
       }
     }

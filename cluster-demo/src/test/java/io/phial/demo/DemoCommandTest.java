@@ -44,6 +44,7 @@ class DemoCommandTest {
         "--jitter 20000      | jitter must be 0 s to 10 s, was 20000 ms",
         "--interval 1        | --interval must be 100 ms to 60000 ms, was 1 ms",
         "--node-java-home no | --node-java-home must be a directory with bin/java, was no",
+        "--port 70000        | --port must be 0 to 65535, was 70000",
         "--bogus             | Unknown option: '--bogus'"
       })
   void shouldRefuseWithTheOptionTheBoundAndTheValue(String args, String message) {
