@@ -25,10 +25,14 @@ final class ChangeTracker {
   static final long CONFIRM_NANOS = 5_000_000_000L;
   private static final long CLOCK_SLACK_MILLIS = 1_000;
 
-  /** The last verdict. Its event is null if a list supplied it; a baseline was never reported. */
+  /**
+   * The last verdict. Its event is null if a list supplied it; a baseline was never reported.
+   * {@code certainMillis} is the time of the last verdict other than SUSPECT.
+   */
   private record Last(
       WatchedClient client,
       long atMillis,
+      long certainMillis,
       long takenNanos,
       NodeJson.@Nullable Event event,
       boolean isBaseline) {}
@@ -76,7 +80,9 @@ final class ChangeTracker {
       }
     }
     differences.remove(client.id());
-    remember(new Last(client, event.atMillis(), nowNanos, event, false));
+    long certainMillis =
+        last != null && client.verdict() == Verdict.SUSPECT ? last.certainMillis : event.atMillis();
+    remember(new Last(client, event.atMillis(), certainMillis, nowNanos, event, false));
     if (from != client.verdict()) {
       out.onChange(
           new ClientChange(
@@ -93,7 +99,8 @@ final class ChangeTracker {
         && Math.min(before.number(), event.number()) > 0) {
       return event.number() < before.number();
     }
-    return event.atMillis() < last.atMillis;
+    // A client's former node may suspect it just after its new node has seen it end.
+    return event.atMillis() < (event.subject().isGone() ? last.certainMillis : last.atMillis);
   }
 
   private static boolean hasRestartedUnseen(NodeJson.Event event, Last last) {
@@ -130,7 +137,7 @@ final class ChangeTracker {
       unlisted.remove(client.id());
       isSettled &= client.verdict() != Verdict.UNKNOWN;
       if (!clients.containsKey(client.id()) && (isFirst || (!knewAll && client.isGone()))) {
-        remember(new Last(client, nodeMillis, askedNanos, null, true));
+        remember(new Last(client, nodeMillis, nodeMillis, askedNanos, null, true));
       } else if (client.verdict() == Verdict.ALIVE
           || (client.verdict() != Verdict.UNKNOWN && !list.partial())) {
         // A partial list proves only ALIVE, because the missing node may hear the client.
@@ -168,7 +175,9 @@ final class ChangeTracker {
         return;
       }
     } else {
-      remember(new Last(listed, difference.sinceMillis, askedNanos, null, false));
+      remember(
+          new Last(
+              listed, difference.sinceMillis, difference.sinceMillis, askedNanos, null, false));
     }
     Instant at = Instant.ofEpochMilli(difference.sinceMillis);
     out.onChange(new ClientChange(listed.id(), from, to, listed.reason(), at, false, true));

@@ -127,4 +127,13 @@ class ChangeTrackerTest implements GroupListener {
     list(20, false, "a DEAD");
     assertThat(reported).hasSize(5);
   }
+
+  @Test
+  void shouldReportADeathThatOnlyASuspicionOvertook() {
+    event(2, "a ALIVE");
+    event(4, "a SUSPECT");
+    event(1, "a DEAD");
+    event(3, "a DEAD");
+    assertThat(reported).containsExactly("a ALIVE", "a SUSPECT", "missed", "a DEAD");
+  }
 }
