@@ -30,7 +30,7 @@ import java.util.regex.Pattern;
 final class Stage implements AutoCloseable {
   static final Duration LIMIT = Duration.ofSeconds(20);
   private static final Pattern PORTS =
-      Pattern.compile("listening \\w+\\[host=[^,]*, webSocket=(\\d+), mqtt=(\\d+), grpc=(\\d+),");
+      Pattern.compile("listening for clients .* websocket=(\\d+) mqtt=(\\d+) grpc=(\\d+)");
 
   private static final HttpClient HTTP = HttpClient.newHttpClient();
 

@@ -38,6 +38,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -144,7 +146,24 @@ final class Ingresses {
     if (prober != null) {
       opening.add(prober.start());
     }
-    return Future.all(opening).onSuccess(opened -> LOG.info("listening {}", ports())).mapEmpty();
+    return Future.all(opening).onSuccess(opened -> logPorts()).mapEmpty();
+  }
+
+  private void logPorts() {
+    ClientEndpoints ports = ports();
+    String open =
+        Stream.of(
+                "tcp=" + ports.tcp(),
+                "udp=" + udpPort(),
+                "websocket=" + ports.webSocket(),
+                "mqtt=" + ports.mqtt(),
+                "grpc=" + ports.grpc(),
+                "tcp-tls=" + ports.tcpTls(),
+                "websocket-tls=" + ports.webSocketTls(),
+                "mqtt-tls=" + ports.mqttTls())
+            .filter(port -> !port.endsWith("=0"))
+            .collect(Collectors.joining(" "));
+    LOG.info("listening for clients on {} {}", config.node().bind(), open);
   }
 
   ClientEndpoints ports() {

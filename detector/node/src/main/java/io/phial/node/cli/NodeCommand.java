@@ -142,6 +142,7 @@ final class NodeCommand implements Callable<Integer> {
         .addKeyValue("tcp", info.tcp())
         .addKeyValue("udp", info.udp())
         .addKeyValue("http", info.http())
+        .addKeyValue("page", "http://" + info.http() + "/")
         .log("node ready");
   }
 

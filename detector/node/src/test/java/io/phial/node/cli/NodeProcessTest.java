@@ -92,6 +92,7 @@ class NodeProcessTest {
       // The ready line is logged before the first event.
       assertThat(errors())
           .contains("\"message\":\"node ready\"", "\"http\":\"127.0.0.1:4\"")
+          .contains("\"page\":\"http://127.0.0.1:4/\"")
           .contains("no clients.secret is configured");
       signal(process, name);
       assertThat(code(process)).isZero();
