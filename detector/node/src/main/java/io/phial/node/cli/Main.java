@@ -8,9 +8,11 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.config.Version;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 
 /** The {@code phial} command. */
@@ -72,33 +74,48 @@ public final class Main {
       PrintWriter err,
       Map<String, String> environment,
       Function<NodeConfig, NodeHandle> factory) {
-    return commandLine(environment, factory).setOut(out).setErr(err).execute(args);
+    Map<String, Supplier<Object>> commands = commands(environment, factory);
+    // Building every subcommand would load the settings and the logging for a short query.
+    if (args.length > 0 && commands.containsKey(args[0])) {
+      commands = Map.of(args[0], commands.get(args[0]));
+    }
+    return assemble(commands).setOut(out).setErr(err).execute(args);
   }
 
   /** Builds the command with all its subcommands. */
   static CommandLine commandLine(
       Map<String, String> environment, Function<NodeConfig, NodeHandle> factory) {
-    CommandLine line =
-        new CommandLine(new PhialCommand())
-            .addSubcommand(new NodeCommand(environment, factory, StopSignals.ofProcess()))
-            .addSubcommand(new AgentCommand())
-            .addSubcommand(new MembersCommand(environment))
-            .addSubcommand(new ClientsCommand(environment))
-            .addSubcommand(new ExplainCommand(environment))
-            .addSubcommand(new CheckCommand(environment))
-            .addSubcommand(new WatchCommand(environment))
-            .addSubcommand(new BeatCommand(StopSignals.ofProcess()))
-            .addSubcommand(new RunCommand(StopSignals.ofProcess()))
-            .addSubcommand(new ConfigCommand(environment))
-            .addSubcommand(new KeygenCommand())
-            .addSubcommand(new PlanCommand())
-            .addSubcommand(new CompletionCommand(() -> commandLine(environment, factory)))
+    return assemble(commands(environment, factory));
+  }
 
-            // An argument such as @body.json belongs to the command that "run" starts.
-            .setExpandAtFiles(false)
-            .setUsageHelpWidth(80)
-            .setExecutionExceptionHandler(Main::failed)
-            .setParameterExceptionHandler(Main::misused);
+  private static Map<String, Supplier<Object>> commands(
+      Map<String, String> environment, Function<NodeConfig, NodeHandle> factory) {
+    Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+    commands.put("node", () -> new NodeCommand(environment, factory, StopSignals.ofProcess()));
+    commands.put("agent", AgentCommand::new);
+    commands.put("members", () -> new MembersCommand(environment));
+    commands.put("clients", () -> new ClientsCommand(environment));
+    commands.put("explain", () -> new ExplainCommand(environment));
+    commands.put("check", () -> new CheckCommand(environment));
+    commands.put("watch", () -> new WatchCommand(environment));
+    commands.put("beat", () -> new BeatCommand(StopSignals.ofProcess()));
+    commands.put("run", () -> new RunCommand(StopSignals.ofProcess()));
+    commands.put("config", () -> new ConfigCommand(environment));
+    commands.put("keygen", KeygenCommand::new);
+    commands.put("plan", PlanCommand::new);
+    commands.put(
+        "completion", () -> new CompletionCommand(() -> commandLine(environment, factory)));
+    return commands;
+  }
+
+  private static CommandLine assemble(Map<String, Supplier<Object>> commands) {
+    CommandLine line = new CommandLine(new PhialCommand());
+    commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
+    // An argument such as @body.json belongs to the command that "run" starts.
+    line.setExpandAtFiles(false)
+        .setUsageHelpWidth(80)
+        .setExecutionExceptionHandler(Main::failed)
+        .setParameterExceptionHandler(Main::misused);
     describe(line);
     line.getSubcommands().values().forEach(Main::describe);
     return line;

@@ -21,6 +21,8 @@ final class ValueTypes {
   static final int SECRET_BYTES_MAX = 64;
   static final String UNITS = " (a number with ns, us, ms, s, m, h or d)";
 
+  private static final String OCTET = "(25[0-5]|2[0-4]\\d|[01]?\\d?\\d)";
+  private static final Pattern IPV4 = Pattern.compile(OCTET + "(\\." + OCTET + "){3}");
   private static final Pattern HOST_NAME =
       Pattern.compile("\\w[\\w-]{0,62}(\\.\\w[\\w-]{0,62})*\\.?");
   private static final Pattern ENDS_IN_URL_PATH = Pattern.compile("://[^\\s/?]*[/?]\\S*$");
@@ -330,7 +332,7 @@ final class ValueTypes {
    */
   static Endpoint endpoint(String text, int otherwise) {
     AddressCharacterException.checkHost(text);
-    boolean hasPort = text.indexOf(':') >= 0 && !NetUtil.isValidIpV6Address(text);
+    boolean hasPort = text.indexOf(':') >= 0 && !isIpV6(text);
     Endpoint parsed = Endpoint.parse(hasPort ? text : text + ":" + otherwise);
     // localhost is common and needs no lookup.
     Endpoint found =
@@ -341,13 +343,18 @@ final class ValueTypes {
 
   /** Nodes compare addresses as text, so IPv6 gets one spelling (RFC 5952); a zone is kept. */
   private static String canonical(String host) {
-    return NetUtil.isValidIpV6Address(host) && host.indexOf('%') < 0
+    return isIpV6(host) && host.indexOf('%') < 0
         ? NetUtil.toAddressString(NetUtil.createInetAddressFromIpAddressString(host))
         : host;
   }
 
   private static boolean isNumeric(String address) {
-    return NetUtil.isValidIpV4Address(address) || NetUtil.isValidIpV6Address(address);
+    return IPV4.matcher(address).matches() || isIpV6(address);
+  }
+
+  // Loading NetUtil starts the logging and lists the interfaces, which slows down short commands.
+  private static boolean isIpV6(String text) {
+    return text.indexOf(':') != text.lastIndexOf(':') && NetUtil.isValidIpV6Address(text);
   }
 
   // Text with a colon, or with only digits and dots, is a mistyped address.
