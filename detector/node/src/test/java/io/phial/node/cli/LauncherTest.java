@@ -1,0 +1,143 @@
+package io.phial.node.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code bin/phial} through a link, with a fake Java that prints its pid and arguments. */
+@DisabledOnOs(OS.WINDOWS)
+class LauncherTest {
+  private static final String ARCHIVE = "-XX:SharedArchiveFile=";
+  private static final String JAVA =
+      """
+      #!/bin/sh
+      printf '%s\\n' $$ "$@"
+      for last; do :; done
+      case $* in
+        *TrainingRun) echo run >>trainings; [ -z "$BROKEN" ] ;;
+        *-Xshare:dump*) echo classes >"${last#*=}" ;;
+        *) exit 7 ;;
+      esac
+      """;
+
+  private final Map<String, String> environment = new HashMap<>();
+  @TempDir private Path dir;
+  private Path jar;
+
+  @BeforeEach
+  void install() throws IOException {
+    jar = write("my clone/detector/node/target/phial.jar", "");
+    write("my clone/bin/phial", Files.readString(Path.of("../../bin/phial")));
+    Files.createSymbolicLink(dir.resolve("link"), Path.of("my clone/bin/phial"));
+    useJava("my jdk");
+  }
+
+  @Test
+  void shouldPassArgumentsUnchanged() throws Exception {
+    assertThat(run("run", "a b", "", "*")).endsWith("-jar", jar.toString(), "run", "a b", "", "*");
+  }
+
+  @Test
+  void shouldLetTheUserOverrideTheOptionsOfANode() throws Exception {
+    environment.put("PHIAL_JAVA_OPTS", "-Xmx4g -XX:+UseG1GC");
+    String options = "@" + dir.toRealPath().resolve("my clone/image/node.jvm");
+    assertThat(run("node"))
+        .containsSubsequence(options, "-XX:-UseSerialGC", "-Xmx4g", "-XX:+UseG1GC", "-jar");
+  }
+
+  @Test
+  void shouldMakeOneArchivePerJarAndJava() throws Exception {
+    assertThat(run("members")).anyMatch(word -> word.startsWith(ARCHIVE));
+    run("members");
+    assertTrainings(1);
+    Files.setLastModifiedTime(jar, FileTime.fromMillis(1_000_000));
+    run("members");
+    assertTrainings(2);
+    useJava("other jdk");
+    run("members");
+    assertTrainings(3);
+  }
+
+  @Test
+  void shouldNotTryAgainWhenJavaCannotMakeAnArchive() throws Exception {
+    environment.put("BROKEN", "yes");
+    run("members");
+    assertThat(run("members")).noneMatch(word -> word.startsWith(ARCHIVE));
+    assertTrainings(1);
+  }
+
+  @Test
+  void shouldLeaveTheArchiveToAnotherRunUntilItsLockIsOld() throws Exception {
+    String archive =
+        run("members").stream()
+            .filter(word -> word.startsWith(ARCHIVE))
+            .findFirst()
+            .orElseThrow()
+            .substring(ARCHIVE.length());
+    Files.delete(Path.of(archive));
+    Path lock = Files.createDirectory(Path.of(archive + ".tmp"));
+    assertThat(run("members")).doesNotContain(ARCHIVE + archive);
+    Files.setLastModifiedTime(lock, FileTime.fromMillis(1_000_000));
+    assertThat(run("members")).contains(ARCHIVE + archive);
+  }
+
+  @Test
+  void shouldCompleteTheRealTrainingRun() throws Exception {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    Process process =
+        new ProcessBuilder(
+                java,
+                "-XX:TieredStopAtLevel=1",
+                "-verbose:class",
+                "-cp",
+                System.getProperty("java.class.path"),
+                TrainingRun.class.getName())
+            .redirectErrorStream(true)
+            .start();
+    assertThat(new String(process.getInputStream().readAllBytes(), UTF_8).lines())
+        .as("heavy classes that a query loads")
+        .filteredOn(line -> line.matches(".*] \\S*(logback|databind|hazelcast|\\.Settings ).*"))
+        .isEmpty();
+    assertThat(process.waitFor()).isZero();
+  }
+
+  private List<String> run(String... args) throws Exception {
+    ProcessBuilder builder = new ProcessBuilder("sh", "link").directory(dir.toFile());
+    builder.command().addAll(List.of(args));
+    builder.environment().keySet().retainAll(List.of("PATH"));
+    builder.environment().putAll(environment);
+    Process process = builder.redirectErrorStream(true).start();
+    List<String> lines =
+        new String(process.getInputStream().readAllBytes(), UTF_8).lines().toList();
+    assertThat(lines).as("Java replaces the shell").startsWith(Long.toString(process.pid()));
+    assertThat(process.waitFor()).isEqualTo(7);
+    return lines;
+  }
+
+  private void assertTrainings(int count) throws IOException {
+    assertThat(Files.readAllLines(dir.resolve("trainings"))).hasSize(count);
+  }
+
+  private void useJava(String home) throws IOException {
+    assertThat(write(home + "/bin/java", JAVA).toFile().setExecutable(true)).isTrue();
+    environment.put("JAVA_HOME", dir.resolve(home).toString());
+  }
+
+  private Path write(String name, String text) throws IOException {
+    Path file = dir.toRealPath().resolve(name);
+    Files.createDirectories(file.getParent());
+    return Files.writeString(file, text);
+  }
+}
