@@ -57,7 +57,7 @@ final class ShowClients {
     }
     if (clients.size() < count) {
       Phial.Builder job =
-          builder(JOB).interval(Duration.ofSeconds(10)).grace(Duration.ofSeconds(6));
+          builder(JOB).interval(Duration.ofSeconds(5)).grace(Duration.ofSeconds(12));
       clients.put(
           JOB, new EmbeddedClient(network, relay(JOB, Link.PERFECT), job, "saved=42GB", 0).open());
     }

@@ -208,9 +208,21 @@ function breakCard() {
   return card('Break it', parts.controls, parts.error, parts.status, parts.faults, parts.caveat);
 }
 
+// In a narrow window the panel is far below the view. This button shows while it is out of sight.
+function jumpButton(panel) {
+  function onclick() {
+    panel.scrollIntoView({ block: 'end' });
+    parts.target.focus();
+  }
+  const button = el('button', { className: 'demo-jump', hidden: true, onclick }, 'Break it');
+  new IntersectionObserver((seen) => (button.hidden = seen.at(-1).isIntersecting)).observe(panel);
+  return button;
+}
+
 export function mount(element, page) {
   document.head.append(el('link', { rel: 'stylesheet', href: '/demo/panel.css' }));
-  element.append(el('div', { className: 'demo-panel' }, comparisonCard(), breakCard()));
+  const panel = el('div', { className: 'demo-panel' }, comparisonCard(), breakCard());
+  element.append(panel, jumpButton(panel));
   page.onClient((id, slot) => {
     const scores = scoreTable();
     viewed = { id, scores, card: card('This client under a fixed timeout', scores.element) };
