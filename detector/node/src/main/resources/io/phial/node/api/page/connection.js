@@ -135,7 +135,7 @@ export class Connection {
   #receive({ event, id, data, retry, comment }, stream) {
     if (retry) {
       this.#retryMs = Number(retry);
-      this.streamProblem = comment ?? null;
+      this.streamProblem = comment?.startsWith("refused") ? comment : null;
     } else if (event === "missed") {
       this.log.addGap(JSON.parse(data).missed);
     } else if (event === "verdict") {
