@@ -50,14 +50,20 @@ final class FounderElection {
     this.names = new HazelcastSeedResolver(options.members(), isPeer);
   }
 
-  /** Returns when another member listens, or when it is this one's turn to found the cluster. */
-  void await() {
+  /**
+   * Returns when another member listens, or when it is this one's turn to found the cluster.
+   *
+   * @return true if no other member listens
+   */
+  boolean await() {
+    boolean isFirst = false;
     long begun = System.nanoTime();
     boolean waited = false;
     while (!stopped.getAsBoolean()) {
       List<InetSocketAddress> members = names.addresses();
       List<InetSocketAddress> present =
           members.stream().filter(member -> !isOwn(member) && listens(member)).toList();
+      isFirst = present.isEmpty();
       long own = TURN.multipliedBy(turn(members)).toNanos();
       long wait = present.isEmpty() ? own : Math.max(own, UNKNOWN_MAX.toNanos());
       long most = Math.min(wait, options.startTimeout().toNanos() / 2);
@@ -76,6 +82,7 @@ final class FounderElection {
           options.nodeId(),
           millis);
     }
+    return isFirst;
   }
 
   /** Returns how many turns this member waits; 0 to found the cluster immediately. */

@@ -152,12 +152,15 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   /** Runs on the lifecycle thread. */
   private void open() {
     long begun = System.nanoTime();
-    new FounderElection(options, isPeer, () -> state == State.STOPPED).await();
+    boolean isFirst = new FounderElection(options, isPeer, () -> state == State.STOPPED).await();
     if (state == State.STOPPED) {
       throw ClusterException.away("start");
     }
     HazelcastSeedResolver names = new HazelcastSeedResolver(options.members(), isPeer);
     Config config = HazelcastSettings.config(options, incarnation.getAsLong(), seal, hints, names);
+    if (isFirst) {
+      PeerJoiner.claimEarly(config);
+    }
     HazelcastSession opened = HazelcastSession.open(config, isPeer, seal, hints, this::onLost);
     opened.openBus(options, seal.bus(), handlers, meters);
     synchronized (this) {

@@ -2,6 +2,7 @@ package io.phial.node.cluster;
 
 import com.hazelcast.cluster.Address;
 import com.hazelcast.config.Config;
+import com.hazelcast.config.TcpIpConfig;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.instance.impl.DefaultNodeContext;
 import com.hazelcast.instance.impl.HazelcastInstanceFactory;
@@ -10,6 +11,7 @@ import com.hazelcast.internal.cluster.Joiner;
 import com.hazelcast.internal.cluster.impl.DiscoveryJoiner;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
 /**
@@ -18,11 +20,35 @@ import java.util.function.Predicate;
  * public API changes that.
  */
 final class PeerJoiner extends DiscoveryJoiner {
+  private static final int SHORT_ROUNDS = 5;
+
   private final Predicate<InetSocketAddress> isPeer;
 
   private PeerJoiner(Node node, Predicate<InetSocketAddress> isPeer) {
     super(node, node.discoveryService, false);
     this.isPeer = isPeer;
+  }
+
+  /**
+   * Shortens the search for a master, for a member that was the first to listen. Hazelcast searches
+   * in rounds of 5 s, and only between rounds asks the others for consent to found the cluster.
+   * Consent is still needed. Later rounds keep their length, because the end of a round aborts a
+   * slow join.
+   */
+  static void claimEarly(Config config) {
+    TcpIpConfig rounds =
+        new TcpIpConfig() {
+          private final AtomicInteger begun = new AtomicInteger();
+
+          // Hazelcast reads this once per round.
+          @Override
+          public int getConnectionTimeoutSeconds() {
+            return begun.incrementAndGet() <= SHORT_ROUNDS
+                ? 1
+                : super.getConnectionTimeoutSeconds();
+          }
+        };
+    config.getAdvancedNetworkConfig().getJoin().setTcpIpConfig(rounds);
   }
 
   /** Starts a member and blocks until it has joined or founded the cluster. */

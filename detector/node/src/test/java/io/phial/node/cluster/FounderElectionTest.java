@@ -59,13 +59,13 @@ class FounderElectionTest {
     FounderElection first = new FounderElection(options, any -> known.get(), () -> false);
     try (ServerSocket other =
         new ServerSocket(ports.get(1), 50, InetAddress.getLoopbackAddress())) {
-      CompletableFuture<Void> done = CompletableFuture.runAsync(first::await);
+      CompletableFuture<Boolean> done = CompletableFuture.supplyAsync(first::await);
       // The node is first in the list and would otherwise found its own cluster immediately.
       assertThat(other.accept().isConnected()).isTrue();
       assertThat(other.accept().isConnected()).isTrue();
       assertThat(done).isNotDone();
       known.set(true);
-      done.get(50, TimeUnit.SECONDS);
+      assertThat(done.get(50, TimeUnit.SECONDS)).as("first to listen").isFalse();
     }
   }
 
