@@ -57,7 +57,7 @@ public final class DemoCluster implements AutoCloseable {
   }
 
   /**
-   * Starts all nodes, one after another, and waits until each sees the others.
+   * Starts all nodes together and waits until each sees the others.
    *
    * @throws DemoException when a node ends or is not ready in time
    */
@@ -102,11 +102,9 @@ public final class DemoCluster implements AutoCloseable {
     nodes = List.copyOf(all);
     beforeLaunch.run();
     for (DemoNode node : nodes) {
-      launcher.begin(node, nodes);
+      launcher.spawn(node, nodes);
     }
-    for (DemoNode node : nodes) {
-      launcher.awaitReady(node, nodes);
-    }
+    launcher.awaitReady(nodes, nodes);
   }
 
   /** Sets what {@link #start()} does when the nodes have their ports but no processes yet. */
@@ -233,8 +231,8 @@ public final class DemoCluster implements AutoCloseable {
         }
         launcher.spawn(node, nodes);
       }
+      launcher.awaitReady(ended, nodes);
       for (DemoNode node : ended) {
-        launcher.awaitReady(node, nodes);
         health.well(NODE, node.id(), System.currentTimeMillis());
       }
     } catch (NodeLauncher.PortClash clash) {

@@ -171,7 +171,9 @@ final class DemoCommand implements Callable<Integer> {
           .withNodes(nodes)
           .withInterval(Duration.ofMillis(intervalMillis))
           .withLink(new Link(loss, Duration.ofMillis(jitterMillis)))
-          .withNodeJvm(javaHome == null ? defaults.javaHome() : javaHome, jvmArgs)
+          .withNodeJvm(
+              javaHome == null ? defaults.javaHome() : javaHome,
+              script ? jvmArgs : JavaCommand.withQuickStart(jvmArgs))
           .withPython(python)
           .withLogs(logs)
           .withSeed(seed);

@@ -36,6 +36,18 @@ public final class JavaCommand {
 
   private JavaCommand() {}
 
+  /**
+   * Puts options for a quicker start before these. They skip the verification of classes, which
+   * come from the demo's own jar. Not for measurements.
+   */
+  static List<String> withQuickStart(List<String> jvmArgs) {
+    List<String> all =
+        new ArrayList<>(
+            List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
+    all.addAll(jvmArgs);
+    return all;
+  }
+
   /** {@code phial node} with these arguments. */
   public static List<String> node(Path javaHome, List<String> jvmArgs, List<String> args) {
     List<String> all = new ArrayList<>(List.of("node"));

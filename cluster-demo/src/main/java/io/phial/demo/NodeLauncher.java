@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Starts a node process and waits until it has joined the cluster. */
@@ -81,19 +82,6 @@ final class NodeLauncher {
     this.started = started;
   }
 
-  /**
-   * Starts a node and waits until it has joined the shared store. The first node becomes ready
-   * later, because it waits for peers before running alone.
-   */
-  void begin(DemoNode node, List<DemoNode> all)
-      throws IOException, InterruptedException, PortClash {
-    spawn(node, all);
-    await(
-        node,
-        "connected to the shared store",
-        () -> node.api().nodes().map(NodesView::usable).orElse(false));
-  }
-
   /** Starts a node without waiting. */
   void spawn(DemoNode node, List<DemoNode> all) throws IOException {
     List<String> command =
@@ -112,28 +100,32 @@ final class NodeLauncher {
     node.process(process);
   }
 
-  /** Waits until the node is ready and all running nodes see each other as ALIVE. */
-  void awaitReady(DemoNode node, List<DemoNode> all) throws InterruptedException, PortClash {
-    await(node, "ready", node.api()::isReady);
+  /** Waits until the starting nodes are ready and all running nodes see each other as ALIVE. */
+  void awaitReady(List<DemoNode> starting, List<DemoNode> all)
+      throws InterruptedException, PortClash {
+    for (DemoNode node : starting) {
+      await(starting, node + " was not ready", node.api()::isReady);
+    }
     List<DemoNode> up = all.stream().filter(DemoNode::isUp).toList();
-    await(node, "visible to all nodes", () -> allSeeAll(up));
+    await(starting, "the nodes did not see each other", () -> allSeeAll(up));
   }
 
-  private void await(DemoNode node, String what, Poll.Question question)
+  private void await(List<DemoNode> starting, String failure, Poll.Question question)
       throws InterruptedException, PortClash {
-    ChildProcess process = node.process();
-    boolean done = Poll.until(READY_LIMIT, () -> !process.isRunning() || question.ask());
-    if (!process.isRunning()) {
+    Predicate<DemoNode> hasExited = node -> !node.process().isRunning();
+    boolean done =
+        Poll.until(READY_LIMIT, () -> starting.stream().anyMatch(hasExited) || question.ask());
+    DemoNode node = starting.stream().filter(hasExited).findFirst().orElse(null);
+    if (node != null) {
       String tail = logs.tail(node.id() + ".log");
-      String message = node + " exited with " + process.exitCode() + " before it was " + what;
+      String message = node + " exited with " + node.process().exitCode() + " while starting";
       if (tail.contains(CLASH)) {
         throw new PortClash(message + ": a port is taken");
       }
       throw new DemoException(message + ": " + reason(tail));
     }
     if (!done) {
-      throw new DemoException(
-          node + " was not " + what + " within " + READY_LIMIT.toSeconds() + " s");
+      throw new DemoException(failure + " within " + READY_LIMIT.toSeconds() + " s");
     }
   }
 
