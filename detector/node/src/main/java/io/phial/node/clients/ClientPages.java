@@ -28,7 +28,7 @@ final class ClientPages {
   private static final int LOOKS = 2_048;
 
   /** A chunk scans up to this many times as far while few rows match, because those are cheap. */
-  private static final int SPARSE_FACTOR = 16;
+  private static final int SPARSE_FACTOR = 4;
 
   /** Rows built per chunk. Building a row costs at least ten times as much as scanning one. */
   private static final int ROWS = 128;
