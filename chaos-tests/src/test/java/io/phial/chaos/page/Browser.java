@@ -1,0 +1,180 @@
+package io.phial.chaos.page;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.phial.demo.Poll;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
+import org.openqa.selenium.Keys;
+import org.openqa.selenium.OutputType;
+import org.openqa.selenium.chrome.ChromeDriver;
+import org.openqa.selenium.chrome.ChromeDriverService;
+import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.interactions.Actions;
+import org.openqa.selenium.logging.LogEntry;
+import org.openqa.selenium.logging.LogType;
+
+/** The installed Chromium, without a window. Skips the test if it is missing. */
+final class Browser implements AutoCloseable {
+  static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final Path SCREENSHOTS = Path.of("target/screenshots");
+  private static final int TAB_STOPS_MAX = 300;
+
+  private final ChromeDriver driver;
+
+  Browser() {
+    // Given both paths, Selenium downloads nothing.
+    ChromeOptions options = new ChromeOptions().setBinary(installed("chromium"));
+    File chromedriver = installed("chromedriver");
+    options.addArguments(
+        "--headless=new",
+        "--no-sandbox", // The sandbox does not start as root or in most containers.
+        "--disable-gpu",
+        "--disable-dev-shm-usage",
+        "--disable-back-forward-cache", // Earlier pages would count as memory of the current one.
+        "--no-proxy-server",
+        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
+    options.setCapability("goog:loggingPrefs", Map.of(LogType.BROWSER, "SEVERE"));
+    options.setScriptTimeout(LIMIT);
+    ChromeDriverService.Builder service = new ChromeDriverService.Builder().withTimeout(LIMIT);
+    driver = new ChromeDriver(service.usingDriverExecutable(chromedriver).build(), options);
+  }
+
+  private static File installed(String program) {
+    return Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
+        .map(directory -> new File(directory, program))
+        .filter(File::canExecute)
+        .findFirst()
+        .orElseGet(() -> Assumptions.abort(program + " is missing: apt install chromium-driver"));
+  }
+
+  /** Loads the page anew, even if only the fragment differs from the current address. */
+  void open(String url) {
+    driver.get("about:blank");
+    driver.get(url);
+  }
+
+  String url() {
+    return driver.getCurrentUrl();
+  }
+
+  /** Sets the window's width and the color scheme, {@code light} or {@code dark}. */
+  void emulate(int widthPixels, String scheme) {
+    driver.executeCdpCommand(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of("width", widthPixels, "height", 1000, "deviceScaleFactor", 1, "mobile", false));
+    driver.executeCdpCommand(
+        "Emulation.setEmulatedMedia",
+        Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
+    run("await new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))");
+  }
+
+  /** Runs the body of an asynchronous function in the page and returns its result. */
+  Object run(String script, Object... arguments) {
+    return driver.executeScript("return (async () => {" + script + "})()", arguments);
+  }
+
+  long number(String expression) {
+    return ((Number) run("return " + expression)).longValue();
+  }
+
+  /** Returns the texts of the visible matches. Reads them in one step, as the page changes. */
+  List<String> texts(String selector) {
+    String script =
+        """
+        return [...document.querySelectorAll(arguments[0])]
+          .filter((element) => element.checkVisibility())
+          .map((element) => element.innerText ?? element.textContent);
+        """;
+    return strings(run(script, selector));
+  }
+
+  /** Waits for a visible element that contains all these texts. */
+  void await(String selector, String... parts) throws InterruptedException {
+    until(
+        selector + " " + List.of(parts),
+        () -> texts(selector).stream().anyMatch(text -> Stream.of(parts).allMatch(text::contains)));
+  }
+
+  void until(String what, Poll.Question condition) throws InterruptedException {
+    if (!Poll.until(LIMIT, condition)) {
+      fail("%s did not show %s, but:%n%s", url(), what, texts("body"));
+    }
+  }
+
+  /** Presses Tab until a matching element has the focus, then types the keys. */
+  void tabToAndType(String selector, CharSequence... keys) {
+    for (int stops = 0; !hasFocus(selector); stops++) {
+      if (stops == TAB_STOPS_MAX) {
+        fail("the Tab key does not reach %s on %s", selector, url());
+      }
+      new Actions(driver).sendKeys(Keys.TAB).perform();
+    }
+    new Actions(driver).sendKeys(keys).perform();
+  }
+
+  boolean hasFocus(String selector) {
+    return (Boolean) run("return document.activeElement.matches(arguments[0])", selector);
+  }
+
+  /** Returns the serious and critical findings of axe. */
+  List<String> accessibilityViolations() throws IOException {
+    if ((Boolean) run("return !window.axe")) {
+      try (InputStream axe = Browser.class.getResourceAsStream("/axe.min.js")) {
+        driver.executeScript(new String(axe.readAllBytes(), UTF_8));
+      }
+    }
+    String script =
+        """
+        const { violations } = await axe.run({ resultTypes: ["violations"], preload: false });
+        return violations
+          .filter(({ impact }) => impact === "serious" || impact === "critical")
+          .map(({ id, nodes }) => `${id} at ${nodes[0].html}: ${nodes[0].failureSummary}`);
+        """;
+    return strings(run(script));
+  }
+
+  /** Returns the size of the JavaScript heap after a garbage collection. */
+  long liveHeapBytes() {
+    driver.executeCdpCommand("HeapProfiler.collectGarbage", Map.of());
+    Object used = driver.executeCdpCommand("Runtime.getHeapUsage", Map.of()).get("usedSize");
+    return ((Number) used).longValue();
+  }
+
+  /** Counts the DOM nodes that survive a garbage collection, including detached ones. */
+  long liveDomNodes() {
+    driver.executeCdpCommand("HeapProfiler.collectGarbage", Map.of());
+    Object nodes = driver.executeCdpCommand("Memory.getDOMCounters", Map.of()).get("nodes");
+    return ((Number) nodes).longValue();
+  }
+
+  /** Returns the console's errors since the last call. */
+  List<String> takeErrors() {
+    return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
+        .map(LogEntry::getMessage)
+        .toList();
+  }
+
+  void screenshot(String name) throws IOException {
+    Files.createDirectories(SCREENSHOTS);
+    Files.write(SCREENSHOTS.resolve(name + ".png"), driver.getScreenshotAs(OutputType.BYTES));
+  }
+
+  private static List<String> strings(Object list) {
+    return ((List<?>) list).stream().map(String::valueOf).toList();
+  }
+
+  @Override
+  public void close() {
+    driver.quit();
+  }
+}

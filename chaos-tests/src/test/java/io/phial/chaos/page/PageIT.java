@@ -1,0 +1,392 @@
+package io.phial.chaos.page;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.chaos.bench.BenchLauncher;
+import io.phial.demo.ChildProcess;
+import io.phial.demo.ClusterSpec;
+import io.phial.demo.DemoCluster;
+import io.phial.demo.DemoNode;
+import io.phial.demo.Poll;
+import io.phial.demo.VerdictEvent;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.openqa.selenium.Keys;
+
+/**
+ * Uses the page in Chromium, by keyboard only, against three node processes.
+ *
+ * <p>The tests share one cluster, so those that flood or kill it come last. Each also runs alone.
+ * Times are printed, not asserted. Screenshots go to {@code target/screenshots}.
+ */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class PageIT {
+  private static final int WIDE_PIXELS = 1280;
+  private static final int NARROW_PIXELS = 380;
+  private static final String EVENT = "[data-event]";
+  private static final String CLIENT = "[data-client-id]";
+  private static final String LONG_ID = "shop/" + "w".repeat(55);
+  private static final String PAYLOAD = "disk 71% <img src=x onerror=alert(1)>";
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  /** Counts the events that the page takes in, and records the time between frames. */
+  private static final String MEASURE_FLOOD =
+      """
+      window.flood = { events: 0, frames: [] };
+      const { prototype } = (await import("/page/event-log.js")).EventLog;
+      const add = prototype.add;
+      prototype.add = function (...event) {
+        flood.events++;
+        return add.apply(this, event);
+      };
+      const nextFrame = (before) => requestAnimationFrame((now) => {
+        flood.frames.push(now - before);
+        nextFrame(now);
+      });
+      requestAnimationFrame(nextFrame);
+      """;
+
+  private static final String DESCRIBE_FLOOD =
+      """
+      const frames = flood.frames.toSorted((a, b) => a - b);
+      const perSecond = Math.round((1000 * flood.events) / frames.reduce((a, b) => a + b));
+      const ms = (share) => Math.round(frames[Math.floor(share * (frames.length - 1))]);
+      return `${perSecond} events/s; frames p50 ${ms(0.5)} ms, p99 ${ms(0.99)} ms, max ${ms(1)} ms`;
+      """;
+
+  private static Browser browser;
+  private static DemoCluster cluster;
+  private static ChildProcess shop;
+
+  @BeforeAll
+  static void start() throws Exception {
+    browser = new Browser();
+    cluster = new DemoCluster(ClusterSpec.defaults().withJvmArgs("-Xms256m", "-Xmx512m"));
+    cluster.verdicts().keepOnly(sighting -> sighting.event().kind().equals(VerdictEvent.NODE));
+    cluster.start();
+    shop = startClients("shop/web-", "--clients=12", "--interval=500ms", "--jitter=50ms");
+    send("PUT", LONG_ID);
+  }
+
+  @AfterAll
+  static void stop() {
+    try {
+      if (browser != null) {
+        browser.close();
+      }
+    } finally {
+      if (cluster != null) {
+        cluster.close();
+      }
+    }
+  }
+
+  @AfterEach
+  void expectNoConsoleErrors() {
+    List<String> errors = new ArrayList<>(browser.takeErrors());
+    for (DemoNode node : cluster.nodes()) {
+      if (!node.isUp()) {
+        // The browser logs each failed connection, and no page can prevent that.
+        errors.removeIf(
+            line -> line.startsWith(node.ports().url() + "/v1/") && line.contains(" net::ERR_"));
+      }
+    }
+    assertThat(errors).isEmpty();
+  }
+
+  @Test
+  @Order(1)
+  void shouldCountClientsAndShowADeathOnTheOverview() throws Exception {
+    open("/");
+    awaitCount("ALIVE", "13");
+    browser.until("three nodes", () -> browser.texts("[data-state=ALIVE]").size() == 3);
+
+    shop.tell("abandon 11 12");
+
+    awaitCount("DEAD", "1");
+    awaitCount("ALIVE", "12");
+    browser.await(EVENT, "shop/web-11", "Dead");
+  }
+
+  @Test
+  @Order(2)
+  void shouldFollowAClientFromTheList() throws Exception {
+    open("/");
+    browser.tabToAndType("nav [href='#/clients']", Keys.ENTER);
+    browser.await(CLIENT, "shop/web-0", "Alive");
+    awaitChange(CLIENT);
+    browser.tabToAndType("[data-client-id='shop/web-0'] a", Keys.ENTER);
+
+    browser.await("h1", "shop/web-0", "Alive");
+    browser.await(".facts", "Why this interval");
+    browser.await(".history li", "Alive");
+    browser.await(".chart canvas");
+    String picture = "return document.querySelector('canvas').toDataURL()";
+    Object before = browser.run(picture);
+    browser.until("a moving curve", () -> !browser.run(picture).equals(before));
+    awaitChange(".facts");
+  }
+
+  @Test
+  @Order(2)
+  void shouldShowAPayloadAsText() throws Exception {
+    send("PUT", LONG_ID);
+    open("/clients/" + LONG_ID);
+    browser.await("pre", PAYLOAD);
+    assertThat(inspect("long-id")).isEmpty();
+  }
+
+  @Test
+  @Order(2)
+  void shouldShowWhoObservesWhom() throws Exception {
+    open("/nodes");
+    browser.until("six links", () -> browser.texts("tr[data-link=heard]").size() == 6);
+    awaitChange("tr[data-link]");
+  }
+
+  @Test
+  @Order(2)
+  void shouldFilterAndPauseTheTimeline() throws Exception {
+    open("/timeline");
+    browser.await(EVENT, "shop/");
+    browser.tabToAndType("#filter", "backup");
+    send("PUT", "backup");
+    browser.await(EVENT, "backup", "Alive");
+    assertThat(browser.texts(EVENT)).allMatch(row -> row.contains("backup"));
+    assertThat(browser.hasFocus("#filter")).as("updates keep the focus").isTrue();
+
+    browser.tabToAndType("#pause", Keys.SPACE);
+    send("DELETE", "backup");
+    browser.until("held events", () -> browser.texts("h2").get(0).matches("Paused, [1-9].*"));
+    assertThat(browser.texts(EVENT)).noneMatch(row -> row.contains("Left"));
+
+    browser.tabToAndType("#pause", Keys.SPACE);
+    browser.await(EVENT, "backup", "Left");
+  }
+
+  @Test
+  @Order(2)
+  void shouldLinkToAMomentThatAnotherNodeCanShow() throws Exception {
+    send("PUT", "report");
+    send("PUT", "later");
+    open("/timeline");
+    browser.await(EVENT, "report");
+    browser.tabToAndType(EVENT + " [href*='id=report']", Keys.ENTER);
+    browser.await("h2", "Paused at");
+
+    String route = URI.create(browser.url()).getRawFragment();
+    browser.open(cluster.node("n2").ports().url() + "/#" + route);
+
+    browser.await(EVENT + "[aria-current]", "report");
+  }
+
+  @ParameterizedTest
+  @Order(3)
+  @CsvSource({
+    "overview, /, [data-event]",
+    "clients, /clients, [data-client-id]",
+    "client, /clients/shop%2Fweb-0, .chart canvas",
+    "nodes, /nodes, tr[data-link]",
+    "timeline, /timeline, [data-event]"
+  })
+  void shouldBeAccessibleAndFitAPhone(String view, String route, String content) throws Exception {
+    DemoNode node = cluster.node("n1");
+    assertThat(Poll.until(Browser.LIMIT, () -> node.api().client("shop/web-0").isPresent()))
+        .isTrue();
+    open(route);
+    browser.await(content);
+    assertThat(inspect(view)).isEmpty();
+  }
+
+  /** Also shows that the checks of the console and of accessibility can fail. */
+  @Test
+  @Order(3)
+  void shouldRefuseAnInjectedScript() throws Exception {
+    open("/nodes");
+    browser.run(
+        """
+        const button = document.body.appendChild(document.createElement("button"));
+        button.setAttribute("onclick", "window.injected = true");
+        await new Promise((done) => setTimeout(() => done(button.click())));
+        """);
+
+    assertThat(browser.run("return window.injected")).isNull();
+    assertThat(browser.accessibilityViolations()).anyMatch(found -> found.contains("button-name"));
+    assertThat(browser.takeErrors()).anyMatch(line -> line.contains("Content Security Policy"));
+  }
+
+  @Test
+  @Order(4)
+  void shouldStayResponsiveAndBoundedAtAThousandEventsPerSecond() throws Exception {
+    open("/timeline");
+    browser.run(MEASURE_FLOOD);
+    // Each goodbye and each return is an event.
+    ChildProcess churn = startClients("churn-", "--clients=5000", "--interval=1h", "--churn=550");
+    try {
+      browser.until("a full log", () -> browser.number("flood.events") >= 7_000);
+      long heapBefore = browser.liveHeapBytes();
+      browser.run("window.flood = { events: 0, frames: [] }");
+      browser.until("10,000 more events", () -> browser.number("flood.events") >= 10_000);
+      report((String) browser.run(DESCRIBE_FLOOD));
+      awaitChange(EVENT);
+      browser.tabToAndType("#pause", Keys.SPACE);
+      browser.await("#pause", "Resume");
+
+      long heap = browser.liveHeapBytes();
+      long nodes = browser.liveDomNodes();
+      report("heap " + heapBefore + " bytes, then " + heap + "; " + nodes + " DOM nodes");
+      assertThat(heap - heapBefore).as("heap growth in bytes").isLessThan(1_500_000);
+      assertThat(nodes).as("DOM nodes").isLessThan(10_000);
+    } finally {
+      churn.kill();
+    }
+  }
+
+  @Test
+  @Order(5)
+  void shouldFindOneOfAHundredThousandClients() throws Exception {
+    open("/clients?search=device-");
+    ChildProcess devices =
+        startClients("device-", "--clients=100000", "--interval=1h", "--starts-per-second=8000");
+    try {
+      browser.await("h2", "100,000 clients");
+    } finally {
+      devices.kill();
+    }
+    assertThat(browser.texts(CLIENT)).hasSizeBetween(1, 100);
+
+    browser.tabToAndType("#search", Keys.END, "73519");
+    long typedAt = System.currentTimeMillis();
+
+    browser.await(CLIENT, "device-73519");
+    report("found 1 of 100,000 clients in " + (System.currentTimeMillis() - typedAt) + " ms");
+    browser.until("one client", () -> browser.texts(CLIENT).size() == 1);
+  }
+
+  @Test
+  @Order(6)
+  void shouldShowTheDeathOfANode() throws Exception {
+    open("/nodes");
+    browser.await("[data-node-id=n3][data-state=ALIVE]");
+
+    long killedAt = cluster.kill(cluster.node("n3"));
+
+    browser.await("[data-node-id=n3][data-state=DEAD]");
+    long shownAt = System.currentTimeMillis();
+    long decidedAt =
+        cluster
+            .verdicts()
+            .awaitOnEach(
+                List.of("n1", "n2"),
+                e -> e.id().equals("n3") && e.to().equals("DEAD") && e.atMillis() >= killedAt,
+                Browser.LIMIT)
+            .values()
+            .stream()
+            .mapToLong(VerdictEvent::atMillis)
+            .min()
+            .orElseThrow();
+    report("showed a killed node " + (shownAt - decidedAt) + " ms after the verdict (goal: 2000)");
+    assertThat(inspect("dead-node")).isEmpty();
+  }
+
+  @Test
+  @Order(7)
+  void shouldMoveToAnotherNodeAndSayStaleWhenAllAreGone() throws Exception {
+    open("/timeline");
+    String own = (String) browser.run("return document.querySelector('#connection').dataset.node");
+
+    long killedAt = cluster.kill(cluster.node(own));
+
+    browser.await("#connection[data-state=live]:not([data-node=" + own + "])");
+    report("moved to another node in " + (System.currentTimeMillis() - killedAt) + " ms");
+    DemoNode survivor =
+        cluster.nodesUp().stream().filter(node -> !node.id().equals(own)).findFirst().orElseThrow();
+    String newcomer = cluster.startSeedClient(survivor, Duration.ofSeconds(1)).id();
+    browser.tabToAndType("#filter", newcomer);
+    browser.await(EVENT, newcomer, "Alive");
+
+    cluster.nodesUp().forEach(cluster::kill);
+
+    browser.await("#connection[data-state=stale]");
+    browser.await("[role=status]", "stale");
+    browser.await(EVENT, newcomer);
+    assertThat(inspect("stale")).isEmpty();
+  }
+
+  private static void open(String route) throws InterruptedException {
+    browser.emulate(WIDE_PIXELS, "light");
+    browser.open(cluster.node("n1").ports().url() + "/#" + route);
+    browser.await("#connection[data-state=live]");
+  }
+
+  /** Takes screenshots, wide and narrow, light and dark, and returns what is wrong in them. */
+  private static List<String> inspect(String view) throws IOException {
+    List<String> problems = new ArrayList<>();
+    for (int width : List.of(WIDE_PIXELS, NARROW_PIXELS)) {
+      for (String scheme : List.of("light", "dark")) {
+        String name = view + "-" + width + "-" + scheme;
+        browser.emulate(width, scheme);
+        browser.screenshot(name);
+        browser.accessibilityViolations().forEach(found -> problems.add(name + ": " + found));
+        long excess =
+            browser.number(
+                "document.documentElement.scrollWidth - document.documentElement.clientWidth");
+        if (excess > 0) {
+          problems.add(name + " is " + excess + " pixels too wide");
+        }
+      }
+    }
+    return problems;
+  }
+
+  private static void awaitCount(String verdict, String count) throws InterruptedException {
+    browser.until(
+        count + " " + verdict, () -> browser.texts("[data-count=" + verdict + "]").contains(count));
+  }
+
+  private static void awaitChange(String selector) throws InterruptedException {
+    List<String> before = browser.texts(selector);
+    browser.until("a change of " + selector, () -> !browser.texts(selector).equals(before));
+  }
+
+  private static ChildProcess startClients(String idPrefix, String... options) throws IOException {
+    List<String> args = new ArrayList<>(List.of("--duration=1h", "--id-prefix=" + idPrefix));
+    args.addAll(List.of(options));
+    return BenchLauncher.start(cluster, cluster.nodes(), args, line -> {});
+  }
+
+  /** Sends a beat (PUT) that lasts for the whole run, or a goodbye (DELETE). */
+  private static void send(String method, String id) throws InterruptedException {
+    boolean isBeat = method.equals("PUT");
+    String url = cluster.node("n1").ports().url() + "/v1/clients/" + id + "/beat";
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(isBeat ? url + "?interval=1h" : url))
+            .method(method, BodyPublishers.ofString(isBeat ? PAYLOAD : ""))
+            .timeout(Browser.LIMIT)
+            .build();
+    Poll.Question isAccepted =
+        () -> HTTP.sendAsync(request, BodyHandlers.discarding()).join().statusCode() < 300;
+    assertThat(Poll.until(Browser.LIMIT, isAccepted)).as("%s is accepted", request).isTrue();
+  }
+
+  private static void report(String measurement) {
+    System.out.println("page: " + measurement);
+  }
+}
