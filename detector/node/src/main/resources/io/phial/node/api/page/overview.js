@@ -106,7 +106,7 @@ function rateTile(rates) {
     h(
       "svg.sparkline",
       { viewBox: "0 0 100 20", preserveAspectRatio: "none", "aria-hidden": true },
-      h("path.area", { d: `M${line} V20 H0 Z` }),
+      rates.length > 1 && h("path.area", { d: `M${line} V20 H0 Z` }),
       h("path.line", { d: `M${line}` }),
     ),
   );

@@ -15,6 +15,8 @@ export class PhiChart {
   #resizes = new ResizeObserver(([{ contentRect }]) =>
     this.#plot.setSize({ width: contentRect.width, height: HEIGHT }),
   );
+  /** A canvas does not follow the style sheet by itself. */
+  #scheme = matchMedia("(prefers-color-scheme: dark)");
   #plot;
   #trace;
   #spanMs;
@@ -32,6 +34,7 @@ export class PhiChart {
     this.#plot ??= new uPlot(this.#options(), data, this.element);
     this.#plot.setData(data);
     this.#resizes.observe(this.element);
+    this.#scheme.onchange = () => this.#plot.setData(data);
     const isShown = (at) => at >= trace.now - this.#spanMs;
     const peak = Math.max(0, ...trace.phi.filter(([at]) => isShown(at)).map(([, value]) => value));
     const beats = count(trace.beats.filter(isShown).length, "beat");
@@ -40,6 +43,7 @@ export class PhiChart {
 
   close() {
     this.#resizes.disconnect();
+    this.#scheme.onchange = null;
     this.#plot?.destroy();
   }
 

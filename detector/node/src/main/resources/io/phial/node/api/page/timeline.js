@@ -133,6 +133,7 @@ export class Timeline {
       this.#addedWhenShown = log.added;
     }
     const matching = this.#matching();
+    const verdicts = matching.filter(({ kind }) => kind !== "gap");
     const shown = matching.slice(this.#offset, this.#offset + ROWS);
     const waiting = number(log.added - this.#addedWhenShown);
     const held = at
@@ -159,7 +160,7 @@ export class Timeline {
         "section.card",
         h(
           "div.card-head",
-          h("h2", isHeld ? held : count(matching.length, "recent verdict")),
+          h("h2", isHeld ? held : count(verdicts.length, "recent verdict")),
           h(
             "div.toolbar",
             button("Newer", this.#offset > 0, () => this.#turn(-ROWS)),
