@@ -145,9 +145,14 @@ final class Browser implements AutoCloseable {
 
   /** Returns the size of the JavaScript heap after a garbage collection. */
   long liveHeapBytes() {
-    driver.executeCdpCommand("HeapProfiler.collectGarbage", Map.of());
-    Object used = driver.executeCdpCommand("Runtime.getHeapUsage", Map.of()).get("usedSize");
-    return ((Number) used).longValue();
+    // The page allocates between the two commands, so the least of several readings counts.
+    long least = Long.MAX_VALUE;
+    for (int i = 0; i < 4; i++) {
+      driver.executeCdpCommand("HeapProfiler.collectGarbage", Map.of());
+      Object used = driver.executeCdpCommand("Runtime.getHeapUsage", Map.of()).get("usedSize");
+      least = Math.min(least, ((Number) used).longValue());
+    }
+    return least;
   }
 
   /** Counts the DOM nodes that survive a garbage collection, including detached ones. */

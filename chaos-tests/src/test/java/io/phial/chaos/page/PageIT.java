@@ -213,6 +213,7 @@ class PageIT {
     open(route);
     browser.await(content);
     assertThat(inspect(view)).isEmpty();
+    browser.until("a view without warnings", () -> browser.texts(".banner").isEmpty());
   }
 
   /** Also shows that the checks of the console and of accessibility can fail. */
