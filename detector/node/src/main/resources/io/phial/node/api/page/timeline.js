@@ -13,7 +13,8 @@ import {
   warning,
 } from "./widgets.js";
 
-const ROWS = 100;
+/** In a flood of events, every redraw replaces all rows. */
+const ROWS = 30;
 const ROWS_ABOVE_MOMENT = 5;
 const EVENTS_BEFORE_MOMENT = 1000;
 /** The stream does not mark the end of the past, so a pause this long counts as its end. */
