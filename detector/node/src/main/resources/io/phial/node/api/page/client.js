@@ -14,8 +14,8 @@ import {
 } from "./widgets.js";
 
 const SPANS = [
-  [60_000, "1 min"],
-  [300_000, "5 min"],
+  [60_000, "1m"],
+  [300_000, "5m"],
 ];
 
 /** One client: its verdict and the evidence for it. */
@@ -82,7 +82,7 @@ export class ClientDetail {
     ];
   }
 
-  #chartCard({ since, graceMs }) {
+  #chartCard({ since, graceMs, deadPhi }) {
     const job = `This is a job: a deadline with ${duration(graceMs)} of grace decides, not phi.`;
     return card(
       {
@@ -91,6 +91,13 @@ export class ClientDetail {
         action: choice("Time span", SPANS, this.#spanMs, (spanMs) => this.#draw(spanMs)),
       },
       this.#chart.element,
+      this.#client.verdict === "DEAD" &&
+        this.#client.phi < deadPhi &&
+        h(
+          "p.footnote",
+          "This client is dead although phi is below the threshold. Either other evidence ",
+          "decided, or Phial has since learned to expect longer silences.",
+        ),
       h(
         "p.legend",
         h("span.key-phi", "Phi"),
@@ -136,7 +143,7 @@ function intervalCard(client) {
   const facts = {
     Interval: duration(client.intervalMs),
     "Why this interval": client.intervalReason,
-    Received: number(client.beats),
+    Received: `${number(client.beats)} since it registered`,
     "Lost recently": percent(client.lossRate),
     Protocol: client.protocol ?? client.transport.toLowerCase(),
     Profile: client.profile,

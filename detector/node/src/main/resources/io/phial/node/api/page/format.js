@@ -8,7 +8,7 @@ const DAY = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" })
 const UNITS = [
   [86_400_000, "d"],
   [3_600_000, "h"],
-  [60_000, "min"],
+  [60_000, "m"],
   [1000, "s"],
 ];
 
@@ -23,7 +23,7 @@ export const clock = (ms) => CLOCK.format(ms);
 export function duration(ms) {
   if (ms == null || ms < 0) return NONE;
   const [size, unit] = UNITS.find(([size]) => ms >= size) ?? [1, "ms"];
-  return `${number(ms / size)}\u00a0${unit}`;
+  return `${number(ms / size)}${unit}`;
 }
 
 /** The local time, with the day unless it is today. */
