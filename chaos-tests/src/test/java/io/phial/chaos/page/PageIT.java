@@ -238,8 +238,9 @@ class PageIT {
   void shouldStayResponsiveAndBoundedAtAThousandEventsPerSecond() throws Exception {
     open("/timeline");
     browser.run(MEASURE_FLOOD);
-    // Each goodbye and each return is an event.
-    ChildProcess churn = startClients("churn-", "--clients=5000", "--interval=1h", "--churn=550");
+    // Each registration is one event.
+    ChildProcess sensors =
+        startClients("sensor-", "--clients=200000", "--interval=1h", "--starts-per-second=1050");
     try {
       browser.until("a full log", () -> browser.number("flood.events") >= 7_000);
       long heapBefore = browser.liveHeapBytes();
@@ -256,7 +257,7 @@ class PageIT {
       assertThat(heap - heapBefore).as("heap growth in bytes").isLessThan(1_500_000);
       assertThat(nodes).as("DOM nodes").isLessThan(10_000);
     } finally {
-      churn.kill();
+      sensors.kill();
     }
   }
 
