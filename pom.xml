@@ -583,4 +583,21 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Keeps the way to the demo short. `mvn verify` does what this leaves out. -->
+    <profile>
+      <id>without-tests</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+    </profile>
+  </profiles>
 </project>
