@@ -1,6 +1,5 @@
 package io.phial.node.cli;
 
-
 /**
  * A client or a node that a user asked about.
  *
