@@ -10,6 +10,7 @@ final class DesktopBrowser {
   private DesktopBrowser() {}
 
   /** Does nothing without a desktop, or when a script rather than a person runs the demo. */
+  @SuppressWarnings("SystemConsoleNull") // On JDK 22 to 24, a script gets a browser too.
   static void open(String url) {
     boolean mac = System.getProperty("os.name").startsWith("Mac");
     boolean desktop = mac ? !isSet("SSH_CONNECTION") : isSet("DISPLAY") || isSet("WAYLAND_DISPLAY");

@@ -90,8 +90,7 @@ public final class ClusterQueries implements NodeQueries {
     String selfId = slotOwners.selfId();
     this.traces = new TraceQueries(selfId, clients, bus);
     this.summary =
-        new ClusterSummary(
-            vertx, bus, clusterName, this, () -> NodeReport.of(selfId, clients, members));
+        new ClusterSummary(bus, clusterName, this, () -> NodeReport.of(selfId, clients, members));
   }
 
   /** Registers the bus handlers. Call once, before the store starts. */

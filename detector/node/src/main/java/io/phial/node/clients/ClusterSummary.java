@@ -9,7 +9,6 @@ import io.phial.node.api.SummaryAnswer;
 import io.phial.node.api.ViewAnswer;
 import io.phial.node.cluster.NodeBus;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -43,7 +42,6 @@ final class ClusterSummary {
 
   private record Received(NodeReport report, long atNanos) {}
 
-  private final Vertx vertx;
   private final NodeBus bus;
   private final String clusterName;
   private final ClusterQueries queries;
@@ -53,12 +51,7 @@ final class ClusterSummary {
   private long roundNanos;
 
   ClusterSummary(
-      Vertx vertx,
-      NodeBus bus,
-      String clusterName,
-      ClusterQueries queries,
-      Supplier<NodeReport> ownReport) {
-    this.vertx = vertx;
+      NodeBus bus, String clusterName, ClusterQueries queries, Supplier<NodeReport> ownReport) {
     this.bus = bus;
     this.clusterName = clusterName;
     this.queries = queries;

@@ -38,11 +38,7 @@ class SummaryAndTracesTest {
   private final ClusterQueries queries = start(first);
   private final ClusterSummary summary =
       new ClusterSummary(
-          vertx,
-          first.bus,
-          "test",
-          queries,
-          () -> NodeReport.of("n1", first.clients, members(first)));
+          first.bus, "test", queries, () -> NodeReport.of("n1", first.clients, members(first)));
 
   private static MembershipSource members(ShardsFixture node) {
     List<Member> all =
