@@ -85,7 +85,7 @@ function scoreTable() {
   const timeout = header('col', 'Timeout');
   const rows = [
     row('False deaths', 'demo-main'),
-    row('Called dead now'),
+    row('Considered dead now'),
     row('Real deaths found'),
     row('Time to find them'),
   ];
@@ -104,7 +104,7 @@ function scoreTable() {
     });
     const { wrong, found } = scores.SUSPECT;
     const after = found ? `, after ${mean(scores.SUSPECT)}` : '';
-    setText(note, `Phial first warns with SUSPECT${after}. False warnings: ${wrong}.`);
+    setText(note, `Before Dead, Phial warns with Suspect${after}. False warnings: ${wrong}.`);
   }
   return { element: el('div', {}, table, note), fill };
 }

@@ -86,8 +86,8 @@ function otherCounts({ clients, partial }) {
     );
   return h(
     "p.other-counts",
-    link("LEFT", " left with a goodbye"),
-    link("UNKNOWN", " not heard since changing nodes"),
+    link("LEFT", " stopped cleanly"),
+    link("UNKNOWN", " unknown, waiting for a beat"),
     partial && verdict("SUSPECT", "The counts may be incomplete"),
   );
 }
@@ -131,7 +131,7 @@ function nodesCard({ nodes }) {
       about: "Phial's own servers. They share the clients and take over from each other.",
       action: h("a", { href: "#/nodes" }, "Details"),
     },
-    h("div.scrolling", table("Nodes", ["Node", "State", "Share of ids", "Clients.number"], rows)),
+    h("div.scrolling", table("Nodes", ["Node", "State", "Share of the work", "Clients.number"], rows)),
   );
 }
 
@@ -149,15 +149,17 @@ function mistakesCard({ beats, suspect, dead }) {
   );
   const conclusion = isAbove
     ? "More than promised. Clients that were frozen or cut off and came back count too."
-    : "In line with what the thresholds promise.";
+    : [suspect, dead].some(({ promised, observed }) => observed > promised)
+      ? "Above the average, but chance can explain that much."
+      : "No more than promised.";
   return card(
     {
       title: "False alarms",
-      about: "How often Phial accused a silent client that then beat again.",
+      about: "How often a client that Phial called suspect or dead was still running.",
     },
     table(
       "False alarms",
-      ["Verdict", "Promised at most.number", "Observed.number"],
+      ["Verdict", "Promised on average.number", "Observed.number"],
       [row("SUSPECT", suspect), row("DEAD", dead)],
     ),
     h("p.footnote", `${count(beats, "beat")} judged. ${conclusion}`),

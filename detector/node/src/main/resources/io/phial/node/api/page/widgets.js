@@ -4,8 +4,8 @@ import { h, isSelected } from "./dom.js";
 import { count, moment, withQuery, word } from "./format.js";
 
 export const PHI_EXPLAINED =
-  "Phi measures how unusual a silence is: at phi 4, a live sender is this late once in 10,000 " +
-  "beats, and each further point is ten times rarer.";
+  "Phi measures how unusual a silence is. A healthy sender reaches phi 4 once in 10,000 beats, " +
+  "and phi 8 once in 100 million.";
 
 export const verdict = (state, label = word(state)) =>
   h("span.verdict", { "data-verdict": state }, label);
