@@ -215,7 +215,15 @@ final class Show {
             .filter(s -> s.observer().equals(s.event().judge()))
             .toList();
     for (Sighting s : notable.subList(0, Math.min(VERDICTS_SHOWN_MAX, notable.size()))) {
-      narrator.say("  " + s);
+      VerdictEvent event = s.event();
+      narrator.say(
+          String.format(
+              Locale.ROOT,
+              "  %tT  %-7s %s: %s",
+              event.atMillis(),
+              event.to(),
+              event.id(),
+              event.reason()));
     }
     if (notable.size() > VERDICTS_SHOWN_MAX) {
       narrator.say("  and " + (notable.size() - VERDICTS_SHOWN_MAX) + " more");
