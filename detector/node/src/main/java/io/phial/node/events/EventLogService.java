@@ -56,6 +56,7 @@ public final class EventLogService {
   private final AtomicBoolean isFlushDue = new AtomicBoolean();
   private long flushedNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(GATHER_MILLIS);
   private boolean isReadDue;
+  private boolean hasJoined;
   private int storeMembers;
 
   /** Creates the service without starting it. */
@@ -178,7 +179,10 @@ public final class EventLogService {
   private void flush() {
     isFlushDue.set(false);
     flushedNanos = System.nanoTime();
-    if (outbox.flush(flushedNanos) && broadcast.flush()) {
+    // A starting node accepts clients before it has a bus. Keep those events queued, or the other
+    // nodes would get them only from the log, after newer ones.
+    hasJoined = hasJoined || store.isUsable();
+    if (outbox.flush(flushedNanos) && hasJoined && broadcast.flush()) {
       flushSoon();
     }
   }
