@@ -1,7 +1,6 @@
 package io.phial.demo;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.PrintStream;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -10,7 +9,6 @@ import java.util.stream.Collectors;
 
 /** Prints progress as text or as JSON lines. */
 final class Narrator {
-  private static final ObjectMapper JSON = new ObjectMapper();
 
   private final PrintStream out;
   private final boolean json;
@@ -78,7 +76,7 @@ final class Narrator {
 
   static String toJson(Map<String, Object> object) {
     try {
-      return JSON.writeValueAsString(object);
+      return Json.MAPPER.writeValueAsString(object);
     } catch (JsonProcessingException e) {
       throw new IllegalStateException("not JSON: " + object, e);
     }

@@ -1,13 +1,10 @@
 package io.phial.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,12 +15,7 @@ import java.util.Optional;
 
 /** A client for one node's HTTP API. Results are empty on timeout. Thread-safe. */
 public final class NodeApi {
-  private static final HttpClient HTTP =
-      HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(Duration.ofSeconds(2))
-          .build();
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final int CONNECT_MILLIS = 2_000;
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
   private static final int PAGE = 500;
   private static final int PAGES_MAX = 1_000;
@@ -36,7 +28,7 @@ public final class NodeApi {
 
   /** True if {@code /readyz} returns 200. */
   public boolean isReady() throws InterruptedException {
-    return get("/readyz").map(answer -> answer.statusCode() == 200).orElse(false);
+    return get("/readyz").isPresent();
   }
 
   /** The nodes as this one sees them. */
@@ -136,22 +128,33 @@ public final class NodeApi {
   }
 
   private Optional<JsonNode> json(String path) throws InterruptedException {
-    Optional<HttpResponse<String>> answer = get(path).filter(a -> a.statusCode() == 200);
+    Optional<byte[]> answer = get(path);
     if (answer.isEmpty()) {
       return Optional.empty();
     }
     try {
-      return Optional.of(JSON.readTree(answer.get().body()));
+      return Optional.of(Json.MAPPER.readTree(answer.get()));
     } catch (IOException e) {
       return Optional.empty();
     }
   }
 
-  private Optional<HttpResponse<String>> get(String path) throws InterruptedException {
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(base + path)).timeout(ANSWER_LIMIT).GET().build();
+  /**
+   * Returns the body if the status is 200. The newer HttpClient would set up TLS while nodes start.
+   */
+  private Optional<byte[]> get(String path) throws InterruptedException {
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
     try {
-      return Optional.of(HTTP.send(request, BodyHandlers.ofString()));
+      var request = (HttpURLConnection) URI.create(base + path).toURL().openConnection();
+      request.setConnectTimeout(CONNECT_MILLIS);
+      request.setReadTimeout((int) ANSWER_LIMIT.toMillis());
+      request.setRequestProperty("accept", "application/json");
+      boolean isOk = request.getResponseCode() == 200;
+      try (InputStream body = isOk ? request.getInputStream() : request.getErrorStream()) {
+        return isOk ? Optional.of(body.readAllBytes()) : Optional.empty();
+      }
     } catch (IOException e) {
       // Refused, reset or timed out. The caller decides whether to retry.
       return Optional.empty();

@@ -2,7 +2,6 @@ package io.phial.demo;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.Optional;
 
 /**
@@ -32,13 +31,11 @@ public record VerdictEvent(
   /** The kind of an event about a client. */
   public static final String CLIENT = "client";
 
-  private static final ObjectMapper JSON = new ObjectMapper();
-
   /** Reads one line of {@code --print-events}; empty when it is anything else. */
   public static Optional<VerdictEvent> parse(String line) {
     JsonNode json;
     try {
-      json = JSON.readTree(line);
+      json = Json.MAPPER.readTree(line);
     } catch (JsonProcessingException e) {
       return Optional.empty();
     }
