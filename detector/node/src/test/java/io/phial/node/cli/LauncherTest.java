@@ -86,7 +86,7 @@ class LauncherTest {
             .findFirst()
             .orElseThrow()
             .substring(ARCHIVE.length());
-    Files.delete(Path.of(archive));
+    Files.writeString(Path.of(archive), "cut");
     Path lock = Files.createDirectory(Path.of(archive + ".tmp"));
     assertThat(run("members")).doesNotContain(ARCHIVE + archive);
     Files.setLastModifiedTime(lock, FileTime.fromMillis(1_000_000));
