@@ -50,6 +50,15 @@ class LauncherTest {
   }
 
   @Test
+  void shouldLeaveTheVariablesOfAWrappedCommandAlone() throws Exception {
+    write("my jdk/bin/java", JAVA.replace("exit 7", "env; exit 7"));
+    List<String> names = List.of("root", "jar", "java", "archive", "subcommand", "overrides");
+    names.forEach(name -> environment.put(name, "mine"));
+
+    assertThat(run("run")).containsAll(names.stream().map(name -> name + "=mine").toList());
+  }
+
+  @Test
   void shouldLetTheUserOverrideTheOptionsOfANode() throws Exception {
     environment.put("PHIAL_JAVA_OPTS", "-Xmx4g -XX:+UseG1GC");
     String options = "@" + dir.toRealPath().resolve("my clone/image/node.jvm");
