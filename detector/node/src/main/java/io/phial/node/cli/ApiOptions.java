@@ -111,9 +111,11 @@ final class ApiOptions {
   private String base() {
     String hint = "";
     try {
-      String url = api.matches("[^/]+:[0-9]+") ? "http://" + api : api;
+      // An address copied from the live page ends in a fragment.
+      String bare = api.replaceFirst("/*(#.*)?$", "");
+      String url = bare.matches("[^/]+:[0-9]+") ? "http://" + bare : bare;
       if (Url.parse(url).isHttp()) {
-        return url.replaceAll("/+$", "");
+        return url;
       }
     } catch (IllegalArgumentException e) {
       hint = AddressCharacterException.hint(e);
@@ -129,6 +131,10 @@ final class ApiOptions {
       status = request.getResponseCode();
     } catch (IOException e) {
       throw new IOException("no answer from " + api + ": " + cause(e), e);
+    }
+    if (status < 0) {
+      throw new IOException(
+          api + " does not speak HTTP: use the node's http.port, 8080 by default");
     }
     if (status == 200) {
       return request.getInputStream();
@@ -151,8 +157,7 @@ final class ApiOptions {
 
   private String error(int status, String body) {
     try {
-      Fields problem = Fields.parse(body);
-      String detail = problem.text(problem.has("detail") ? "detail" : "error");
+      String detail = Fields.parse(body).text("detail");
       if (!detail.isEmpty()) {
         return Terminal.escape(detail);
       }

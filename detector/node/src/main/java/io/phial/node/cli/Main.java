@@ -138,6 +138,7 @@ public final class Main {
   private static int misused(CommandLine.ParameterException cause, String[] args) {
     CommandLine line = cause.getCommandLine();
     line.getErr().println(cause.getMessage());
+    CommandLine.UnmatchedArgumentException.printSuggestions(cause, line.getErr());
     line.getErr().println("See '" + line.getCommandSpec().qualifiedName() + " --help'.");
     return MISUSED;
   }

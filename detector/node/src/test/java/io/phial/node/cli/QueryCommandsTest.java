@@ -11,12 +11,15 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -90,7 +93,7 @@ class QueryCommandsTest {
     } else if (path.equals("/v1/events")) {
       events(exchange);
     } else {
-      send(exchange, 404, "{\"error\":\"no client nobody\"}");
+      send(exchange, 404, "{\"detail\":\"no client nobody\"}");
     }
   }
 
@@ -155,6 +158,32 @@ class QueryCommandsTest {
         .containsExactly(
             "/v1/clients?limit=10000&local=false&verdict=alive",
             "/v1/clients?limit=10000&local=false&after=c9999&verdict=alive");
+  }
+
+  @Test
+  void shouldExplainThatTheHeartbeatPortIsNotTheApi() throws Exception {
+    try (ServerSocket beats = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Future<Integer> exit =
+          threads.submit(() -> phial.run("members", "--node=127.0.0.1:" + beats.getLocalPort()));
+      try (Socket socket = beats.accept()) {
+        socket.getOutputStream().write("ERR unknown command\n".getBytes(StandardCharsets.UTF_8));
+
+        assertThat(exit.get()).isEqualTo(Main.FAILED);
+      }
+    }
+    assertThat(phial.err.toString()).contains("http.port");
+  }
+
+  @Test
+  void shouldAcceptAnAddressCopiedFromThePage() {
+    assertThat(phial.run("members", api() + "#/clients?search=a")).isZero();
+    assertThat(phial.run("members", api().replace("http://", ""))).isZero();
+  }
+
+  @Test
+  void shouldSuggestTheCommandThatWasMeant() {
+    assertThat(phial.run("member")).isEqualTo(Main.MISUSED);
+    assertThat(phial.err.toString()).contains("Did you mean: phial members");
   }
 
   @Test
