@@ -36,7 +36,8 @@ groups:
           description: It keeps pausing or hears no peers. Check its CPU limit and its gossip port.
 
       - alert: PhialNodeMisconfigured
-        expr: increase(phial_cluster_problems_total{job="phial"}[10m]) > 0
+        expr: phial_cluster_problems_active{job="phial"} > 0
+        for: 2m
         labels: {severity: warning}
         annotations:
           summary: Node {{ $labels.instance }} found a configuration conflict.

@@ -10,8 +10,8 @@ tests:
         values: 0 0 2x30
       - series: phial_gossip_impaired{job="phial"}
         values: 0 0 1x30
-      - series: phial_cluster_problems_total{job="phial"}
-        values: 0 0 1+1x30
+      - series: phial_cluster_problems_active{job="phial"}
+        values: 0 0 1x30
       - series: phial_load_steps{job="phial"}
         values: 0 0 1x30
       - series: phial_cluster_usable{job="phial"}

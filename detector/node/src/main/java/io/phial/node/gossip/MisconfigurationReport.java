@@ -58,6 +58,8 @@ final class MisconfigurationReport {
     for (Cause cause : Cause.values()) {
       counter(cause);
     }
+    meters.gauge(
+        "phial.cluster.problems.active", this, report -> report.present(System.nanoTime()).size());
   }
 
   private Counter counter(Cause cause) {

@@ -46,6 +46,15 @@ class MisconfigurationReportTest {
   }
 
   @Test
+  void shouldExposeHowManyProblemsPersist() {
+    problems.onGossipRefused(
+        OTHER, Kind.FOREIGN, System.nanoTime() - MisconfigurationReport.LISTED_NANOS);
+    problems.onGossipRefused(OTHER, Kind.WRONG_KEY, System.nanoTime());
+
+    assertThat(meters.get("phial.cluster.problems.active").gauge().value()).isEqualTo(1);
+  }
+
+  @Test
   void shouldBlameNoSettingForBrokenOrRepeatedFrames() {
     for (Kind kind : List.of(Kind.MALFORMED, Kind.TOO_BIG, Kind.REPLAYED, Kind.UNKNOWN)) {
       problems.onGossipRefused(OTHER, kind, now);
