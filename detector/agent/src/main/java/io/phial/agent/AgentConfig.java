@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import io.phial.core.DurationText;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
@@ -57,7 +58,6 @@ record AgentConfig(
     String healthBind,
     int healthPort,
     Duration poll) {
-  private static final Pattern DURATION = Pattern.compile("(\\d{1,9})(ms|s|m|h)");
   private static final Pattern HTTP = Pattern.compile("(\\d{1,5})(/[!-~]{0,200})?");
 
   private static final Duration TIMEOUT_MAX_UNSAID = Duration.ofSeconds(1);
@@ -193,7 +193,7 @@ record AgentConfig(
       }
       Duration given = duration(AgentOption.TIMEOUT, "10ms", "30s");
       if (given.compareTo(interval) > 0) {
-        refuse(AgentOption.TIMEOUT, "at most --interval, " + interval.toMillis() + "ms");
+        refuse(AgentOption.TIMEOUT, "at most --interval, " + DurationText.exact(interval));
       }
       return given;
     }
@@ -251,15 +251,9 @@ record AgentConfig(
     }
 
     private static Duration parsed(String text) {
-      Matcher form = DURATION.matcher(text);
-      require(form.matches());
-      long count = Long.parseLong(form.group(1));
-      return switch (form.group(2)) {
-        case "ms" -> Duration.ofMillis(count);
-        case "s" -> Duration.ofSeconds(count);
-        case "m" -> Duration.ofMinutes(count);
-        default -> Duration.ofHours(count);
-      };
+      long millis = BeatLine.millis(text);
+      require(millis >= 0);
+      return Duration.ofMillis(millis);
     }
 
     private <T> T of(AgentOption option, String bound, Function<String, T> reader, T whenWrong) {

@@ -48,6 +48,16 @@ class AgentConfigTest {
   }
 
   @Test
+  void shouldAcceptDurationsAsPhialPrintsThem() throws Exception {
+    AgentConfig config =
+        AgentConfig.load(
+            List.of("--nodes=a", "--name=a", "--interval=1m30s", "--timeout=1.5s"), Map.of());
+
+    assertThat(config.interval()).hasSeconds(90);
+    assertThat(config.timeout()).hasMillis(1500);
+  }
+
+  @Test
   void shouldTellEverythingThatIsWrong() {
     List<String> flags =
         List.of(

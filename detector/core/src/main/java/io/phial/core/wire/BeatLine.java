@@ -4,6 +4,7 @@ import static io.phial.core.wire.ClientTraits.Mode.BACKGROUND;
 
 import java.util.List;
 import java.util.StringJoiner;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -108,6 +109,12 @@ public record BeatLine(
 
   static final String BAD_ID = ClientIds.ASCII_WORD_RULE + ", and come first";
 
+  private static final Pattern DURATION_PART =
+      Pattern.compile("([0-9]{1,10})(?:\\.([0-9]{1,3}))?(ms|s|m|h|d)");
+
+  /** One for each unit. The sum of so few parts cannot overflow. */
+  private static final int DURATION_PARTS_MAX = 5;
+
   private static final Pattern BLANKS = Pattern.compile(" +");
   private static final Parsed BAD_INTERVAL =
       bad("interval must be 10ms to 31d, as in 500ms, 30s, 5m or 1h");
@@ -187,20 +194,35 @@ public record BeatLine(
     return new Parsed(null, error);
   }
 
-  /** Parses a duration with unit ms, s, m, h or d into milliseconds; negative if invalid. */
+  /**
+   * Parses a duration such as 500ms, 1.5s or 2h30m into whole milliseconds; negative if invalid.
+   */
   public static long millis(String text) {
-    int unitFrom = 0;
-    while (unitFrom < text.length() && isDigit(text.charAt(unitFrom))) {
-      unitFrom++;
+    Matcher part = DURATION_PART.matcher(text);
+    long millis = 0;
+    for (int i = 0; i < DURATION_PARTS_MAX && part.lookingAt(); i++) {
+      long unit = unitMillis(part.group(3));
+      long micros =
+          part.group(2) == null ? 0 : Long.parseLong((part.group(2) + "00").substring(0, 3)) * unit;
+      if (micros % 1000 != 0) {
+        return -1;
+      }
+      millis += Long.parseLong(part.group(1)) * unit + micros / 1000;
+      if (part.end() == text.length()) {
+        return millis;
+      }
+      part.region(part.end(), text.length());
     }
-    long count = digits(text.substring(0, unitFrom), 10);
-    return switch (text.substring(unitFrom)) {
-      case "ms" -> count;
-      case "s" -> count * 1_000;
-      case "m" -> count * 60_000;
-      case "h" -> count * 3_600_000;
-      case "d" -> count * 86_400_000;
-      default -> -1;
+    return -1;
+  }
+
+  private static long unitMillis(String unit) {
+    return switch (unit) {
+      case "s" -> 1_000;
+      case "m" -> 60_000;
+      case "h" -> 3_600_000;
+      case "d" -> 86_400_000;
+      default -> 1;
     };
   }
 

@@ -30,8 +30,8 @@ public final class ClientTraitsText {
       case PROFILE -> "profile must be 1 to 16 of a-z 0-9 -";
       case ZONE -> "zone must be 1 to 64 of A-Z a-z 0-9 . _ -";
       case MODE -> "mode must be foreground or background";
-      case GRACE -> "grace must be 10ms to 31d (digits and ms, s, m, h or d)";
-      default -> "nat must be 0s to 18h (digits and s, m or h)";
+      case GRACE -> "grace must be 10ms to 31d (such as 500ms or 2h30m)";
+      default -> "nat must be 0s to 18h in whole seconds (such as 90s)";
     };
   }
 

@@ -33,13 +33,12 @@ public final class BeatUrlParameters {
 
     /** Creates an exception that names a parameter, its allowed values and the value given. */
     public Unreadable(String name, String allowed, String given) {
-      this(
-          name
-              + " must be "
-              + allowed
-              + ", was "
-              + (given.isEmpty() ? "empty" : ClientIds.printable(given)));
+      this(name + " must be " + allowed + was(given));
     }
+  }
+
+  private static String was(String given) {
+    return ", was " + (given.isEmpty() ? "empty" : ClientIds.printable(given));
   }
 
   /**
@@ -114,7 +113,7 @@ public final class BeatUrlParameters {
       if (ClientTraitsText.isKey(entry.getKey())) {
         ClientTraits said = ClientTraitsText.parse(entry.getKey(), entry.getValue());
         if (said == null) {
-          throw new Unreadable(ClientTraitsText.bound(entry.getKey()));
+          throw new Unreadable(ClientTraitsText.bound(entry.getKey()) + was(entry.getValue()));
         }
         usage = said.after(usage);
       }
@@ -122,7 +121,7 @@ public final class BeatUrlParameters {
     return usage;
   }
 
-  /** Parses an interval: digits followed by ms, s, m, h or d. Returns 0 for null. */
+  /** Parses an interval such as 5s or 2h30m. Returns 0 for null. */
   public static long intervalMillis(@Nullable String text) throws Unreadable {
     return millis("interval", text, "31d");
   }
@@ -138,7 +137,7 @@ public final class BeatUrlParameters {
     }
     long millis = BeatLine.millis(text);
     if (millis < ClientIds.INTERVAL_MILLIS_MIN || millis > BeatLine.millis(longest)) {
-      throw new Unreadable(name + " must be 10ms to " + longest + " (digits and ms, s, m, h or d)");
+      throw new Unreadable(name, "10ms to " + longest + " (such as 500ms or 2h30m)", text);
     }
     return millis;
   }

@@ -114,9 +114,9 @@ paths:
         description: The time between beats, 10ms to 31d. Without it, the node learns the interval.
         schema: &jobTime
           type: string
-          pattern: &duration '^[0-9]{1,10}(ms|s|m|h|d)$'
-          examples: [5s, 1d]
-          x-must-be: 10ms to 31d (digits and ms, s, m, h or d)
+          pattern: &duration '^([0-9]{1,10}(\.[0-9]{1,3})?(ms|s|m|h|d)){1,5}$'
+          examples: [5s, 2h30m, 1d]
+          x-must-be: 10ms to 31d (such as 500ms or 2h30m)
       - name: grace
         in: query
         description: Makes the client a job, which is DEAD when a beat is this late. 10ms to 31d.
@@ -128,7 +128,7 @@ paths:
           type: string
           pattern: *duration
           examples: [30m]
-          x-must-be: 10ms to 24h (digits and ms, s, m, h or d)
+          x-must-be: 10ms to 24h (such as 500ms or 2h30m)
       - name: incarnation
         in: query
         description: A number that grows with each restart of the client, such as its start time.
@@ -156,7 +156,7 @@ paths:
           type: string
           pattern: *duration
           examples: [90s]
-          x-must-be: 0s to 18h (digits and s, m or h)
+          x-must-be: 0s to 18h in whole seconds (such as 90s)
       - name: zone
         in: query
         description: The client's failure domain.

@@ -20,6 +20,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.SocketAddress;
 import java.util.Map;
@@ -116,6 +117,9 @@ public final class HttpIngress {
     boolean[] tooLong = {declaredLength(request) > payloadBytesMax};
     if (tooLong[0]) {
       tooLong(request);
+    } else if (request.version() != HttpVersion.HTTP_1_0
+        && "100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
+      request.response().writeContinue().onFailure(failure -> counters.unsent.increment());
     }
     request.handler(
         chunk -> {

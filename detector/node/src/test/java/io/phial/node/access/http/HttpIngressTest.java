@@ -155,6 +155,38 @@ class HttpIngressTest {
         .containsExactly("a/b 5000 http hot", "c 0 http ", "bye c", "bye nobody");
   }
 
+  @ParameterizedTest
+  @CsvSource({"2h30m, 9000000", "1.5s, 1500", "1d1h1m1.001s, 90061001", "2678400000ms, 2678400000"})
+  void shouldAcceptDurationsAsPhialPrintsThem(String text, long millis) throws Exception {
+    send("PUT", "/v1/clients/a/beat?nat=1m30s&interval=" + text + "&grace=" + text, "");
+
+    assertThat(first.calls).containsExactly("a " + millis + " http ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"interval, 40d", "grace, 31d1s", "quiet, 25h", "nat, 1.5s"})
+  void shouldNameTheDurationThatItRefuses(String name, String value) throws Exception {
+    assertThat(send("PUT", "/v1/clients/a/beat?" + name + "=" + value, "").body())
+        .contains(name + " must be ", ", was " + value);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"16, HTTP/1.1 100", "17, HTTP/1.1 413"})
+  void shouldAnswerAClientThatWaitsBeforeSendingItsBody(int length, String status)
+      throws Exception {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), firstPort)) {
+      socket.setSoTimeout(40_000);
+      String head = "PUT /v1/clients/a/beat HTTP/1.1\r\nexpect: 100-Continue\r\ncontent-length: ";
+      socket
+          .getOutputStream()
+          .write((head + length + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+
+      assertThat(socket.getInputStream().readNBytes(status.length()))
+          .asString(StandardCharsets.US_ASCII)
+          .isEqualTo(status);
+    }
+  }
+
   @Test
   void shouldPassBeatsToTheOwnerOnce() throws Exception {
     first.owner = new SessionlessBeatSink.Owner.There("n2", new Endpoint("127.0.0.1", secondPort));
