@@ -41,11 +41,7 @@ final class BeatHandler {
     this.judge = judge;
     this.cohorts = judge.cohorts();
     this.recorded = clients.traces();
-    this.traces = new ClientTraces(clock, clients, judge);
-  }
-
-  ClientTraces traces() {
-    return traces;
+    this.traces = judge.traces();
   }
 
   BeatStatistics statistics() {

@@ -26,6 +26,7 @@ final class ClientJudge {
   private final CommonCauseDetector commonCause;
   private final PartitionVisibility sight = new PartitionVisibility();
   private final BrokerVisibility broker;
+  private final ClientTraces traces;
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
   private boolean impaired;
 
@@ -46,6 +47,11 @@ final class ClientJudge {
     this.probes = new ProbeFailures(clients, this::lastArrivalNanos);
     this.commonCause = new CommonCauseDetector(profiles);
     this.broker = new BrokerVisibility(CROWD_GRACES * options.reconnectGraceNanos());
+    this.traces = new ClientTraces(clock, clients, this);
+  }
+
+  ClientTraces traces() {
+    return traces;
   }
 
   Profiles profiles() {
@@ -291,6 +297,7 @@ final class ClientJudge {
     if (verdict == Verdict.SUSPECT) {
       reason += commonCauseReason(row);
     }
+    traces.onWorseVerdict(row);
     Verdict to = verdict == Verdict.SUSPECT ? Verdict.DEAD : Verdict.SUSPECT;
     change(row, to, evidence, reason, localNanos, nowNanos);
   }
@@ -335,7 +342,7 @@ final class ClientJudge {
     }
     Job job = clients.jobs().of(row);
     long last = job == null ? lastArrivalNanos(row) : job.lastNanos - clock.stalledNanos();
-    boolean learning = job == null && origin(records.flags(row)) == ClientReasonText.Origin.ASSUMED;
+    boolean learning = job == null && origin(row) == ClientReasonText.Origin.ASSUMED;
     boolean daily = learning && verdict == Verdict.SUSPECT;
     return broker.dueNanos(usual, last, intervalNanos(row), clients.jobs().graceNanos(row), daily);
   }
@@ -435,8 +442,7 @@ final class ClientJudge {
   ClientReasonText.Numbers numbers(int row, long localNanos) {
     Job job = clients.jobs().of(row);
     if (job != null) {
-      return job.numbers(
-          intervalNanos(row), origin(records.flags(row)), profile(row).deadPhi(), clock.nowNanos());
+      return job.numbers(intervalNanos(row), origin(row), profile(row).deadPhi(), clock.nowNanos());
     }
     long[] page = records.page(row);
     int at = records.at(row);
@@ -446,20 +452,16 @@ final class ClientJudge {
         Math.max(0, silence),
         Math.max(0, -silence),
         model.intervalNanos(page, at),
-        origin(records.flags(row)),
+        origin(row),
         (long) model.beatsMissed(page, at, localNanos),
         model.lossRate(page, at),
-        model.phi(page, at, localNanos),
+        Math.max(
+            model.phi(page, at, localNanos), RowFlags.crossedPhi(records.flags(row), profile(row))),
         0);
   }
 
-  private static ClientReasonText.Origin origin(int flags) {
-    if ((flags & RowFlags.DECLARED) != 0) {
-      return ClientReasonText.Origin.AGREED;
-    }
-    return RowFlags.cadence(flags) < IntervalLearner.KNOWN
-        ? ClientReasonText.Origin.ASSUMED
-        : ClientReasonText.Origin.LEARNED;
+  private ClientReasonText.Origin origin(int row) {
+    return RowFlags.origin(records.flags(row));
   }
 
   /** Returns the reason for the current verdict. */

@@ -5,7 +5,8 @@ package io.phial.core.registry;
  * the shard's thread.
  *
  * <p>It needs no timer. Phi is a function of the silence, so each gap is sampled when it ends,
- * before the model learns from the beat.
+ * before the model learns from the beat. It is also sampled at each verdict, because the cohort
+ * learns from other clients during a long gap.
  */
 public final class ClientTraces {
   /** The most memory that the points of one trace take. */
@@ -63,6 +64,13 @@ public final class ClientTraces {
     }
   }
 
+  /** Keeps the curve that led to a verdict. Call before the verdict changes. */
+  void onWorseVerdict(int row) {
+    if (clients.traces().contains(row)) {
+      addGap(clients.traces().of(row), row, false);
+    }
+  }
+
   private void addGap(TraceBuffer buffer, int row, boolean beat) {
     long now = clock.nowNanos();
     long length = Math.min(now - buffer.endNanos(), TraceBuffer.WINDOW_NANOS);
@@ -104,6 +112,10 @@ public final class ClientTraces {
     Job job = clients.jobs().of(row);
     return job != null
         ? job.phi(judge.intervalNanos(row), judge.profile(row).deadPhi(), atNanos)
-        : judge.model(row).phi(records.page(row), records.at(row), atNanos - clock.stalledNanos());
+        : Math.max(
+            judge
+                .model(row)
+                .phi(records.page(row), records.at(row), atNanos - clock.stalledNanos()),
+            RowFlags.crossedPhi(records.flags(row), judge.profile(row)));
   }
 }

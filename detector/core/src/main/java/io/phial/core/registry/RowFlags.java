@@ -90,4 +90,28 @@ final class RowFlags {
   static int set(int flags, int bit, boolean value) {
     return value ? flags | bit : flags & ~bit;
   }
+
+  static ClientReasonText.Origin origin(int flags) {
+    if ((flags & DECLARED) != 0) {
+      return ClientReasonText.Origin.AGREED;
+    }
+    return cadence(flags) < IntervalLearner.KNOWN
+        ? ClientReasonText.Origin.ASSUMED
+        : ClientReasonText.Origin.LEARNED;
+  }
+
+  /**
+   * Returns the threshold that the client's silence has crossed, or 0. The model's phi can fall
+   * below it again, because the cohort keeps learning from other clients.
+   */
+  static double crossedPhi(int flags, Profile profile) {
+    if (evidence(flags) != Evidence.SILENCE) {
+      return 0;
+    }
+    return switch (verdict(flags)) {
+      case SUSPECT -> profile.suspectPhi();
+      case DEAD -> profile.deadPhi();
+      case ALIVE, LEFT, UNKNOWN -> 0;
+    };
+  }
 }

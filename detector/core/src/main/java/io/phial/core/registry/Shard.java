@@ -310,7 +310,7 @@ public final class Shard {
     judge.impaired(impaired);
   }
 
-  /** Returns a client's current phi, which is finite and not negative. Does not allocate. */
+  /** Returns the model's phi for a client, which is finite and not negative. Does not allocate. */
   public double phi(int row, long nowNanos) {
     return reader.phi(row, nowNanos);
   }
@@ -336,7 +336,7 @@ public final class Shard {
 
   /** Returns the recorder of recent beats and phi. */
   public ClientTraces traces() {
-    return beats.traces();
+    return judge.traces();
   }
 
   /** Returns the counts of beats and mistakes. */

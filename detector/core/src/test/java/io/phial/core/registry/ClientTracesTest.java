@@ -5,8 +5,10 @@ import static io.phial.core.registry.ShardFixture.SECOND;
 import static io.phial.core.registry.ShardFixture.tcp;
 import static io.phial.core.registry.ShardFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -119,5 +121,37 @@ class ClientTracesTest {
     assertThat(moved).isLessThan(last);
     assertThat(trace(moved).beatNanos()).hasSize(2);
     assertThat(trace(fixture.register(udp("new", 1))).beatNanos()).containsExactly(fixture.now);
+  }
+
+  @Test
+  void shouldAgreeWithADeathAfterTheCohortLearnsLongerSilences() {
+    int row = fixture.register(udp("a", 1));
+    for (int other = 1; other <= 200; other++) {
+      fixture.register(udp("c" + other, other + 1));
+    }
+    for (int second = 0; shard.verdict(row) != Verdict.DEAD; second++) {
+      fixture.pass(SECOND);
+      for (int client = second < 100 ? 0 : 1; client <= 200; client++) {
+        shard.onBeat(client, -1, fixture.now);
+      }
+    }
+    VerdictChange death = fixture.last();
+    for (int second = 0; second < 8; second++) {
+      fixture.pass(SECOND);
+      for (int other = 1; other <= Math.min(200, 40 * second); other++) {
+        shard.onBeat(other, -1, fixture.now);
+      }
+    }
+    assertThat(shard.phi(row, fixture.now)).as("the model's phi").isLessThan(8);
+
+    assertThat(shard.snapshot(row, fixture.now).phi()).isEqualTo(8);
+    List<ClientTrace.Point> sinceDeath =
+        trace(row).curve().stream().filter(point -> point.atNanos() >= death.atNanos()).toList();
+    assertThat(sinceDeath.get(0).phi()).isCloseTo(death.phi(), within(0.001));
+    assertThat(sinceDeath).allMatch(point -> point.phi() >= 8);
+
+    shard.onBeat(row, -1, fixture.now);
+    assertThat(shard.snapshot(row, fixture.now).phi()).isZero();
+    assertThat(trace(row).curve()).containsSequence(sinceDeath);
   }
 }

@@ -82,7 +82,7 @@ export class ClientDetail {
     ];
   }
 
-  #chartCard({ since, graceMs, deadPhi }) {
+  #chartCard({ since, graceMs }) {
     const job = `This is a job: a deadline with ${duration(graceMs)} of grace decides, not phi.`;
     return card(
       {
@@ -91,13 +91,6 @@ export class ClientDetail {
         action: choice("Time span", SPANS, this.#spanMs, (spanMs) => this.#draw(spanMs)),
       },
       this.#chart.element,
-      this.#client.verdict === "DEAD" &&
-        this.#client.phi < deadPhi &&
-        h(
-          "p.footnote",
-          "This client is dead although phi is below the threshold. Either other evidence ",
-          "decided, or Phial has since learned to expect longer silences.",
-        ),
       h(
         "p.legend",
         h("span.key-phi", "Phi"),
