@@ -197,6 +197,24 @@ class PageIT {
     browser.await(EVENT + "[aria-current]", "report");
   }
 
+  @Test
+  @Order(2)
+  void shouldReloadOnlyWhenItKnowsNoOtherLiveNode() throws Exception {
+    open("/nodes");
+    String needsReload =
+        """
+        const { Connection } = await import("/page/connection.js");
+        const connection = new Connection([location.origin, ...arguments], () => {});
+        connection.summary = await connection.get("/v1/summary");
+        connection.summary.nodes.forEach((node) => (node.state = "ALIVE"));
+        connection.state = "live";
+        return connection.needsReload();
+        """;
+
+    assertThat(browser.run(needsReload)).isEqualTo(true);
+    assertThat(browser.run(needsReload, cluster.node("n2").ports().url())).isEqualTo(false);
+  }
+
   @ParameterizedTest
   @Order(3)
   @CsvSource({
@@ -312,6 +330,15 @@ class PageIT {
   @Order(7)
   void shouldMoveToAnotherNodeAndSayStaleWhenAllAreGone() throws Exception {
     open("/timeline");
+    browser.await(EVENT);
+    browser.run(
+        """
+        const send = fetch;
+        window.fetch = (url, options) => {
+          if (url.includes("/v1/events")) window.resumed = url;
+          return send(url, options);
+        };
+        """);
     String own = (String) browser.run("return document.querySelector('#connection').dataset.node");
 
     long killedAt = cluster.kill(cluster.node(own));
@@ -323,6 +350,7 @@ class PageIT {
     String newcomer = cluster.startSeedClient(survivor, Duration.ofSeconds(1)).id();
     browser.tabToAndType("#filter", newcomer);
     browser.await(EVENT, newcomer, "Alive");
+    assertThat((String) browser.run("return resumed")).contains("after=", "since=");
 
     cluster.nodesUp().forEach(cluster::kill);
 

@@ -28,7 +28,11 @@ export class Connection {
 
   #onChange;
   #turn = 0;
+  #homeUrl;
   #lastEventId;
+  /** When the first stream began, by its node's clock. */
+  #beganAt;
+  #wasHidden = false;
   #streams = 0;
   #retryMs = 1000;
   #nodeEvents = new Map();
@@ -50,12 +54,34 @@ export class Connection {
 
   /** Starts reading, or stops if the tab is hidden. */
   restart() {
+    this.#wasHidden ||= document.hidden;
     this.#summaries.restart();
     if (this.summary) this.#events.restart();
   }
 
   get(path, signal) {
     return getJson(this.url + path, signal);
+  }
+
+  /**
+   * Whether the page must load again, from the current node, to outlive that node. Its content
+   * security policy names only the members at load time, and they accept only origins they know.
+   */
+  async needsReload(signal) {
+    if (this.state !== "live") return false;
+    const { url } = this;
+    const peers = this.#livePeerUrls().filter((peer) => peer.startsWith(location.protocol));
+    const hasSpare = peers.some((peer) => this.urls.includes(peer));
+    if (!peers.length || (hasSpare && url === this.urls[0])) return false;
+    const { nodes } = await this.get("/page/config.json", signal);
+    const wouldHaveSpare = url === this.url && peers.some((peer) => nodes.includes(peer));
+    return wouldHaveSpare && !(hasSpare && nodes.includes(this.#homeUrl));
+  }
+
+  #livePeerUrls() {
+    return (this.summary?.nodes ?? [])
+      .filter(({ id, state }) => state === "ALIVE" && id !== this.summary.self)
+      .map(({ url }) => url);
   }
 
   async #poll(signal) {
@@ -84,11 +110,8 @@ export class Connection {
 
   /** Takes turns among the other nodes. Nodes that are down count once the page is stale. */
   #others() {
-    const isUp = (url) =>
-      this.summary.nodes.some(
-        (node) => node.url === url && node.state === "ALIVE" && node.id !== this.summary.self,
-      );
-    const peers = this.urls.filter((url) => this.state !== "live" || isUp(url));
+    const up = this.#livePeerUrls();
+    const peers = this.urls.filter((url) => this.state !== "live" || up.includes(url));
     const chosen = peers.slice(0, OTHERS_ASKED_MAX).map(() => peers[this.#turn++ % peers.length]);
     return [...new Set([this.urls[0], ...chosen])].filter((url) => url !== this.url);
   }
@@ -99,6 +122,7 @@ export class Connection {
       this.move = { from: this.summary.self, to: summary.self, at: Date.now() };
     }
     Object.assign(this, { url, summary, state: "live", answeredAt: Date.now() });
+    this.#homeUrl ??= summary.nodes.find(({ id }) => id === summary.self)?.url;
     this.rates = this.rates.filter(([at]) => at > this.answeredAt - RATE_HISTORY_MS);
     this.rates.push([this.answeredAt, summary.beatsPerSecond ?? 0]);
     for (const [id, { at }] of this.#nodeEvents) {
@@ -119,10 +143,11 @@ export class Connection {
 
   async #follow(signal) {
     const after = this.#lastEventId;
-    const tail = after ? EVENTS_AT_RESUME : EVENTS_AT_START;
+    const resume = this.#wasHidden ? { tail: EVENTS_AT_RESUME } : { since: this.#beganAt };
+    const query = after ? { after, ...resume } : { tail: EVENTS_AT_START };
     const stream = ++this.#streams;
     try {
-      const url = withQuery(`${this.url}/v1/events`, { after, tail });
+      const url = withQuery(`${this.url}/v1/events`, query);
       await readEvents(url, signal, (message) => this.#receive(message, stream));
     } catch (error) {
       if (signal.aborted) return;
@@ -133,14 +158,18 @@ export class Connection {
   }
 
   #receive({ event, id, data, retry, comment }, stream) {
+    if (id) {
+      this.#lastEventId = id;
+      this.#wasHidden = false;
+    }
     if (retry) {
+      this.#beganAt ??= comment?.match(/^now (\d+)$/)?.[1];
       this.#retryMs = Number(retry);
       this.streamProblem = comment?.startsWith("refused") ? comment : null;
     } else if (event === "missed") {
       this.log.addGap(JSON.parse(data).missed);
     } else if (event === "verdict") {
       const verdict = JSON.parse(data);
-      this.#lastEventId = id;
       if (
         this.log.add(verdict, stream) &&
         verdict.kind === "node" &&

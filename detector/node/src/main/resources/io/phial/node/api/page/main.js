@@ -1,7 +1,8 @@
 // Starts the page and shows the view that the address names. A view has a `title` and `render()`,
-// and may have a `poller` and `close()`. All modules load now, because their node may die later.
+// and may have a `poller`, `isPaused` and `close()`.
+// All modules load now, because their node may die later.
 
-import { getJson, sleep } from "./api.js";
+import { getJson, Poller, sleep } from "./api.js";
 import { ClientDetail } from "./client.js";
 import { ClientSearch } from "./clients.js";
 import { Connection } from "./connection.js";
@@ -16,6 +17,7 @@ import { intro, verdict, warning } from "./widgets.js";
 const REDRAW_PAUSE_MS = 250;
 const CLICK_MS_MAX = 1000;
 const MOVE_NOTICE_MS = 15_000;
+const RELOAD_CHECK_MS = 3000;
 const TABS = [
   ["", "Overview", Overview],
   ["clients", "Clients", ClientSearch],
@@ -31,6 +33,7 @@ const connection = new Connection(nodeUrls(), (hasMoved) => {
   if (hasMoved) view.poller?.restart();
   redrawSoon();
 });
+const reloader = new Poller(reloadIfNeeded, () => RELOAD_CHECK_MS);
 const clientListeners = [];
 let view;
 let tab;
@@ -69,6 +72,13 @@ function nodeUrls() {
   const own = new URL(".", location.href).href.slice(0, -1);
   // A browser lets an https page read only from https.
   return [...new Set([own, ...config.nodes.filter((url) => url.startsWith(location.protocol))])];
+}
+
+async function reloadIfNeeded(signal) {
+  if (config.extension || view.isPaused || isSelected(content)) return;
+  if (!(await connection.needsReload(signal).catch(() => false))) return;
+  if (connection.url === connection.urls[0]) location.reload();
+  else location.replace(`${connection.url}/${location.hash}`);
 }
 
 function route() {
@@ -151,10 +161,8 @@ function notices() {
   const { state, summary, move, streamProblem, answeredAt } = connection;
   if (state === "connecting") return [];
   if (state === "stale") {
-    // The content security policy names only the nodes that were members when the page loaded.
-    const other = summary.nodes.find(
-      (node) => !isGone(node) && node.id !== summary.self && !config.nodes.includes(node.url),
-    );
+    // A link also works where the content security policy or the page's origin forbids reading.
+    const other = summary.nodes.find((node) => !isGone(node) && node.id !== summary.self);
     return [
       h(
         "p.banner",
@@ -183,11 +191,13 @@ addEventListener("pointerdown", () => (pressedAt = Date.now()));
 addEventListener("pointerup", () => (pressedAt = 0));
 document.addEventListener("visibilitychange", () => {
   connection.restart();
+  reloader.restart(RELOAD_CHECK_MS);
   if (connection.summary) view.poller?.restart();
 });
 
 route();
 connection.restart();
+reloader.restart(RELOAD_CHECK_MS);
 if (config.extension) {
   aside.hidden = false;
   (await import(config.extension)).mount(aside, page);

@@ -28,7 +28,7 @@ export class Timeline {
   /** The events on display, newest first. */
   #events = [];
   #addedWhenShown = 0;
-  #isPaused = false;
+  isPaused = false;
   #offset = 0;
   #marked;
   #note;
@@ -38,7 +38,7 @@ export class Timeline {
     this.query = { at: /^\d{1,15}$/.test(at) ? Number(at) : null, id, filter };
     if (!this.query.at) return;
     const { events } = page.connection.log;
-    this.#isPaused = true;
+    this.isPaused = true;
     if (events.some((event) => event.at === this.query.at && event.id === id)) {
       this.#showMoment(events);
     } else {
@@ -108,7 +108,7 @@ export class Timeline {
   }
 
   #togglePause() {
-    this.#isPaused = !this.#isPaused;
+    this.isPaused = !this.isPaused;
     this.#marked = null;
     this.#stopLoading();
     this.#change({ at: null, id: null });
@@ -120,7 +120,7 @@ export class Timeline {
   }
 
   #turn(rows) {
-    this.#isPaused = true;
+    this.isPaused = true;
     this.#offset = Math.max(0, this.#offset + rows);
     this.page.redraw();
   }
@@ -128,7 +128,7 @@ export class Timeline {
   render() {
     const { log } = this.page.connection;
     const { at, filter } = this.query;
-    const isHeld = this.#isPaused || isReadingEvents();
+    const isHeld = this.isPaused || isReadingEvents();
     if (!isHeld) {
       this.#events = log.events.toReversed();
       this.#addedWhenShown = log.added;
@@ -139,7 +139,7 @@ export class Timeline {
     const waiting = number(log.added - this.#addedWhenShown);
     const held = at
       ? `Paused at ${moment(at)}`
-      : `${this.#isPaused ? "Paused" : "Held while you read"}, ${waiting} new`;
+      : `${this.isPaused ? "Paused" : "Held while you read"}, ${waiting} new`;
     return [
       intro(
         "Timeline",
@@ -153,7 +153,7 @@ export class Timeline {
         h(
           "button",
           { id: "pause", onclick: () => this.#togglePause() },
-          this.#isPaused ? "Resume" : "Pause",
+          this.isPaused ? "Resume" : "Pause",
         ),
       ),
       warning(this.#note),
