@@ -92,7 +92,8 @@ final class EventStream {
   }
 
   private NodeRequests.Response open(String node) throws IOException {
-    NodeRequests.Response response = nodes.get(node, "/v1/events", lastId);
+    String since = beganMillis == 0 ? "" : "?since=" + beganMillis;
+    NodeRequests.Response response = nodes.get(node, "/v1/events" + since, lastId);
     try {
       // A node that is starting or has too many readers says so in a comment instead.
       String first = line(response.body());

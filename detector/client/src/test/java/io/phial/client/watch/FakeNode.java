@@ -23,6 +23,7 @@ final class FakeNode implements AutoCloseable {
   final AtomicInteger lists = new AtomicInteger();
   volatile Function<String, String> answers = path -> list(false);
   volatile String greeting = "retry: 2000\n: now 100\n\nid: start\n\n";
+  volatile String streamPath = "";
   volatile CountDownLatch frozen = new CountDownLatch(0);
 
   private final StringBuilder log = new StringBuilder();
@@ -89,13 +90,14 @@ final class FakeNode implements AutoCloseable {
     try (exchange) {
       frozen.await();
       String path = exchange.getRequestURI().toString();
-      if (!path.equals("/v1/events")) {
+      if (!path.startsWith("/v1/events")) {
         lists.incrementAndGet();
         String answer = answers.apply(path);
         exchange.sendResponseHeaders(answer.isEmpty() ? 404 : 200, 0);
         write(exchange, answer);
         return;
       }
+      streamPath = path;
       resumedAfter.add(String.valueOf(exchange.getRequestHeaders().getFirst("last-event-id")));
       exchange.sendResponseHeaders(200, 0);
       write(exchange, greeting);

@@ -69,6 +69,7 @@ class PhialWatcherTest {
 
       assertThat(calls.take()).isEqualTo("g/b");
       assertThat(other.resumedAfter).contains("e102");
+      assertThat(other.streamPath).endsWith("?since=100");
     }
   }
 

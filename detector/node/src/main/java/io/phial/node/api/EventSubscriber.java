@@ -31,7 +31,7 @@ final class EventSubscriber {
   private final Supplier<EventJournal.Start> start;
   private long position;
   private boolean hasBegun;
-  private boolean hasId;
+  private String lastId = "";
   private boolean isClosed;
 
   /**
@@ -94,7 +94,7 @@ final class EventSubscriber {
     while (hasBegun && !isClosed && !response.writeQueueFull()) {
       EventJournal.Page page = journal.read(position, BATCH_EVENTS);
       if (page.missed() == 0 && page.items().isEmpty()) {
-        writeIdIfMissing();
+        writeIdIfChanged();
         return;
       }
       write(text(page));
@@ -103,11 +103,12 @@ final class EventSubscriber {
   }
 
   // Without an id, a reader that reconnects before its first event would lose events unnoticed.
-  // After a gap, it would be told of the same gap again.
-  private void writeIdIfMissing() {
-    String id = hasId ? null : journal.idAtEnd(position);
-    if (id != null) {
-      hasId = true;
+  // After a gap, it would be told of the same gap again. After a burst, the last event's id names a
+  // log entry from before the burst, which another node would replay or report as missed.
+  private void writeIdIfChanged() {
+    String id = journal.idAtEnd(position);
+    if (id != null && !id.equals(lastId)) {
+      lastId = id;
       write("id: " + id + "\n\n");
     }
   }
@@ -119,7 +120,7 @@ final class EventSubscriber {
     }
     for (EventJournal.Item item : page.items()) {
       VerdictEvent event = item.event();
-      hasId = event != null;
+      lastId = item.id();
       if (event == null) {
         text.append(gap(item.missed()));
       } else {

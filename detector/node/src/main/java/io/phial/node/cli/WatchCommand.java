@@ -35,6 +35,9 @@ final class WatchCommand implements Callable<Integer> {
   private boolean hasConnected;
   private @Nullable String lastEventId;
 
+  /** Keeps a reconnect from replaying events from before the start, or counting them as missed. */
+  private String since = "";
+
   WatchCommand(Map<String, String> environment) {
     api = new ApiOptions(environment);
   }
@@ -67,7 +70,8 @@ final class WatchCommand implements Callable<Integer> {
   private void read() throws IOException {
     try (BufferedReader lines =
         new BufferedReader(
-            new InputStreamReader(api.stream("/v1/events", lastEventId), StandardCharsets.UTF_8))) {
+            new InputStreamReader(
+                api.stream("/v1/events" + since, lastEventId), StandardCharsets.UTF_8))) {
       if (hasConnected) {
         note("reconnected");
       }
@@ -79,6 +83,8 @@ final class WatchCommand implements Callable<Integer> {
           event = line.substring(7);
         } else if (line.startsWith(": refused: ")) {
           note(line.substring(2));
+        } else if (since.isEmpty() && line.matches(": now [0-9]{1,18}")) {
+          since = "?since=" + line.substring(6);
         } else if (line.startsWith("id: ")) {
           lastEventId = line.substring(4);
         } else if (line.startsWith("data: ")) {

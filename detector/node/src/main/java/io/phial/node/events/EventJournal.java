@@ -47,7 +47,7 @@ public final class EventJournal {
   /** An event that has not reached the log after this long is considered lost. */
   private static final long AWAITED_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
-  private final @Nullable Kept[] ring;
+  private final @Nullable JournalItem[] ring;
   private final String life = Long.toString(ThreadLocalRandom.current().nextLong() >>> 16, RADIX);
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
@@ -55,7 +55,7 @@ public final class EventJournal {
   private final ArrayDeque<VerdictEvent> early = new ArrayDeque<>();
 
   /** Events that the log does not have yet, the oldest first. */
-  private final Map<EventOrigin, Kept> awaited = new LinkedHashMap<>();
+  private final Map<EventOrigin, JournalItem> awaited = new LinkedHashMap<>();
 
   /** The latest verdict about each node. */
   private final Map<String, String> nodes =
@@ -82,25 +82,6 @@ public final class EventJournal {
   private long readNanos;
   private long awaitedSinceNanos;
   private long awaitedBelow;
-
-  private static final class Kept {
-    /** A reader of this item has seen the log up to this entry. */
-    final LogMark seen;
-
-    final long missed;
-    final boolean late;
-    long position;
-    LogMark entry;
-    @Nullable VerdictEvent event;
-
-    Kept(LogMark seen, LogMark entry, @Nullable VerdictEvent event, long missed, boolean late) {
-      this.seen = seen;
-      this.entry = entry;
-      this.event = event;
-      this.missed = missed;
-      this.late = late;
-    }
-  }
 
   /** A handle that removes its listener when closed. */
   @FunctionalInterface
@@ -148,7 +129,7 @@ public final class EventJournal {
     if (capacity < 1) {
       throw new IllegalArgumentException("capacity must be at least 1, was " + capacity);
     }
-    this.ring = new Kept[capacity];
+    this.ring = new JournalItem[capacity];
   }
 
   /** Adds a new event that has not reached the log yet. */
@@ -168,13 +149,14 @@ public final class EventJournal {
 
   private void keepAwaited(VerdictEvent event) {
     if (!repeats(event)) {
-      Kept kept = new Kept(complete, LogMark.awaited(originOf(event)), event, 0, false);
+      JournalItem kept =
+          new JournalItem(complete, LogMark.awaited(originOf(event)), event, 0, false);
       keep(kept, 1);
       await(originOf(event), kept);
     }
   }
 
-  private void await(EventOrigin key, Kept kept) {
+  private void await(EventOrigin key, JournalItem kept) {
     awaited.put(key, kept);
     if (awaited.size() > ring.length) {
       awaited.remove(awaited.keySet().iterator().next());
@@ -204,7 +186,9 @@ public final class EventJournal {
         return false;
       }
       newest = LogMark.of(logPosition, originOf(event));
-      keep(new Kept(loaded ? complete : newest, newest, event, 0, late || isOvertaken(event)), 1);
+      keep(
+          new JournalItem(loaded ? complete : newest, newest, event, 0, late || isOvertaken(event)),
+          1);
     }
     listeners.forEach(Runnable::run);
     return true;
@@ -231,7 +215,7 @@ public final class EventJournal {
    * @return false if the event is not here or already has a position
    */
   public synchronized boolean place(long logPosition, VerdictEvent event) {
-    Kept told = awaited.remove(originOf(event));
+    JournalItem told = awaited.remove(originOf(event));
     if (told == null && event.kind() == VerdictEvent.Kind.NODE) {
       told = sightOf(event);
     }
@@ -245,8 +229,8 @@ public final class EventJournal {
   }
 
   /** Finds this node's own observation of the same change, which then adopts the log's key. */
-  private @Nullable Kept sightOf(VerdictEvent event) {
-    for (Map.Entry<EventOrigin, Kept> entry : awaited.entrySet()) {
+  private @Nullable JournalItem sightOf(VerdictEvent event) {
+    for (Map.Entry<EventOrigin, JournalItem> entry : awaited.entrySet()) {
       VerdictEvent told = entry.getValue().event;
       if (entry.getKey().isSight()
           && told != null
@@ -266,7 +250,7 @@ public final class EventJournal {
    */
   public void appendGap(long logPosition, long missed) {
     synchronized (this) {
-      keep(new Kept(complete, new LogMark(logPosition + 1, 0), null, missed, false), missed);
+      keep(new JournalItem(complete, new LogMark(logPosition + 1, 0), null, missed, false), missed);
     }
     listeners.forEach(Runnable::run);
   }
@@ -279,7 +263,9 @@ public final class EventJournal {
   /** Records that the log was read to its end. The first call makes the journal readable. */
   public void caughtUp(long nowNanos) {
     boolean begins = !loaded;
+    boolean hasNewId;
     synchronized (this) {
+      hasNewId = !complete.equals(atLastReading);
       if (begins) {
         begin();
       }
@@ -287,7 +273,7 @@ public final class EventJournal {
       atLastReading = newest;
       giveUpAwaited(nowNanos);
     }
-    if (begins) {
+    if (begins || hasNewId) {
       listeners.forEach(Runnable::run);
     }
   }
@@ -310,9 +296,9 @@ public final class EventJournal {
     if (!wasAway && nowNanos - awaitedSinceNanos < AWAITED_NANOS_MAX) {
       return;
     }
-    Iterator<Kept> oldestFirst = awaited.values().iterator();
+    Iterator<JournalItem> oldestFirst = awaited.values().iterator();
     while (!wasAway && oldestFirst.hasNext()) {
-      Kept kept = oldestFirst.next();
+      JournalItem kept = oldestFirst.next();
       if (kept.position >= awaitedBelow) {
         break;
       }
@@ -327,7 +313,7 @@ public final class EventJournal {
   public synchronized void logBeganAnew() {
     awaited.clear();
     for (long at = oldest(); at < count; at++) {
-      Kept kept = kept(at);
+      JournalItem kept = kept(at);
       kept.entry = kept.event == null ? LogMark.NONE : new LogMark(AWAITED, 0);
       if (kept.event != null) {
         await(originOf(kept.event), kept);
@@ -346,8 +332,8 @@ public final class EventJournal {
     return loaded;
   }
 
-  private void keep(Kept kept, long weight) {
-    Kept gone = ring[index(count)];
+  private void keep(JournalItem kept, long weight) {
+    JournalItem gone = ring[index(count)];
     if (gone != null && gone.event != null) {
       newestEpochMillis.remove(gone.event.id(), gone.event.atEpochMillis());
     }
@@ -401,7 +387,7 @@ public final class EventJournal {
     long lowest = AWAITED;
     boolean isFound = false;
     for (long at = count - 1; at >= oldest(); at--) {
-      Kept kept = kept(at);
+      JournalItem kept = kept(at);
       isFound |= kept.entry.isNamedBy(seen);
       if (kept.entry.place() > seen.place()) {
         start = kept.position;
@@ -417,6 +403,24 @@ public final class EventJournal {
     boolean isKnown = seen.place() >= 0 && lowest != AWAITED && missed >= 0;
     return new Start(
         count == 0 ? position : kept(oldest()).position, isKnown ? missed : Start.UNKNOWN);
+  }
+
+  /**
+   * Returns the position after the events that were decided before a time. It skips a gap only if
+   * such an event follows the gap, and that event was not late.
+   */
+  public synchronized long skipOlder(long from, long epochMillis) {
+    long next = from;
+    for (long at = firstAtOrAfter(from); at < count; at++) {
+      JournalItem kept = kept(at);
+      if (kept.event != null && kept.event.atEpochMillis() >= epochMillis) {
+        break;
+      }
+      if (kept.event != null && !kept.late) {
+        next = kept.position + 1;
+      }
+    }
+    return next;
   }
 
   /**
@@ -443,7 +447,7 @@ public final class EventJournal {
     return new Page(missed, items, at == count ? position : kept(at).position);
   }
 
-  private Item item(Kept kept) {
+  private Item item(JournalItem kept) {
     if (kept.event == null) {
       return new Item("", null, kept.missed, false);
     }
@@ -478,7 +482,7 @@ public final class EventJournal {
     return Math.max(0, count - ring.length);
   }
 
-  private Kept kept(long at) {
+  private JournalItem kept(long at) {
     return Objects.requireNonNull(ring[index(at)]);
   }
 

@@ -252,7 +252,9 @@ paths:
           schema: {type: string, examples: ['0']}
         - name: since
           in: query
-          description: Start near this Unix time in milliseconds.
+          description: >-
+            Start near this Unix time in milliseconds. When you resume, earlier events do not count
+            as missed.
           schema: &count
             type: integer
             format: int64
@@ -262,8 +264,8 @@ paths:
         - name: tail
           in: query
           description: >-
-            Start this many events before `since`, or before the present. When you resume, unread
-            events before that start are reported as missed.
+            Start this many events before `since`, or before the present. When you resume without
+            `since`, unread events before that start are reported as missed.
           schema: *count
         - name: Last-Event-ID
           in: header

@@ -325,4 +325,16 @@ class HttpEventsTest {
       assertThat(next(lines, "data: ")).contains("\"at\":2,");
     }
   }
+
+  @Test
+  void shouldRenewTheIdOnceTheLogHasCaughtUp() throws Exception {
+    api.journal.tell(EventJournalTest.event(1));
+    try (BufferedReader lines = lines(open("", "/v1/events?tail=1"))) {
+      assertThat(next(lines, "id: ")).startsWith("id: 0-");
+      api.journal.place(0, EventJournalTest.event(1));
+      api.journal.caughtUp(1);
+      api.journal.caughtUp(2);
+      assertThat(next(lines, "id: ")).startsWith("id: 1-");
+    }
+  }
 }

@@ -90,7 +90,7 @@ class QueryCommandsTest {
       send(exchange, 200, clients(path.contains("after=") ? 5 : 10_000));
     } else if (path.startsWith("/v1/clients?")) {
       send(exchange, 200, clients(2));
-    } else if (path.equals("/v1/events")) {
+    } else if (path.startsWith("/v1/events")) {
       events(exchange);
     } else {
       send(exchange, 404, "{\"detail\":\"no client nobody\"}");
@@ -324,13 +324,16 @@ class QueryCommandsTest {
         exchange -> {
           server.removeContext("/v1/events");
           exchange.sendResponseHeaders(200, 0);
-          exchange.getResponseBody().write(": refused: full\n".getBytes(StandardCharsets.UTF_8));
+          exchange
+              .getResponseBody()
+              .write(": now 7\n: refused: full\n".getBytes(StandardCharsets.UTF_8));
           exchange.getResponseBody().flush();
           throw new IOException("drops the connection");
         });
 
     assertThat(phial.run("watch", api(), "--count", "1")).isZero();
     assertThat(phial.err.toString()).contains("refused: full", "reconnected");
+    assertThat(asked).contains("/v1/events?since=7");
   }
 
   @Test
