@@ -59,6 +59,16 @@ groups:
           summary: Node {{ $labels.instance }} cannot reach the shared store.
           description: It still judges its clients, but cannot save them. Check the Hazelcast port.
 
+      - alert: PhialStoreSplit
+        expr: |
+          max by (job, namespace, instance) (phial_cluster_members{job="phial"} > 0)
+          < max by (job, namespace, instance) (phial_gossip_members{job="phial", state="alive"})
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.instance }} does not share its store with all live nodes.
+          description: Events do not reach every node. Check the Hazelcast port between all nodes.
+
       - alert: PhialBeatsDropped
         expr: |
           rate(phial_ingress_unread_total{job="phial"}[5m]) > 0

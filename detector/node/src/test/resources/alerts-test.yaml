@@ -16,6 +16,10 @@ tests:
         values: 0 0 1x30
       - series: phial_cluster_usable{job="phial"}
         values: 1 1 0x30
+      - series: phial_cluster_members{job="phial"}
+        values: 3 3 2x30
+      - series: phial_gossip_members{job="phial", state="alive"}
+        values: 3x32
       - series: phial_shard_inbox_overflow_total{job="phial"}
         values: 0 0 1+1x30
       - series: phial_webhooks_events_missed_total{job="phial"}
@@ -42,6 +46,7 @@ tests:
           - {labels: '{alertname="PhialNodeMisconfigured"}', value: 1}
           - {labels: '{alertname="PhialNodeOverloaded"}', value: 1}
           - {labels: '{alertname="PhialStoreUnavailable"}', value: 1}
+          - {labels: '{alertname="PhialStoreSplit"}', value: 1}
           - {labels: '{alertname="PhialBeatsDropped"}', value: 1}
           - {labels: '{alertname="PhialEventsLost"}', value: 1}
           - {labels: '{alertname="PhialWebhooksFailing"}', value: 1}
