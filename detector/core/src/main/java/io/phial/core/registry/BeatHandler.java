@@ -337,6 +337,11 @@ final class BeatHandler {
 
   /** Marks the client ALIVE after any sign of life. */
   void heard(int row, Evidence evidence, ClientReasonText.Numbers before) {
+    heard(row, evidence, before, false);
+  }
+
+  /** Marks the client ALIVE. If it has a new incarnation, the reason says that it restarted. */
+  void heard(int row, Evidence evidence, ClientReasonText.Numbers before, boolean restarted) {
     Verdict verdict = judge.verdict(row);
     clients.set(row, RowFlags.CLOSED, false);
     clients.set(row, RowFlags.UNHEARD, false);
@@ -356,7 +361,7 @@ final class BeatHandler {
     String reason =
         verdict == Verdict.UNKNOWN && RowFlags.evidence(records.flags(row)) != Evidence.BROKER_AWAY
             ? ClientReasonText.heardAfterTakeover(before)
-            : ClientReasonText.back(before, verdict);
+            : ClientReasonText.back(before, verdict, restarted);
     judge.change(row, Verdict.ALIVE, evidence, reason, clock.localNanos(), clock.nowNanos());
   }
 

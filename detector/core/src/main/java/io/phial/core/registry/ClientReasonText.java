@@ -67,8 +67,8 @@ final class ClientReasonText {
         : "registered, interval to be learned from its beats";
   }
 
-  static String back(Numbers n, Verdict from) {
-    return "beats resumed after "
+  static String back(Numbers n, Verdict from, boolean restarted) {
+    return (restarted ? "restarted after " : "beats resumed after ")
         + DurationText.rounded(n.silenceNanos)
         + " of silence (was "
         + from

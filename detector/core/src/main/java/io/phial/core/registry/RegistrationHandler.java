@@ -53,9 +53,11 @@ final class RegistrationHandler {
       declareAgain(row, spec.withIncarnation(clients.incarnation(row)));
     } else if (!isOutdated(row, spec)) {
       ClientReasonText.Numbers before = judge.numbers(row, clock.localNanos());
-      beats.observe(row, spec.incarnation() != 0 && spec.incarnation() == clients.incarnation(row));
+      long known = clients.incarnation(row);
+      beats.observe(row, known != 0 && spec.incarnation() == known);
+      boolean restarted = known != 0 && spec.incarnation() != 0 && spec.incarnation() != known;
       declareAgain(row, spec);
-      beats.heard(row, Evidence.REGISTERED, before);
+      beats.heard(row, Evidence.REGISTERED, before, restarted);
     }
     return row;
   }

@@ -42,6 +42,16 @@ class BeatStatisticsTest {
   }
 
   @Test
+  void shouldTellARestartFromResumedBeats() {
+    passUntil(fixture.register(udp("a", 1)), Verdict.DEAD);
+    int row = fixture.register(udp("a", 2).withIncarnation(2));
+    assertThat(fixture.last().reason()).startsWith("restarted after ").contains("(was DEAD)");
+    passUntil(row, Verdict.DEAD);
+    fixture.register(udp("a", 3).withIncarnation(2));
+    assertThat(fixture.last().reason()).startsWith("beats resumed after ");
+  }
+
+  @Test
   void shouldNotCountRestartsClosedConnectionsJobsOrTakeovers() {
     passUntil(fixture.register(udp("restarted", 1)), Verdict.DEAD);
     fixture.register(udp("restarted", 2).withIncarnation(2));
