@@ -56,8 +56,7 @@ final class ShowClients {
       add("shop/workers/" + i, spec.link(), "queue=orders,version=2.4." + i % 2);
     }
     if (clients.size() < count) {
-      Phial.Builder job =
-          builder(JOB).interval(Duration.ofSeconds(5)).grace(Duration.ofSeconds(12));
+      Phial.Builder job = builder(JOB).interval(Duration.ofSeconds(5)).grace(Duration.ofSeconds(3));
       clients.put(
           JOB, new EmbeddedClient(network, relay(JOB, Link.PERFECT), job, "saved=42GB", 0).open());
     }

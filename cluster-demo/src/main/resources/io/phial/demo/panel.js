@@ -168,7 +168,7 @@ function render() {
   parts.scores.fill(state.total);
   const dropsForwardedBeats = ({ kind, target }) =>
     ['CUT', 'LOSS'].includes(kind) && state.nodes.includes(target);
-  parts.caveat.hidden = !state.faults.some(dropsForwardedBeats);
+  parts.detour.hidden = !state.faults.some(dropsForwardedBeats);
   if (viewed.card) viewed.card.hidden = !state.client;
   if (state.client) viewed.scores.fill(state.client);
 }
@@ -201,11 +201,11 @@ function breakCard() {
   parts.error = el('p', { role: 'alert', className: 'demo-wrong' });
   parts.status = el('p', { role: 'status', className: 'muted', tabIndex: -1 });
   parts.faults = el('ul', { id: 'demo-faults' });
-  const caveat =
-    'Beats that nodes forward to each other are now lost too. That can mislead Phial, while ' +
-    'the timeout still counts them.';
-  parts.caveat = el('p', { className: 'muted', hidden: true }, caveat);
-  return card('Break it', parts.controls, parts.error, parts.status, parts.faults, parts.caveat);
+  const detour =
+    'Nodes pass each beat on to the node that judges the client. They now resend lost beats ' +
+    'through a third node, if there is one.';
+  parts.detour = el('p', { className: 'muted', hidden: true }, detour);
+  return card('Break it', parts.controls, parts.error, parts.status, parts.faults, parts.detour);
 }
 
 // In a narrow window the panel is far below the view. This button shows while it is out of sight.

@@ -14,7 +14,7 @@ import java.util.List;
  * @param items in the order in which they happened; together at most {@value #ITEM_BYTES_MAX} bytes
  */
 public record BrokerReport(String sender, long stream, long sequence, List<Item> items)
-    implements Frame {
+    implements ClientFrame {
   /** The room for items in one datagram. */
   public static final int ITEM_BYTES_MAX = 1200;
 
@@ -60,7 +60,7 @@ public record BrokerReport(String sender, long stream, long sequence, List<Item>
   }
 
   /** Confirms that the owner has applied a report. */
-  public record Ack(String sender, long stream, long sequence) implements Frame {
+  public record Ack(String sender, long stream, long sequence) implements ClientFrame {
     void write(ByteBuffer out) {
       WirePrimitives.writeId(sender, out);
       out.putLong(stream).putLong(sequence);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param payload 1 to {@value BeatCodec#PAYLOAD_BYTES_MAX} bytes
  */
 public record ForwardedBeatWithPayload(String sender, int session, char sequence, byte[] payload)
-    implements Frame {
+    implements ClientFrame {
   /** Checks the length. */
   public ForwardedBeatWithPayload {
     if (payload.length < 1 || payload.length > BeatCodec.PAYLOAD_BYTES_MAX) {

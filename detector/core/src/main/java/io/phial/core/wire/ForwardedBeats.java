@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param goodbyes true for a goodbye, false for a beat
  */
 public record ForwardedBeats(String sender, int[] sessions, char[] sequences, boolean[] goodbyes)
-    implements Frame {
+    implements ClientFrame {
   /** Maximum beats per frame. Fits in a datagram even with the longest sender id. */
   public static final int BEATS_MAX = 200;
 

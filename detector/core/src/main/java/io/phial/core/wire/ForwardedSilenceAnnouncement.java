@@ -9,7 +9,7 @@ package io.phial.core.wire;
  * @param silenceMillis the announced silence, 0 to {@value BeatCodec#SILENCE_MILLIS_MAX}
  */
 public record ForwardedSilenceAnnouncement(
-    String sender, int session, char sequence, int silenceMillis) implements Frame {
+    String sender, int session, char sequence, int silenceMillis) implements ClientFrame {
   /** Validates the duration. */
   public ForwardedSilenceAnnouncement {
     if (silenceMillis < 0 || silenceMillis > BeatCodec.SILENCE_MILLIS_MAX) {

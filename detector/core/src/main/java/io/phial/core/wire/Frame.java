@@ -4,16 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A message between nodes. */
-public sealed interface Frame
-    permits Frame.Spoken,
-        Frame.ShortBeat,
-        BrokerReport,
-        BrokerReport.Ack,
-        ForwardedBeats,
-        ForwardedBeatWithPayload,
-        ForwardedSilenceAnnouncement,
-        UnknownSessions,
-        NewIntervals {
+public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, ClientFrame, Envelope {
   /** Maximum rumours per frame. */
   int RUMOURS_MAX = 64;
 

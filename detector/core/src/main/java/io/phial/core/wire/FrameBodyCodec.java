@@ -41,6 +41,8 @@ final class FrameBodyCodec {
   private static final int INQUIRY_REPLY = 16;
   private static final int BROKER_REPORT = 17;
   private static final int BROKER_ACK = 18;
+  static final int ENVELOPE = 19;
+  private static final int RECEIPT = 20;
 
   // A short beat packs its flags and health into the low bits of the type.
   private static final int SHORT_BEAT = 0x80;
@@ -95,7 +97,15 @@ final class FrameBodyCodec {
       out.putLong(digest.digest());
     } else if (frame instanceof Leave leave) {
       writeHead(LEAVE, leave.from(), out);
-    } else if (frame instanceof ForwardedBeats beats) {
+    } else if (frame instanceof Envelope envelope) {
+      envelope.write(out.put((byte) ENVELOPE));
+    } else {
+      writeClientFrame(frame, out);
+    }
+  }
+
+  private static void writeClientFrame(Frame frame, ByteBuffer out) {
+    if (frame instanceof ForwardedBeats beats) {
       writeForwarded(beats, out);
     } else if (frame instanceof ForwardedBeatWithPayload word) {
       writeWord(word, out);
@@ -111,6 +121,8 @@ final class FrameBodyCodec {
       report.write(out.put((byte) BROKER_REPORT));
     } else if (frame instanceof BrokerReport.Ack ack) {
       ack.write(out.put((byte) BROKER_ACK));
+    } else if (frame instanceof Envelope.Receipt receipt) {
+      receipt.write(out.put((byte) RECEIPT));
     } else {
       throw new IllegalStateException("frame has no type: " + frame);
     }
@@ -138,6 +150,8 @@ final class FrameBodyCodec {
       case FORWARDED_SILENCE -> readSilence(in);
       case BROKER_REPORT -> BrokerReport.read(in);
       case BROKER_ACK -> BrokerReport.Ack.read(in);
+      case ENVELOPE -> Envelope.read(in);
+      case RECEIPT -> Envelope.Receipt.read(in);
       case CALL -> new Call(readSpeaker(in), readByte(in) != 0);
       case DIGEST -> readDigest(in);
       default -> throw new MalformedFrameException(Kind.UNKNOWN, "unknown frame type");

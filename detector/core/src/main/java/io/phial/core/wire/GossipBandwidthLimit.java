@@ -49,15 +49,7 @@ public final class GossipBandwidthLimit {
     if (frame instanceof Frame.JoinReply || frame instanceof Frame.Sync) {
       return Share.EXCHANGE;
     }
-    return frame instanceof ForwardedBeats
-            || frame instanceof ForwardedBeatWithPayload
-            || frame instanceof ForwardedSilenceAnnouncement
-            || frame instanceof BrokerReport
-            || frame instanceof BrokerReport.Ack
-            || frame instanceof UnknownSessions
-            || frame instanceof NewIntervals
-        ? Share.CLIENTS
-        : Share.BEATS;
+    return frame instanceof ClientFrame || frame instanceof Envelope ? Share.CLIENTS : Share.BEATS;
   }
 
   /**

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param codes each interval as an {@link IntervalCode}
  */
 public record NewIntervals(String sender, int[] sessions, char[] sequences, char[] codes)
-    implements Frame {
+    implements ClientFrame {
   /** Maximum sessions per frame. */
   public static final int SESSIONS_MAX = 150;
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param sender the node that owns their slots
  * @param sessions the sessions
  */
-public record UnknownSessions(String sender, int[] sessions) implements Frame {
+public record UnknownSessions(String sender, int[] sessions) implements ClientFrame {
   /** Maximum sessions per frame. */
   public static final int SESSIONS_MAX = 300;
 

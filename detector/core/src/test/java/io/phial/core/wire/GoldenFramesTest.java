@@ -190,6 +190,8 @@ final class GoldenFramesTest {
     BrokerReport.Item item = new BrokerReport.Item(BrokerReport.Kind.MESSAGE, "Küche", 10_000, 500);
     frames.put("broker-report", new BrokerReport("n1", 5, 7, List.of(item)));
     frames.put("broker-ack", new BrokerReport.Ack("n1", 5, 7));
+    frames.put("envelope", new Envelope("n2", 9, true, new BrokerReport.Ack("n1", 5, 7)));
+    frames.put("receipt", new Envelope.Receipt("n2", 9));
     return frames;
   }
 }

@@ -17,7 +17,7 @@ final class RandomFrames {
   }
 
   Frame next() {
-    return switch (random.nextInt(19)) {
+    return switch (random.nextInt(21)) {
       case 0 -> beat();
       case 1 ->
           new Frame.Echo(speaker(), number(), hold(), random.nextInt(16), list(4, this::rumour));
@@ -58,6 +58,8 @@ final class RandomFrames {
                       new BrokerReport.Item(
                           BrokerReport.Kind.MESSAGE, id(), random.nextInt(99_999), 0)));
       case 17 -> new BrokerReport.Ack(id(), random.nextLong(), number());
+      case 18 -> new Envelope(id(), random.nextInt(), random.nextBoolean(), intervals());
+      case 19 -> new Envelope.Receipt(id(), random.nextInt());
       default -> new UnknownSessions(id(), random.ints(random.nextInt(301)).toArray());
     };
   }

@@ -174,6 +174,12 @@ public interface BeatSink {
   /** Batches the beats and goodbyes of one event loop. Not thread-safe. */
   interface Datagrams {
     /**
+     * Returns false while this node does not know who judges the session. Its datagrams must then
+     * go unacknowledged, so that the client tries another node.
+     */
+    boolean canRoute(int session);
+
+    /**
      * Records an authenticated beat. It takes effect no later than the next {@link #flush}.
      *
      * @return false if the session is definitely unknown, so the client should register again

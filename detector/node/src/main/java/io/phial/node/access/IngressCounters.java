@@ -51,6 +51,9 @@ public final class IngressCounters {
   /** Replies that failed to send or were dropped because the send buffer was full. */
   public final Counter unsent;
 
+  /** Datagrams left unacknowledged because this node did not know their owner. */
+  public final Counter unroutable;
+
   private final String transport;
   private final Counter errors;
   private final RateLimitedLog refusals = new RateLimitedLog(LOG);
@@ -87,6 +90,7 @@ public final class IngressCounters {
     badMac = counter(meters, "bad_mac", transport);
     unknownSession = counter(meters, "unknown_session", transport);
     unsent = counter(meters, "unsent", transport);
+    unroutable = counter(meters, "unroutable", transport);
     errors = counter(meters, "errors", transport);
     connectionsOpened = counter(meters, "connections_opened", transport);
     connectionsClosed = counter(meters, "connections_closed", transport);

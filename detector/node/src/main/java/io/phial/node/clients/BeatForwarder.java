@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Batches beats that belong to other nodes. A batch is sent when it is full or at the next flush,
- * so nothing piles up. The flush timer runs only while beats arrive. A lost batch counts as
- * ordinary packet loss. Thread-safe.
+ * so nothing piles up. The flush timer runs only while beats arrive. The gossip transport retries a
+ * lost batch. Thread-safe.
  */
 final class BeatForwarder {
   private final ConcurrentHashMap<Endpoint, Batch> batches = new ConcurrentHashMap<>();

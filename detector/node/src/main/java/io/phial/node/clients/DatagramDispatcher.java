@@ -59,6 +59,14 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
   }
 
   @Override
+  public boolean canRoute(int session) {
+    // A node that was declared dead has lost the slots that its view still gives it.
+    return slotOwners.isOutdated()
+        ? !slotOwners.isMine(Slots.slotOfSession(session))
+        : slotOwners.view() != null;
+  }
+
+  @Override
   public boolean beat(int session, int sequence) {
     add(session, sequence, false);
     return !reregistrations.tell(session);

@@ -276,6 +276,7 @@ public final class GossipLoop extends VerticleBase {
         id -> {
           if (joined) {
             guarded(() -> membership.onTick(System.nanoTime()));
+            guarded(() -> require().router().onTick(System.nanoTime()));
           } else {
             start.onTick(System.nanoTime());
           }
@@ -309,6 +310,7 @@ public final class GossipLoop extends VerticleBase {
     snapshotNanos = now;
     turnedAway = membership.turnedAway();
     List<Member> members = membership.members(now);
+    require().router().onMembers(members);
     snapshot =
         new Snapshot(
             members,

@@ -1,8 +1,10 @@
 package io.phial.node.gossip;
 
 import io.netty.util.NetUtil;
+import io.phial.core.member.ClientFrameRouter;
 import io.phial.core.member.ProbeResult;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.Envelope;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.GossipBandwidthLimit;
@@ -70,6 +72,7 @@ final class GossipTransport {
   private final GossipMeters meters;
   private final GossipBandwidthLimit budget;
   private final GossipStreams streams;
+  private final ClientFrameRouter router;
   private final ByteBuffer out = ByteBuffer.allocate(FrameCodec.DATAGRAM_BYTES_MAX);
   private final AtomicInteger forwards = new AtomicInteger();
   private @Nullable DatagramPort port;
@@ -90,6 +93,7 @@ final class GossipTransport {
     this.listener = listener;
     this.meters = meters;
     this.budget = new GossipBandwidthLimit(config.bytesPerSecondMax());
+    this.router = new ClientFrameRouter(nodeId, this::send, listener::onFrame, meters::routed);
     this.streams =
         new GossipStreams(
             vertx,
@@ -163,8 +167,13 @@ final class GossipTransport {
     context.runOnContext(
         v -> {
           forwards.decrementAndGet();
-          send(to, frame);
+          router.send(to, frame, System.nanoTime());
         });
+  }
+
+  /** Routes the frames of {@link #forward}. The caller supplies its members and ticks. */
+  ClientFrameRouter router() {
+    return router;
   }
 
   /** Sends a frame over a new connection, best effort. */
@@ -246,7 +255,11 @@ final class GossipTransport {
   private void deliver(Endpoint from, Frame frame) {
     meters.taken();
     try {
-      listener.onFrame(from, frame);
+      if (frame instanceof Envelope envelope) {
+        router.onEnvelope(from, envelope);
+      } else {
+        listener.onFrame(from, frame);
+      }
     } catch (RuntimeException e) {
       LOG.error("failed to handle a frame from {}; dropped", from, e);
     }

@@ -27,6 +27,7 @@ public final class RecordingSink implements BeatSink {
   public final Set<Thread> threads = ConcurrentHashMap.newKeySet();
   public volatile boolean failing;
   public volatile boolean forgetful;
+  public volatile int unroutableSession;
   public volatile long registerNanos;
 
   /** Runs on the event loop during each plain beat of a connection. */
@@ -147,6 +148,11 @@ public final class RecordingSink implements BeatSink {
   @Override
   public Datagrams datagrams(Context loop) {
     return new Datagrams() {
+      @Override
+      public boolean canRoute(int session) {
+        return session != unroutableSession;
+      }
+
       @Override
       public boolean beat(int session, int sequence) {
         beats.incrementAndGet();

@@ -323,6 +323,17 @@ class ForwardingTest {
   }
 
   @Test
+  void shouldRouteNothingWithoutAViewAndNothingToItselfAfterItsDeath() {
+    int session = owner.register(udp(id));
+    assertThat(new ShardsFixture("n3", store).datagrams().canRoute(session)).isFalse();
+    assertThat(owner.datagrams().canRoute(session)).isTrue();
+    owner.slotOwners.outdate();
+    ingress.slotOwners.outdate();
+    assertThat(owner.datagrams().canRoute(session)).isFalse();
+    assertThat(ingress.datagrams().canRoute(session)).isTrue();
+  }
+
+  @Test
   void shouldDropBeatsBeforeTheFirstView() {
     ShardsFixture young = new ShardsFixture("n3", store);
     assertThat(young.datagramBeat(1 << 12, 1)).isTrue();

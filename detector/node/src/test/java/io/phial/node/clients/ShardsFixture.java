@@ -185,7 +185,7 @@ public final class ShardsFixture {
     batches.flush();
   }
 
-  private DatagramDispatcher datagrams() {
+  DatagramDispatcher datagrams() {
     return new DatagramDispatcher(
         clients, slotOwners, forwarder, reregistrations, clientRouter.taker(), null);
   }

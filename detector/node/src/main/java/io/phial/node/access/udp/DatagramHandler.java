@@ -109,6 +109,10 @@ final class DatagramHandler implements DatagramPort.Receiver {
       counters.badMac.increment();
       return;
     }
+    if (!datagrams.canRoute(session)) {
+      counters.unroutable.increment();
+      return;
+    }
     boolean quiet = said == QUIET;
     int silenceMillis = Math.max(-1, said);
     int flags = draining.getAsBoolean() ? BeatCodec.GO_ELSEWHERE : 0;

@@ -97,6 +97,17 @@ class UdpIngressTest {
   }
 
   @Test
+  void shouldNotAcknowledgeWhatItCannotRoute() throws Exception {
+    int other = SESSION + 1;
+    sink.unroutableSession = other;
+    send(BeatCodec.beat(SECRET.keyOf(other), other, 1));
+    send(BeatCodec.goodbye(SECRET.keyOf(other), other, 2));
+    send(BeatCodec.beat(KEY, SESSION, 3));
+    assertThat(BeatCodec.session(receive())).isEqualTo(SESSION);
+    assertThat(count("unroutable")).isEqualTo(2);
+  }
+
+  @Test
   void shouldAskUnknownSessionsToRegisterAgain() throws Exception {
     sink.forgetful = true;
     ingress.draining(true);
