@@ -57,6 +57,9 @@ public final class EventJournal {
   /** Events that the log does not have yet, the oldest first. */
   private final Map<EventOrigin, JournalItem> awaited = new LinkedHashMap<>();
 
+  /** The latest log entries about nodes. Journals differ in which they drop as duplicates. */
+  private final ArrayDeque<LogMark> nodeEntries = new ArrayDeque<>();
+
   /** The latest verdict about each node. */
   private final Map<String, String> nodes =
       new LinkedHashMap<>(16, 0.75f, true) {
@@ -218,6 +221,10 @@ public final class EventJournal {
     JournalItem told = awaited.remove(originOf(event));
     if (told == null && event.kind() == VerdictEvent.Kind.NODE) {
       told = sightOf(event);
+      nodeEntries.add(LogMark.of(logPosition, originOf(event)));
+      if (nodeEntries.size() > NODES_MAX) {
+        nodeEntries.remove();
+      }
     }
     if (told == null) {
       return false;
@@ -312,6 +319,7 @@ public final class EventJournal {
   /** Handles a reset of the log, which invalidates all log positions. */
   public synchronized void logBeganAnew() {
     awaited.clear();
+    nodeEntries.clear();
     for (long at = oldest(); at < count; at++) {
       JournalItem kept = kept(at);
       kept.entry = kept.event == null ? LogMark.NONE : new LogMark(AWAITED, 0);
@@ -396,6 +404,7 @@ public final class EventJournal {
         lowest = Math.min(lowest, kept.entry.place());
       }
     }
+    isFound |= (oldest() == 0 || lowest <= seen.place()) && nodeEntries.contains(seen);
     if (isFound || (seen.place() == 0 && lowest == AWAITED)) {
       return new Start(start, 0);
     }

@@ -223,4 +223,22 @@ public class EventJournalTest {
         .extracting(EventJournal.Item::event)
         .containsExactly(event(2), event(3));
   }
+
+  @Test
+  void shouldResumeAfterANodeVerdictThatItDroppedAsADuplicate() {
+    VerdictEvent second = node("ALIVE", new EventOrigin("n2", 7, 1, 1, false));
+    EventJournal there = new EventJournal(2);
+    there.append(1, second, false);
+    there.caughtUp(0);
+    EventJournal here = journal(2);
+    here.append(0, node("ALIVE", new EventOrigin("n4", 5, 1, 1, false)), false);
+    assertThat(here.place(1, second) || here.append(1, second, false)).isFalse();
+    here.append(2, event(2), false);
+
+    assertThat(resumed(here, lastId(there))).containsExactly(2L);
+
+    here.append(3, event(3), false);
+    here.append(4, event(4), false);
+    assertThat(here.after(lastId(there)).missed()).isEqualTo(1);
+  }
 }
