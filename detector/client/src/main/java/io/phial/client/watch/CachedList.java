@@ -1,5 +1,6 @@
 package io.phial.client.watch;
 
+import io.phial.core.registry.Verdict;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,10 +12,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The last list of a group, and the request for the next one. Not thread-safe. */
 final class CachedList {
+  private static final long TRUST_NANOS = 60_000_000_000L;
+
   private final int clientsMax;
   private NodeJson.@Nullable Listing last;
   private long askedNanos;
   private long answeredNanos;
+  private long wholeNanos;
   private @Nullable List<WatchedClient> sorted;
 
   /** Completes when the request in flight ends, however it ends. */
@@ -41,17 +45,27 @@ final class CachedList {
     return last != null && System.nanoTime() - answeredNanos <= ageMax.toNanos();
   }
 
-  /** Stores a list. Clients that a partial list lacks keep their last state. */
+  /** Stores a list. Clients that a partial list lacks keep their last state for a while. */
   void update(NodeJson.Listing list, long newAskedNanos, @Nullable ChangeTracker tracker) {
     Map<String, WatchedClient> clients = byId(list.clients());
     if (list.partial() && last != null) {
-      current(tracker).forEach(client -> clients.putIfAbsent(client.id(), client));
+      boolean isRecent = newAskedNanos - wholeNanos <= TRUST_NANOS;
+      for (WatchedClient client : current(tracker)) {
+        clients.putIfAbsent(client.id(), isRecent || client.isGone() ? client : unknown(client));
+      }
+    } else {
+      wholeNanos = newAskedNanos;
     }
     List<WatchedClient> kept = clients.values().stream().limit(clientsMax).toList();
     last = new NodeJson.Listing(kept, list.total(), list.partial(), list.node());
     askedNanos = newAskedNanos;
     answeredNanos = System.nanoTime();
     invalidate();
+  }
+
+  private static WatchedClient unknown(WatchedClient client) {
+    return new WatchedClient(
+        client.id(), Verdict.UNKNOWN, 0, "no reachable node lists it", -1, client.payload());
   }
 
   /** Call after each event for the group. */

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangeTracker {
   static final long CONFIRM_NANOS = 5_000_000_000L;
-  private static final long CLOCK_SLACK_MILLIS = 1_000;
+  static final long CLOCK_SLACK_MILLIS = 1_000;
 
   /**
    * The last verdict. Its event is null if a list supplied it; a baseline was never reported.
@@ -51,8 +51,12 @@ final class ChangeTracker {
     this.out = out;
   }
 
-  /** Handles an event. Returns false if a list should check the outcome. */
-  boolean onEvent(NodeJson.Event event, long nowNanos) {
+  /**
+   * Handles an event. Returns false if a list should check the outcome.
+   *
+   * @param dueNanos when the event arrived or, if it is late, should have arrived
+   */
+  boolean onEvent(NodeJson.Event event, long dueNanos) {
     WatchedClient client = event.subject();
     if (client.verdict() == Verdict.UNKNOWN) {
       // The cluster cannot tell for now, and may return to ALIVE without an event.
@@ -82,7 +86,7 @@ final class ChangeTracker {
     differences.remove(client.id());
     long certainMillis =
         last != null && client.verdict() == Verdict.SUSPECT ? last.certainMillis : event.atMillis();
-    remember(new Last(client, event.atMillis(), certainMillis, nowNanos, event, false));
+    remember(new Last(client, event.atMillis(), certainMillis, dueNanos, event, false));
     if (from != client.verdict()) {
       out.onChange(
           new ClientChange(
@@ -137,7 +141,7 @@ final class ChangeTracker {
       unlisted.remove(client.id());
       isSettled &= client.verdict() != Verdict.UNKNOWN;
       if (!clients.containsKey(client.id()) && (isFirst || (!knewAll && client.isGone()))) {
-        remember(new Last(client, nodeMillis, nodeMillis, askedNanos, null, true));
+        remember(new Last(client, nodeMillis, 0, askedNanos, null, true));
       } else if (client.verdict() == Verdict.ALIVE
           || (client.verdict() != Verdict.UNKNOWN && !list.partial())) {
         // A partial list proves only ALIVE, because the missing node may hear the client.
@@ -204,7 +208,7 @@ final class ChangeTracker {
     return clients.values().stream().map(Last::client);
   }
 
-  /** The clients whose last event arrived after this time. */
+  /** The clients whose last event was due after this time. */
   Stream<WatchedClient> changedAfter(long nanos) {
     return clients.values().stream().filter(last -> last.takenNanos - nanos > 0).map(Last::client);
   }

@@ -32,7 +32,7 @@ final class EventStream {
     /** Called at the first connection, after a break and after a move to another node. */
     void onConnected();
 
-    void onEvent(NodeJson.Event event);
+    void onEvent(NodeJson.Event event, long ageMillis);
 
     void onMissed(OptionalLong count);
   }
@@ -113,8 +113,9 @@ final class EventStream {
     long oldestMillis = beganMillis;
     try {
       while (!thread.isInterrupted()) {
-        receiver.awaitRoom();
+        // Read before waiting, because the first message holds the node's clock.
         readMessage(response.body(), oldestMillis);
+        receiver.awaitRoom();
       }
     } catch (SocketTimeoutException e) {
       pauseMillis = PAUSE_MILLIS_MIN;
@@ -150,7 +151,7 @@ final class EventStream {
         NodeJson.Event event = NodeJson.event(data);
         if (seen.add(event.run(), event.number()) && event.atMillis() >= oldestMillis) {
           pauseMillis = PAUSE_MILLIS_MIN;
-          receiver.onEvent(event);
+          receiver.onEvent(event, nodeMillis() - event.atMillis());
         }
       }
     } catch (IOException malformed) {

@@ -13,6 +13,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * @param clients in the order ALIVE, SUSPECT, UNKNOWN, DEAD, LEFT, then by phi
  * @param total the group's size, which exceeds the list if the group is too large to keep
  * @param partial true if the cluster's list was incomplete; missing clients keep their last state
+ *     until the last complete list is a minute old, and are then UNKNOWN
  * @param stale true if no node answered in time, so this is older than the watcher allows
  * @param age time since the node answered
  * @param node the address of that node

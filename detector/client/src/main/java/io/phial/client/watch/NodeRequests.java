@@ -157,7 +157,9 @@ final class NodeRequests {
       return new Response(connection, new BufferedInputStream(connection.getInputStream()), node);
     } catch (IOException e) {
       connection.disconnect();
-      throw e;
+      throw e instanceof FileNotFoundException
+          ? new FileNotFoundException("answered 404; check that this is a node's http.port")
+          : e;
     }
   }
 }

@@ -165,8 +165,9 @@ final class WatchedGroups implements EventStream.Receiver {
   private synchronized void unfollow(
       Query query, FollowedGroup group, FollowedGroup.Subscriber subscriber) {
     if (group.remove(subscriber)) {
+      // The timer stops the stream. A stopped stream occupies the node for seconds, so a quick
+      // series of subscriptions must share one.
       followed.remove(query);
-      stopStreamIfUnused();
     }
   }
 
@@ -179,6 +180,7 @@ final class WatchedGroups implements EventStream.Receiver {
   }
 
   private synchronized void refreshDue() {
+    stopStreamIfUnused();
     followed.forEach(
         (query, group) -> {
           if (!status().connected()) {
@@ -206,7 +208,10 @@ final class WatchedGroups implements EventStream.Receiver {
   }
 
   @Override
-  public synchronized void onEvent(NodeJson.Event event) {
+  public synchronized void onEvent(NodeJson.Event event, long ageMillis) {
+    // An event that waited in the log must not overrule the lists that were made meanwhile.
+    long lateMillis = Math.max(0, ageMillis - ChangeTracker.CLOCK_SLACK_MILLIS);
+    long dueNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(lateMillis);
     followed.forEach(
         (query, group) -> {
           if (!event.isClient()) {
@@ -214,7 +219,7 @@ final class WatchedGroups implements EventStream.Receiver {
             group.checkSoon();
           } else if (ClientIds.hasPrefix(event.subject().id(), query.text)) {
             listOf(query).invalidate();
-            if (!group.tracker.onEvent(event, System.nanoTime())) {
+            if (!group.tracker.onEvent(event, dueNanos)) {
               group.checkSoon();
             }
           }

@@ -136,4 +136,12 @@ class ChangeTrackerTest implements GroupListener {
     event(3, "a DEAD");
     assertThat(reported).containsExactly("a ALIVE", "a SUSPECT", "missed", "a DEAD");
   }
+
+  @Test
+  void shouldReportADeathWhenTheFirstListWasDatedByAClockThatIsAhead() {
+    list(600, false, "a ALIVE");
+    event(1, "a SUSPECT");
+    event(2, "a DEAD");
+    assertThat(reported).containsExactly("a SUSPECT", "a DEAD");
+  }
 }

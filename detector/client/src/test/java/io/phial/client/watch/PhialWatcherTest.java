@@ -168,4 +168,35 @@ class PhialWatcherTest {
     watcher.close();
     assertThatThrownBy(() -> watcher.group("g/").get()).hasMessage("the watcher is closed");
   }
+
+  @Test
+  void shouldNotPickADeadClientBecauseAnOldEventArrivesLate() throws Exception {
+    reconnect(PhialWatcher.builder().ageMax(Duration.ofHours(1)), node.address());
+    node.answers = path -> FakeNode.list(false, "g/a DEAD 9");
+    assertThat(watcher.pick("g/", 1).get()).isEmpty();
+
+    node.answers = path -> "not JSON";
+    node.send(": now 600000\n\n" + FakeNode.event(101, "g/a", "ALIVE"));
+    watcher.onAlive("g/", client -> calls.add(client.id()));
+
+    assertThat(calls.take()).isEqualTo("g/a");
+    assertThat(watcher.pick("g/", 1).get()).isEmpty();
+  }
+
+  @Test
+  void shouldReuseItsStreamWhenSubscriptionsComeAndGo() throws Exception {
+    for (int i = 0; i < 20; i++) {
+      PhialWatcher.Subscription subscription = watcher.watch("g/", change -> {});
+      until(() -> watcher.status().connected());
+      subscription.close();
+    }
+    assertThat(node.resumedAfter).filteredOn("null"::equals).hasSizeLessThan(10);
+    until(() -> !watcher.status().connected());
+  }
+
+  @Test
+  void shouldSayWhenAnotherServerAnswers() {
+    node.answers = path -> "";
+    assertThatThrownBy(() -> watcher.group("g/").get()).hasMessageContaining("answered 404");
+  }
 }
