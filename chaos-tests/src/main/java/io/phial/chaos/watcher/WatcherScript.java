@@ -30,6 +30,7 @@ import java.util.concurrent.ExecutionException;
 final class WatcherScript {
   private static final int WATCHERS = 6;
   private static final long PAUSE_MILLIS = 8_000;
+  private static final long FROZEN_MILLIS = 1_000;
   private static final Duration LIMIT = Duration.ofMinutes(1);
   private static final int EXAMPLES_MAX = 10;
 
@@ -84,6 +85,9 @@ final class WatcherScript {
       DemoNode node = Collections.max(spared, Comparator.comparingLong(this::watchersAt));
       spared.remove(node);
       sheet.note("killing " + node + ", which serves " + watchersAt(node) + " watchers");
+      // After a bare kill, watchers reconnect so fast that one that never resumes would pass.
+      cluster.pause(node);
+      Thread.sleep(FROZEN_MILLIS);
       cluster.kill(node);
       Thread.sleep(PAUSE_MILLIS);
       cluster.restart(node);
