@@ -57,6 +57,14 @@ final class ClientsCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--limit must be 1 to " + LIMIT_MAX + ", was " + limit);
     }
+    if (verdict != null
+        && Arrays.stream(Verdict.values())
+            .map(Verdict::name)
+            .noneMatch(verdict::equalsIgnoreCase)) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--verdict must be one of " + String.join(", ", new Verdicts()) + ", was " + verdict);
+    }
     Fields answer = id == null ? list() : api.client(id);
     output.print(
         answer, terminal -> id == null ? table(answer, terminal) : details(answer, terminal));

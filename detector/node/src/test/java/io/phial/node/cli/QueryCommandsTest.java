@@ -197,6 +197,13 @@ class QueryCommandsTest {
   }
 
   @Test
+  void shouldRejectAnUnknownVerdictWithoutAskingTheNode() {
+    assertThat(phial.run("clients", api(), "--verdict", "x")).isEqualTo(Main.MISUSED);
+    assertThat(phial.err.toString()).contains("--verdict must be one of", "ALIVE", "was x");
+    assertThat(asked).isEmpty();
+  }
+
+  @Test
   void shouldShowTheProtocolAndTheHistory() {
     assertThat(phial.run("clients", api(), "--verdict", "left")).isZero();
     assertThat(phial.out.toString()).contains(" HTTP ");
