@@ -1,16 +1,14 @@
 package io.phial.chaos.broker;
 
-import io.phial.chaos.claim.Area;
 import io.phial.chaos.claim.Bound;
 import io.phial.chaos.claim.Claim;
-import io.phial.chaos.claim.Ledger;
 import io.phial.chaos.claim.Plan;
+import io.phial.chaos.job.SingleScriptArea;
 import io.phial.chaos.job.Steps;
-import java.time.Duration;
 import java.util.List;
 
 /** Measures the broker connector with three nodes, Mosquitto, its bridge and its subscribers. */
-public final class BrokerArea implements Area {
+public final class BrokerArea implements SingleScriptArea {
   private static final String NAME = "broker";
 
   static final Claim SILENT =
@@ -67,23 +65,11 @@ public final class BrokerArea implements Area {
   }
 
   @Override
-  public Duration limit(Plan plan) {
-    return Duration.ofMinutes(10).multipliedBy(plan.runs());
-  }
-
-  @Override
-  public void measure(Plan plan, Ledger ledger) throws InterruptedException {
-    Steps.runs(
-        this,
-        plan,
-        ledger,
-        (steps, seed) ->
-            steps.script(
-                claims(plan),
-                sheet -> {
-                  try (BrokerScript script = new BrokerScript(plan.quick(), seed, sheet)) {
-                    script.play();
-                  }
-                }));
+  public Steps.Body script(boolean quick, long seed) {
+    return sheet -> {
+      try (BrokerScript script = new BrokerScript(quick, seed, sheet)) {
+        script.play();
+      }
+    };
   }
 }

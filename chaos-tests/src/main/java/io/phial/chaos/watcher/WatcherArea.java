@@ -1,16 +1,14 @@
 package io.phial.chaos.watcher;
 
-import io.phial.chaos.claim.Area;
 import io.phial.chaos.claim.Bound;
 import io.phial.chaos.claim.Claim;
-import io.phial.chaos.claim.Ledger;
 import io.phial.chaos.claim.Plan;
+import io.phial.chaos.job.SingleScriptArea;
 import io.phial.chaos.job.Steps;
-import java.time.Duration;
 import java.util.List;
 
 /** Checks that the SDK's watcher misses and doubles nothing while nodes are killed. */
-public final class WatcherArea implements Area {
+public final class WatcherArea implements SingleScriptArea {
   private static final String NAME = "watcher";
 
   static final Claim RATE =
@@ -45,17 +43,7 @@ public final class WatcherArea implements Area {
   }
 
   @Override
-  public Duration limit(Plan plan) {
-    return Duration.ofMinutes(10).multipliedBy(plan.runs());
-  }
-
-  @Override
-  public void measure(Plan plan, Ledger ledger) throws InterruptedException {
-    Steps.runs(
-        this,
-        plan,
-        ledger,
-        (steps, seed) ->
-            steps.script(claims(plan), sheet -> WatcherScript.measure(plan.quick(), seed, sheet)));
+  public Steps.Body script(boolean quick, long seed) {
+    return sheet -> WatcherScript.measure(quick, seed, sheet);
   }
 }
