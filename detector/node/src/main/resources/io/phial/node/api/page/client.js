@@ -137,7 +137,7 @@ function intervalCard(client) {
     Interval: duration(client.intervalMs),
     "Why this interval": client.intervalReason,
     Received: `${number(client.beats)} since it registered`,
-    "Lost recently": percent(client.lossRate),
+    "Beats lost recently": percent(client.lossRate),
     Protocol: client.protocol ?? client.transport.toLowerCase(),
     Profile: client.profile,
     "Watched by": nodeLink(client.home),

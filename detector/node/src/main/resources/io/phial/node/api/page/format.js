@@ -39,3 +39,10 @@ export function withQuery(path, parameters) {
     .map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
   return pairs.length ? `${path}?${pairs.join("&")}` : path;
 }
+
+/** Rewords the parts of a node's reason that make no sense without context. */
+export const nodeReason = (reason) =>
+  reason
+    .replace(/^this node$/, "reports itself as running")
+    .replace(/ with incarnation \d+/, "")
+    .replace(/replaced by one\b/, "replaced by a new one");

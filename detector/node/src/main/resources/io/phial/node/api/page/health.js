@@ -1,6 +1,6 @@
 // Draws conclusions from a summary.
 
-import { count } from "./format.js";
+import { count, nodeReason } from "./format.js";
 
 export const isGone = ({ state }) => state === "DEAD" || state === "LEFT";
 export const clientTotal = ({ clients }) => Object.values(clients).reduce((a, b) => a + b, 0);
@@ -26,7 +26,7 @@ export function findingsOf(summary) {
   const add = (title, detail, verdict = "SUSPECT") => findings.push({ title, detail, verdict });
   for (const { id, state, reason, answered, impaired, problems } of summary.nodes) {
     if (state === "LEFT") continue;
-    if (state === "DEAD") add(`Node ${id} is dead`, reason, state);
+    if (state === "DEAD") add(`Node ${id} is dead`, nodeReason(reason), state);
     else if (state !== "ALIVE") add(`Node ${id} is ${state.toLowerCase()}`, reason);
     else if (!answered)
       add(`Node ${id} did not report`, "Its clients are missing from the counts.");

@@ -1,5 +1,5 @@
 import { h } from "./dom.js";
-import { count, duration, number, phi } from "./format.js";
+import { count, duration, nodeReason, number, phi } from "./format.js";
 import { findingsOf, linksOf } from "./health.js";
 import { nodeGraph } from "./node-graph.js";
 import { card, empty, intro, PHI_EXPLAINED, table, verdict } from "./widgets.js";
@@ -106,12 +106,13 @@ function linksCard(links) {
 }
 
 function membersCard({ nodes, self }) {
+  const hasZones = nodes.some(({ zone }) => zone);
   const headings = [
     "Node",
     "State",
     "Reason.wide",
-    "Zone.wide",
     "Address.wide",
+    ...(hasZones ? ["Zone.wide"] : []),
     "Clients.number",
     "Beats/s.number",
   ];
@@ -122,9 +123,9 @@ function membersCard({ nodes, self }) {
     cells: [
       h("span.id", node.id),
       verdict(node.state),
-      node.reason,
-      node.zone || "–",
+      nodeReason(node.reason),
       node.url.replace("http://", ""),
+      ...(hasZones ? [node.zone || "–"] : []),
       number(node.clients),
       number(node.beatsPerSecond),
     ],

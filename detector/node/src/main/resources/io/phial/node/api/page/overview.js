@@ -1,7 +1,7 @@
 import { RATE_HISTORY_MS } from "./connection.js";
 import { h } from "./dom.js";
 import { count, number, percent } from "./format.js";
-import { clientTotal, headlineOf } from "./health.js";
+import { clientTotal, findingsOf, headlineOf } from "./health.js";
 import {
   card,
   empty,
@@ -37,6 +37,7 @@ export class Overview {
       state === "live"
         ? headlineOf(summary)
         : { verdict: "UNKNOWN", text: "The present state is unknown." };
+    const [worst] = state === "live" ? findingsOf(summary) : [];
     const isHeld = isReadingEvents();
     if (!isHeld) this.#events = log.events.slice(-EVENTS_SHOWN).reverse();
     const title = `Newest verdicts${isHeld ? " (held while you read)" : ""}`;
@@ -46,6 +47,7 @@ export class Overview {
         "Phial listens to the heartbeats of your services, devices and jobs (its clients) ",
         "and tells you which have stopped.",
       ),
+      worst && findingCard(worst),
       clientTotal(summary) === 0 && !summary.partial && firstClientHelp(url),
       h(
         "div",
@@ -64,6 +66,11 @@ export class Overview {
       ),
     ];
   }
+}
+
+function findingCard({ title, detail }) {
+  const [firstProblem] = detail.split("\n");
+  return h("p.card", h("a", { href: "#/nodes" }, h("b", title)), `: ${firstProblem}`);
 }
 
 function countTile({ clients }, state) {
@@ -131,7 +138,10 @@ function nodesCard({ nodes }) {
       about: "Phial's own servers. They share the clients and take over from each other.",
       action: h("a", { href: "#/nodes" }, "Details"),
     },
-    h("div.scrolling", table("Nodes", ["Node", "State", "Share of the work", "Clients.number"], rows)),
+    h(
+      "div.scrolling",
+      table("Nodes", ["Node", "State", "Share of the work", "Clients.number"], rows),
+    ),
   );
 }
 

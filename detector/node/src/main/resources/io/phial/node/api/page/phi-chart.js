@@ -119,7 +119,8 @@ function annotate(plot, trace) {
     if (x(deadline) <= right) line(`M${x(deadline)},${y} V${plot.valToPos(0, "y", true)}`, [2, 2]);
     if (deadline > trace.now) {
       ctx.textAlign = "right";
-      ctx.fillText(`${name} in ${duration(deadline - trace.now)}`, right - 4 * px, y - 4 * px);
+      const end = Math.min(x(deadline), right - 4 * px);
+      ctx.fillText(`${name} in ${duration(deadline - trace.now)}`, end, y - 4 * px);
     }
   }
   ctx.restore();

@@ -1,7 +1,7 @@
 // Parts that several views share.
 
 import { h, isSelected } from "./dom.js";
-import { count, moment, withQuery, word } from "./format.js";
+import { count, moment, nodeReason, withQuery, word } from "./format.js";
 
 export const PHI_EXPLAINED =
   "Phi measures how unusual a silence is. A healthy sender reaches phi 4 once in 10,000 beats, " +
@@ -105,8 +105,9 @@ function gapRow({ key, missed }) {
 
 function eventRow({ key, at, kind, id, from, to, reason, judge, partial }, filter, isMarked) {
   const href = withQuery("#/timeline", { at, id, filter });
+  const text = kind === "node" ? nodeReason(reason) : reason;
   const notes = [
-    from !== "UNKNOWN" && `was ${from.toLowerCase()}`,
+    from !== "UNKNOWN" && !reason.includes(`was ${from}`) && `was ${from.toLowerCase()}`,
     `judged by ${judge}`,
     partial && "another node may know better",
   ];
@@ -116,6 +117,6 @@ function eventRow({ key, at, kind, id, from, to, reason, judge, partial }, filte
     h("a.time", { href, title: `Link to this moment, ${new Date(at).toISOString()}` }, moment(at)),
     verdict(to),
     h("span", kind === "node" ? ["Node ", nodeLink(id)] : clientLink(id)),
-    h("span.reason", h("bdi", reason), " ", h("small.muted", notes.filter(Boolean).join(" · "))),
+    h("span.reason", h("bdi", text), " ", h("small.muted", notes.filter(Boolean).join(" · "))),
   );
 }
