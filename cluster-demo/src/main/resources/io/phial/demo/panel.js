@@ -154,8 +154,8 @@ function renderFaults() {
     setText(row.querySelector('.demo-left'), `${Math.ceil(fault.leftMs / 1000)} s`);
     row.querySelector('progress').value = fault.leftMs;
   }
-  const count = ['No active faults', '1 active fault'][active.size];
-  const status = `${count ?? `${active.size} active faults`}. Faults end by themselves.`;
+  const count = ['No added faults', '1 added fault'][active.size];
+  const status = `${count ?? `${active.size} added faults`}. Faults end by themselves.`;
   setText(parts.status, state.ready ? status : 'The nodes are starting…');
 }
 
@@ -181,10 +181,18 @@ function comparisonCard() {
   parts.scores = scoreTable();
   parts.loss = el('span');
   const link = el('a', { href: '#/clients?search=trucks%2F' }, 'trucks');
-  parts.trucks = el('span', { hidden: true }, 'The ', link, ' are healthy, but lose ');
-  parts.trucks.append(parts.loss, ' of their packets.');
-  const intro = el('p', {}, 'Both judge the same heartbeats. ', parts.trucks);
-  return card('Phial or a fixed timeout?', intro, parts.scores.element);
+  parts.trucks = el('p', { hidden: true }, 'The ', link, ' are healthy mobile clients that ');
+  parts.trucks.append('always lose ', parts.loss, ' of their packets. They resend beats, so ');
+  parts.trucks.append('Phial reports less loss (0 at first).');
+  const intro = 'Both judge the same beats of all demo clients, except the job and storm visitors.';
+  const longer = 'A well-tuned timeout can do as well here. Phial tunes itself for each client.';
+  return card(
+    'Demo: Phial or a fixed timeout?',
+    el('p', {}, intro),
+    parts.trucks,
+    parts.scores.element,
+    el('p', { className: 'muted' }, longer),
+  );
 }
 
 function breakCard() {
