@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class DemoCluster implements AutoCloseable {
   private static final int START_ATTEMPTS_MAX = 3;
   private static final Duration GRACEFUL_LIMIT = Duration.ofSeconds(8);
+  private static final Duration HEAD_START_LIMIT = Duration.ofSeconds(2);
 
   private final ClusterSpec spec;
   private final VerdictLog verdicts = new VerdictLog();
@@ -47,6 +48,7 @@ public final class DemoCluster implements AutoCloseable {
   private List<DemoNode> nodes = List.of();
   private @Nullable Fleet fleet;
   private Runnable beforeLaunch = () -> {};
+  private boolean headStart;
   private int clientsStarted;
   private boolean closed;
 
@@ -101,7 +103,13 @@ public final class DemoCluster implements AutoCloseable {
     }
     nodes = List.copyOf(all);
     beforeLaunch.run();
-    for (DemoNode node : nodes) {
+    List<DemoNode> ahead = nodes.subList(0, headStart ? 1 : 0);
+    for (DemoNode first : ahead) {
+      launcher.spawn(first, ahead);
+      launcher.awaitReady(ahead, ahead);
+      Poll.until(HEAD_START_LIMIT, () -> first.api().count("ALIVE").orElse(0) > 0);
+    }
+    for (DemoNode node : nodes.subList(ahead.size(), nodes.size())) {
       launcher.spawn(node, nodes);
     }
     launcher.awaitReady(nodes, nodes);
@@ -110,6 +118,14 @@ public final class DemoCluster implements AutoCloseable {
   /** Sets what {@link #start()} does when the nodes have their ports but no processes yet. */
   void beforeLaunch(Runnable action) {
     beforeLaunch = action;
+  }
+
+  /**
+   * Makes {@link #start()} hold back the other nodes until the first has a client. On a small
+   * machine, one node is ready in half the time of three.
+   */
+  void giveFirstNodeAHeadStart() {
+    headStart = true;
   }
 
   /** The names of a cluster's nodes. */

@@ -32,18 +32,19 @@ final class FaultInjector implements DemoServer.Controls {
   }
 
   void startClients() {
-    clients.applyFaults();
+    clients.startAllButTrucks();
     network.vertx().setPeriodic(TICK_MILLIS, timer -> onTick());
     network.vertx().setPeriodic(RESTART_MILLIS, timer -> clients.restartStorming());
   }
 
-  /** Accepts faults from now on. All nodes and clients must have started. */
+  /** Starts the remaining clients and accepts faults from now on. All nodes must be ready. */
   void enable() {
     for (DemoNode node : network.nodes()) {
       nodes.put(
           node.id(),
           new BreakableProcess(processes, node.id(), node.process(), () -> cluster.respawn(node)));
     }
+    clients.applyFaults();
   }
 
   @Override

@@ -65,6 +65,7 @@ final class Show {
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stopping = true, "show-shutdown"));
     try (PortBlock hidden = PortBlock.reserve(spec.nodes(), new SplittableRandom())) {
       cluster.beforeLaunch(() -> openPageAndRelays(hidden.first()));
+      cluster.giveFirstNodeAHeadStart();
       cluster.start();
       FaultInjector faults = Objects.requireNonNull(injector);
       execute(() -> loop.runOnContext(v -> faults.enable()));

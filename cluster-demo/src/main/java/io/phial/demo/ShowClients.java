@@ -37,7 +37,7 @@ final class ShowClients {
     this.scoreboard = scoreboard;
   }
 
-  /** Opens the sockets of this many clients. They start with the first {@link #applyFaults}. */
+  /** Opens the sockets of this many clients. They do not beat yet. */
   Future<Void> open(int count, DemoCluster cluster, Executor processes) {
     for (String id : PROCESSES.subList(0, Math.min(count, PROCESSES.size()))) {
       clients.put(
@@ -89,6 +89,16 @@ final class ShowClients {
     return clients.containsKey(target)
         || (target.endsWith("/")
             && clients.keySet().stream().anyMatch(id -> id.startsWith(target)));
+  }
+
+  /** Trucks retry at other nodes so often that they must wait until all nodes run. */
+  void startAllButTrucks() {
+    clients.forEach(
+        (id, client) -> {
+          if (!id.startsWith("trucks/")) {
+            client.result().become(Breakable.State.RUNNING);
+          }
+        });
   }
 
   /** Brings all clients into the state that the faults call for. */
