@@ -177,7 +177,9 @@ final class HazelcastSettings {
   private static void failures(Config config, ClusterOptions options) {
     set(config, "hazelcast.heartbeat.interval.seconds", 1);
     set(config, "hazelcast.max.no.heartbeat.seconds", 30);
-    set(config, "hazelcast.mastership.claim.timeout.seconds", 10);
+    // Despite its name, this is also how often a new master asks each member before it drops that
+    // member. With the pause below, members have about 11 s to learn that the old master died.
+    set(config, "hazelcast.mastership.claim.timeout.seconds", 120);
     set(config, "hazelcast.operation.call.timeout.millis", options.operationTimeout().toMillis());
     // How long a write waits for a backup that hangs; it then counts as done.
     set(config, "hazelcast.operation.backup.timeout.millis", 1_000);

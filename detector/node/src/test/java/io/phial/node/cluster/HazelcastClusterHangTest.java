@@ -75,11 +75,14 @@ final class HazelcastClusterHangTest {
       child.signal("STOP");
       nodes.get(0).putRecords(records(1));
       long begun = System.nanoTime();
-      nodes.forEach(node -> node.memberDead("n3", ClusterFixture.INCARNATION));
+      nodes.get(0).memberDead("n3", ClusterFixture.INCARNATION);
+      // The new master must wait for a survivor that learns of the death later.
+      vertx.setTimer(1_500, id -> nodes.get(1).memberDead("n3", ClusterFixture.INCARNATION));
       for (HazelcastCluster node : nodes) {
         until("reads without the hung member", 20, () -> readsAll(node));
         until("usable", 20, node::isUsable);
       }
+      assertThat(nodes.get(0).memberIds()).contains("n2");
       assertThat(await(nodes.get(1).writeView(1, view(2)))).isTrue();
       until("writes without the hung member", 20, () -> newest(nodes.get(1)) == RECORDS);
       long ms = (System.nanoTime() - begun) / 1_000_000;
