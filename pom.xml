@@ -41,6 +41,7 @@
     <!-- Netty's Java and native artifacts must have the same version. -->
     <netty.version>4.2.21.Final</netty.version>
     <jna.version>5.19.1</jna.version>
+    <caffeine.version>3.3.1</caffeine.version>
     <jctools.version>4.0.7</jctools.version>
     <jackson.version>2.22.4</jackson.version>
     <picocli.version>4.7.7</picocli.version>
@@ -190,6 +191,18 @@
         <groupId>io.grpc</groupId>
         <artifactId>grpc-services</artifactId>
         <version>${grpc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.ben-manes.caffeine</groupId>
+        <artifactId>caffeine</artifactId>
+        <version>${caffeine.version}</version>
+        <!-- Annotations only. -->
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.jctools</groupId>

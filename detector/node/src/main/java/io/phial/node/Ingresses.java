@@ -18,6 +18,7 @@ import io.phial.node.access.udp.UdpIngressOptions;
 import io.phial.node.access.websocket.WebSocketIngress;
 import io.phial.node.access.websocket.WebSocketIngressOptions;
 import io.phial.node.api.HttpApi;
+import io.phial.node.auth.Authenticator;
 import io.phial.node.clients.ClientMonitor;
 import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.ClientProtocolSettings;
@@ -73,7 +74,12 @@ final class Ingresses {
   private Future<List<ClientEndpoints>> others = Future.succeededFuture(List.of());
 
   Ingresses(
-      Vertx vertx, NodeConfig config, ClientMonitor clients, NodeBus bus, MeterRegistry meters) {
+      Vertx vertx,
+      NodeConfig config,
+      ClientMonitor clients,
+      NodeBus bus,
+      Authenticator authenticator,
+      MeterRegistry meters) {
     this.config = config;
     this.protocols = config.protocols();
     this.bind = config.node().bind();

@@ -5,6 +5,7 @@ import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.api.HealthApi;
 import io.phial.node.api.HttpApi;
+import io.phial.node.auth.Authenticator;
 import io.phial.node.clients.ClientMonitor;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.config.NodeConfig;
@@ -26,6 +27,7 @@ public final class PhialNode implements NodeHandle {
   private final NodeConfig config;
   private final Metrics metrics;
   private final Vertx vertx;
+  private final Authenticator authenticator;
   private final GossipService gossip;
   private final ClusterBackend cluster;
   private final ViewLifecycle view;
@@ -48,6 +50,7 @@ public final class PhialNode implements NodeHandle {
     metrics = new Metrics(version, config.node().id());
     MeterRegistry meters = metrics.registry();
     vertx = NodeVertx.open(config);
+    authenticator = Authenticator.OPEN;
     gossip = new GossipService(vertx, config, meters);
     cluster = ClusterBackend.of(config, gossip::incarnation, gossip::isKnown, vertx, meters);
     view = new ViewLifecycle(vertx, config.node().id(), cluster.store(), gossip);
@@ -55,7 +58,7 @@ public final class PhialNode implements NodeHandle {
     clients = new ClientMonitor(vertx, config, gossip, cluster, view.slots(), events, meters);
     api = new HttpApi(vertx, bind, config.http(), clients.queries(), events.journal(), metrics);
     health = new HealthApi(vertx, bind, config.health().port(), clients.queries(), metrics);
-    ingresses = new Ingresses(vertx, config, clients, cluster.bus(), meters);
+    ingresses = new Ingresses(vertx, config, clients, cluster.bus(), authenticator, meters);
     ingresses.attachTo(api);
   }
 

@@ -148,6 +148,11 @@ public interface BeatSink {
       return "";
     }
 
+    /** Returns the subject of the client's token or certificate, or an empty string. */
+    default String subject() {
+      return "";
+    }
+
     /** Returns the protocol name, one lower-case word. */
     default String protocol() {
       return "tcp";

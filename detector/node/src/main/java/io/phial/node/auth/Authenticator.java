@@ -1,0 +1,32 @@
+package io.phial.node.auth;
+
+import io.vertx.core.Future;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the rights of a caller. Thread-safe and non-blocking. */
+@FunctionalInterface
+public interface Authenticator {
+  /** The longest token, in characters: {@value}. */
+  int TOKEN_CHARS_MAX = 4_096;
+
+  /** Gives every caller all rights, and ignores tokens. */
+  Authenticator OPEN = (token, tls, host) -> Future.succeededFuture(Rights.ALL);
+
+  /**
+   * Returns the rights of the token, or else of the client certificate, or else {@link
+   * Rights#NONE}. The future is already complete unless a signature must be checked. It then
+   * completes on the caller's context.
+   *
+   * @param token null if the caller sent none
+   * @param tls the connection's session; null without TLS
+   * @param host the caller's numeric address, without a port
+   * @return fails with {@link AuthenticationException}
+   */
+  Future<Rights> authenticate(@Nullable String token, @Nullable SSLSession tls, String host);
+
+  /** True if this node checks nothing. */
+  default boolean isOpen() {
+    return equals(OPEN);
+  }
+}

@@ -1,0 +1,53 @@
+package io.phial.node.auth;
+
+import io.phial.core.wire.ClientIds;
+import java.util.List;
+
+/**
+ * What a caller may do. Prefixes match as in {@link ClientIds#hasPrefix}. No right implies another.
+ * Immutable.
+ *
+ * @param subject names the caller in logs and quotas; empty without a token or certificate
+ * @param beat prefixes of the ids that it may send beats and goodbyes for
+ * @param read prefixes of the ids that it may see
+ * @param admin whether it may drain a node, set its log level and read its configuration
+ * @param expiresAtMillis the Unix time at which these rights end
+ */
+public record Rights(
+    String subject, List<String> beat, List<String> read, boolean admin, long expiresAtMillis) {
+  /** The rights of every caller of an open node. */
+  public static final Rights ALL = new Rights("", List.of("*"), List.of("*"), true, Long.MAX_VALUE);
+
+  /** The rights of a caller without credentials. */
+  public static final Rights NONE = new Rights("", List.of(), List.of(), false, Long.MAX_VALUE);
+
+  /** Copies the lists. */
+  public Rights {
+    beat = List.copyOf(beat);
+    read = List.copyOf(read);
+  }
+
+  /** True if the caller may speak for this client. */
+  public boolean mayBeat(String id) {
+    return matches(beat, id);
+  }
+
+  /** True if the caller may see this client. */
+  public boolean mayRead(String id) {
+    return matches(read, id);
+  }
+
+  /** True if no answer needs to be filtered for this caller. */
+  public boolean mayReadAll() {
+    return read.contains("*");
+  }
+
+  private static boolean matches(List<String> prefixes, String id) {
+    for (String prefix : prefixes) {
+      if (ClientIds.hasPrefix(id, prefix)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}
