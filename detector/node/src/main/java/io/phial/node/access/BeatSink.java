@@ -176,6 +176,11 @@ public interface BeatSink {
     return register(spec);
   }
 
+  /** Like {@link #register(ClientSpec, String)}, with the token's subject, which has a quota. */
+  default Future<Registration> register(ClientSpec spec, String address, String subject) {
+    return register(spec, address);
+  }
+
   /** Batches the beats and goodbyes of one event loop. Not thread-safe. */
   interface Datagrams {
     /**

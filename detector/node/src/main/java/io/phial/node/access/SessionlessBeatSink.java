@@ -61,6 +61,12 @@ public interface SessionlessBeatSink {
    */
   Future<BeatSink.Registration> beat(ClientSpec spec, String protocol, byte[] payload);
 
+  /** Records a beat, and counts a new id against the quotas of its host:port and token subject. */
+  default Future<BeatSink.Registration> beat(
+      ClientSpec spec, String protocol, byte[] payload, String address, String subject) {
+    return beat(spec, protocol, payload);
+  }
+
   /**
    * Starts a quiet period for a client that this node owns and that has just sent a beat. The next
    * beat ends the period.
