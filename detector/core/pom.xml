@@ -24,4 +24,17 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <resources>
+      <!-- Every shaded jar includes this module. -->
+      <resource>
+        <directory>../..</directory>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+        <targetPath>META-INF/licenses/phial</targetPath>
+      </resource>
+    </resources>
+  </build>
 </project>
