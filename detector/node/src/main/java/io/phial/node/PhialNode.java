@@ -56,7 +56,15 @@ public final class PhialNode implements NodeHandle {
     view = new ViewLifecycle(vertx, config.node().id(), cluster.store(), gossip);
     events = new EventLogService(vertx, config, cluster, gossip, view.slots(), meters);
     clients = new ClientMonitor(vertx, config, gossip, cluster, view.slots(), events, meters);
-    api = new HttpApi(vertx, bind, config.http(), clients.queries(), events.journal(), metrics);
+    api =
+        new HttpApi(
+            vertx,
+            bind,
+            config.http(),
+            clients.queries(),
+            events.journal(),
+            authenticator,
+            metrics);
     health = new HealthApi(vertx, bind, config.health().port(), clients.queries(), metrics);
     ingresses = new Ingresses(vertx, config, clients, cluster.bus(), authenticator, meters);
     ingresses.attachTo(api);

@@ -78,13 +78,14 @@ class ClientIdsOverSocketsTest {
         node.ports().webSocket(),
         "GET /v1/beat?id="
             + URLEncoder.encode(id, UTF_8)
-            + " HTTP/1.1\r\nhost: a\r\nupgrade: websocket\r\nconnection: upgrade\r\n"
+            + " HTTP/1.1\r\nhost: localhost\r\nupgrade: websocket\r\nconnection: upgrade\r\n"
             + "sec-websocket-version: 13\r\nsec-websocket-key: a\r\n\r\n");
   }
 
   private static Socket put(String path) throws IOException {
     return send(
-        node.info().http().port(), "PUT /v1/clients/" + path + " HTTP/1.1\r\nhost: a\r\n\r\n");
+        node.info().http().port(),
+        "PUT /v1/clients/" + path + " HTTP/1.1\r\nhost: localhost\r\n\r\n");
   }
 
   private static List<String> logged(String part) {

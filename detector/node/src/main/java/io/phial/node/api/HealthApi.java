@@ -1,5 +1,7 @@
 package io.phial.node.api;
 
+import io.phial.node.auth.Authenticator;
+import io.phial.node.auth.OriginPolicy;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionLimit;
@@ -10,6 +12,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +54,12 @@ public final class HealthApi {
     HttpResponses answers = new HttpResponses(vertx, meters, ANSWER_TIMEOUT);
     this.routes =
         new HttpRoutes(
-            vertx, meters, answers, new ConnectionLimit(CONNECTIONS_MAX, OpenFileBudget.of(vertx)));
+            vertx,
+            meters,
+            answers,
+            new ConnectionLimit(CONNECTIONS_MAX, OpenFileBudget.of(vertx)),
+            Authenticator.OPEN,
+            new OriginPolicy(bind, List.of(), List::of));
     routes.addMonitoring(queries, metrics, () -> live(queries), LIVE_TIMEOUT);
   }
 

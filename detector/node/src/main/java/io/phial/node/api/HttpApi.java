@@ -3,6 +3,9 @@ package io.phial.node.api;
 import io.phial.core.registry.Verdict;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.access.http.HttpIngress;
+import io.phial.node.auth.Authenticator;
+import io.phial.node.auth.OriginPolicy;
+import io.phial.node.auth.Rights;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
@@ -62,6 +65,7 @@ public final class HttpApi {
       NodeConfig.Http http,
       NodeQueries queries,
       EventJournal journal,
+      Authenticator authenticator,
       Metrics metrics) {
     this.vertx = vertx;
     this.bind = bind;
@@ -71,18 +75,23 @@ public final class HttpApi {
     this.room = new ConnectionLimit(http.connectionsMax(), OpenFileBudget.of(vertx));
     this.events = new EventStreams(vertx, http, journal, metrics.registry());
     this.answers = new HttpResponses(vertx, meters, http.queryTimeout());
-    this.routes = new HttpRoutes(vertx, meters, answers, room);
-    CrossOriginReads crossOrigin = new CrossOriginReads(http.corsOrigins(), queries::nodeUrls);
+    OriginPolicy origins = new OriginPolicy(bind, http.corsOrigins(), queries::nodeUrls);
+    this.routes = new HttpRoutes(vertx, meters, answers, room, authenticator, origins);
+    CrossOriginReads crossOrigin = new CrossOriginReads(http.corsOrigins(), origins);
     PageHandler page = new PageHandler(queries::nodeUrls, null);
     routes.others(request -> crossOrigin.take(request) || page.take(request));
-    routes.add("listNodes", (request, none) -> nodes(request));
-    routes.add("getView", (request, none) -> answers.json(request, 200, queries.view()));
+    routes.add(
+        "whoAmI",
+        (request, none, rights) ->
+            answers.json(request, 200, CallerAnswer.of(authenticator.isOpen(), rights)));
+    routes.add("listNodes", (request, none, rights) -> nodes(request));
+    routes.add("getView", (request, none, rights) -> answers.json(request, 200, queries.view()));
     routes.add("listClients", this::clients);
-    routes.add("getClient", this::client);
-    routes.add("getSummary", (request, none) -> summary(request));
-    routes.add("getTrace", this::trace);
+    routes.add("getClient", (request, parameters, rights) -> client(request, parameters));
+    routes.add("getSummary", (request, none, rights) -> summary(request));
+    routes.add("getTrace", (request, parameters, rights) -> trace(request, parameters));
     routes.add("streamEvents", this::events);
-    routes.add("getOpenApi", (request, none) -> document(request));
+    routes.add("getOpenApi", (request, none, rights) -> document(request));
     routes.addMonitoring(queries, metrics, queries::live, http.queryTimeout());
   }
 
@@ -159,7 +168,7 @@ public final class HttpApi {
     answers.later(request, queries.nodes(), found -> answers.json(request, 200, found));
   }
 
-  private void clients(HttpServerRequest request, Map<String, String> parameters)
+  private void clients(HttpServerRequest request, Map<String, String> parameters, Rights rights)
       throws Unreadable {
     String verdict = parameters.get("verdict");
     ClientsQuery query =
@@ -215,7 +224,8 @@ public final class HttpApi {
                 () -> answers.error(request, 404, "no client " + id)));
   }
 
-  private void events(HttpServerRequest request, Map<String, String> parameters) throws Unreadable {
+  private void events(HttpServerRequest request, Map<String, String> parameters, Rights rights)
+      throws Unreadable {
     events.open(vertx.getOrCreateContext(), request, parameters);
     if (!request.response().ended()) {
       // If the hold fails, the stream still works but may be evicted at the connection limit.

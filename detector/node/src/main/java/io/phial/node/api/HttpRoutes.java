@@ -3,6 +3,9 @@ package io.phial.node.api;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.auth.Authenticator;
+import io.phial.node.auth.OriginPolicy;
+import io.phial.node.auth.Rights;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.ConnectionLimit;
@@ -35,10 +38,14 @@ import java.util.function.Supplier;
  * port both use this class. Confined to one event loop.
  */
 final class HttpRoutes {
-  /** Handles a request whose parameters match the document. */
+  /**
+   * Handles a request whose parameters and rights match the document. The right for an {@code id}
+   * parameter is checked too. The action must check any other id that it takes or returns.
+   */
   @FunctionalInterface
   interface Action {
-    void handle(HttpServerRequest request, Map<String, String> parameters) throws Unreadable;
+    void handle(HttpServerRequest request, Map<String, String> parameters, Rights rights)
+        throws Unreadable;
   }
 
   /** Answers a request whose parameters are invalid. The id is as it was sent, or empty. */
@@ -53,16 +60,26 @@ final class HttpRoutes {
   private final HttpMeters meters;
   private final HttpResponses answers;
   private final ConnectionLimit room;
+  private final RequestGuard guard;
+  private final OriginPolicy origins;
   private final Map<String, Handlers> operations = new HashMap<>();
   private final List<HttpServer> servers = new ArrayList<>();
   private Predicate<HttpServerRequest> others = request -> false;
   private Handler<HttpServerRequest> routing = this::notFound;
 
-  HttpRoutes(Vertx vertx, HttpMeters meters, HttpResponses answers, ConnectionLimit room) {
+  HttpRoutes(
+      Vertx vertx,
+      HttpMeters meters,
+      HttpResponses answers,
+      ConnectionLimit room,
+      Authenticator authenticator,
+      OriginPolicy origins) {
     this.vertx = vertx;
     this.meters = meters;
     this.answers = answers;
     this.room = room;
+    this.guard = new RequestGuard(authenticator, answers);
+    this.origins = origins;
   }
 
   /** Serves an operation of the document. This port answers 404 for those that are not added. */
@@ -81,9 +98,9 @@ final class HttpRoutes {
       Supplier<Future<HealthReport>> liveCheck,
       Duration liveTimeout) {
     HttpResponses live = new HttpResponses(vertx, meters, liveTimeout);
-    add("getLiveness", (request, none) -> live.health(request, liveCheck));
-    add("getReadiness", (request, none) -> answers.health(request, queries::ready));
-    add("getMetrics", (request, none) -> scrape(request, metrics));
+    add("getLiveness", (request, none, rights) -> live.health(request, liveCheck));
+    add("getReadiness", (request, none, rights) -> answers.health(request, queries::ready));
+    add("getMetrics", (request, none, rights) -> scrape(request, metrics));
   }
 
   /** Sets a handler that sees each request before the router, and returns true to keep it. */
@@ -128,7 +145,10 @@ final class HttpRoutes {
   private void handle(HttpServerRequest request) {
     room.asked(request.connection());
     try {
-      if (!others.test(request)) {
+      String foreign = origins.refusal(request, RequestGuard.isRead(request));
+      if (foreign != null) {
+        guard.refuse(request, 403, foreign);
+      } else if (!others.test(request)) {
         routing.handle(request);
       }
     } catch (RuntimeException e) {
@@ -140,7 +160,10 @@ final class HttpRoutes {
     OpenAPIContract contract = ApiDocument.contract();
     RouterBuilder builder = RouterBuilder.create(vertx, contract);
     for (OpenAPIRoute route : builder.getRoutes()) {
-      route.setDoValidation(false).addHandler(handler(contract, route.getOperation()));
+      route
+          .setDoValidation(false)
+          .setDoSecurity(false)
+          .addHandler(handler(contract, route.getOperation()));
     }
     Router router = builder.createRouter();
     Map<String, List<String>> methodsByPath = new HashMap<>();
@@ -175,20 +198,48 @@ final class HttpRoutes {
     }
     var validator = new ParameterValidator(operation, contract.getSchemaRepository());
     String label = operation.getOpenAPIPath().replace("{id}", "{}");
+    RequiredRight required = RequiredRight.of(operation);
     return call -> {
       HttpServerRequest request = call.request();
       // Beats have their own counters.
       if (operation.getHttpMethod().equals(HttpMethod.GET)) {
         meters.asked(label);
       }
-      try {
-        handlers.action().handle(request, validator.validate(call.pathParams(), request.query()));
-      } catch (Unreadable e) {
-        handlers
-            .refusal()
-            .handle(request, call.pathParams().getOrDefault("id", ""), e.getMessage());
-      }
+      guard.admit(
+          request,
+          required,
+          rights -> {
+            try {
+              act(
+                  request,
+                  validator.validate(call.pathParams(), request.query()),
+                  rights,
+                  required,
+                  handlers.action());
+            } catch (Unreadable e) {
+              handlers
+                  .refusal()
+                  .handle(request, call.pathParams().getOrDefault("id", ""), e.getMessage());
+            }
+          });
     };
+  }
+
+  private void act(
+      HttpServerRequest request,
+      Map<String, String> parameters,
+      Rights rights,
+      RequiredRight required,
+      Action action)
+      throws Unreadable {
+    String id = parameters.get("id");
+    if (id != null && required == RequiredRight.BEAT && !rights.mayBeat(id)) {
+      guard.refuse(request, 403, "this request needs the beat right for " + id);
+    } else if (id != null && required == RequiredRight.READ && !rights.mayRead(id)) {
+      answers.error(request, 404, "no client " + id);
+    } else {
+      action.handle(request, parameters, rights);
+    }
   }
 
   private void notFound(HttpServerRequest request) {

@@ -1,6 +1,7 @@
 # Nodes route and validate requests by this file, and serve it at /openapi.json together with
 # schemas.yaml. To add an endpoint, describe it here and handle its operationId in HttpApi.
 #
+# Every operation must declare its "security", which RequiredRight reads and the node enforces.
 # Share parameters with YAML anchors: a starting node does not resolve $ref.
 # "x-must-be" completes the error "NAME must be ..., was VALUE". Enums, booleans and integer ranges
 # need none.
@@ -10,7 +11,7 @@ info:
   version: '1'
   summary: Send heartbeats, and find out which clients and nodes are alive.
   description: >-
-    Every node answers for the whole cluster. There is no authentication. Every GET also accepts
+    Every node answers for the whole cluster. Every GET also accepts
     HEAD. Unknown and repeated query parameters are refused. Errors are problem documents
     (RFC 9457). Later versions may add fields to any response.
 tags:
@@ -23,6 +24,7 @@ paths:
   /v1/clients:
     get:
       operationId: listClients
+      security: [{token: [read]}, {certificate: [read]}]
       tags: [clients]
       summary: List clients, sorted by id
       parameters:
@@ -64,11 +66,14 @@ paths:
           description: One page of clients.
           content: {application/json: {schema: {$ref: 'schemas.yaml#/ClientPage'}}}
         '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/clients/{id}:
     get:
       operationId: getClient
+      security: [{token: [read]}, {certificate: [read]}]
       tags: [clients]
       summary: Show one client and its last verdicts
       parameters:
@@ -86,12 +91,15 @@ paths:
           description: The client, with the fields that lists omit.
           content: {application/json: {schema: {$ref: 'schemas.yaml#/Client'}}}
         '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/UnknownClient'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/traces/{id}:
     get:
       operationId: getTrace
+      security: [{token: [read]}, {certificate: [read]}]
       tags: [clients]
       summary: Show a client's beats and phi over the last five minutes
       description: >-
@@ -103,6 +111,8 @@ paths:
           description: The recording, ready to draw.
           content: {application/json: {schema: {$ref: 'schemas.yaml#/Trace'}}}
         '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/UnknownClient'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
@@ -167,6 +177,7 @@ paths:
           x-must-be: 1 to 64 of A-Z a-z 0-9 . _ -
     put:
       operationId: putBeat
+      security: [{token: [beat]}, {certificate: [beat]}]
       tags: [beats]
       summary: Send a beat
       description: >-
@@ -180,17 +191,21 @@ paths:
           description: The beat was counted.
           content: {application/json: {schema: {$ref: 'schemas.yaml#/BeatReply'}}}
         '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/SlowBody'}
         '413': {$ref: '#/components/responses/LongBody'}
         '503': {$ref: '#/components/responses/Unavailable'}
     post:
       operationId: postBeat
+      security: [{token: [beat]}, {certificate: [beat]}]
       tags: [beats]
       summary: Send a beat, for tools that cannot PUT
       requestBody: *payload
       responses: *beatResponses
     delete:
       operationId: sayGoodbye
+      security: [{token: [beat]}, {certificate: [beat]}]
       tags: [beats]
       summary: Say goodbye
       description: The query parameters have no effect. You can reuse the URL of a beat.
@@ -199,12 +214,15 @@ paths:
           description: The client is now LEFT.
           content: {application/json: {schema: {$ref: 'schemas.yaml#/GoodbyeReply'}}}
         '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/UnknownClient'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/summary:
     get:
       operationId: getSummary
+      security: [{token: [read]}, {certificate: [read]}]
       tags: [cluster]
       summary: Count the clients and show what every node sees
       description: Cheap enough to poll once a second, whatever the number of clients.
@@ -213,11 +231,14 @@ paths:
           description: The state of the whole cluster.
           content: {application/json: {schema: {$ref: 'schemas.yaml#/Summary'}}}
         '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/nodes:
     get:
       operationId: listNodes
+      security: [{token: [read]}, {certificate: [read]}]
       tags: [cluster]
       summary: List the nodes
       responses:
@@ -225,11 +246,14 @@ paths:
           description: The nodes as the answering node sees them.
           content: {application/json: {schema: {$ref: 'schemas.yaml#/NodeList'}}}
         '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/view:
     get:
       operationId: getView
+      security: [{token: [read]}, {certificate: [read]}]
       tags: [cluster]
       summary: Show which node owns which slot
       responses:
@@ -237,10 +261,14 @@ paths:
           description: The answering node's view.
           content: {application/json: {schema: {$ref: 'schemas.yaml#/View'}}}
         '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/events:
     get:
       operationId: streamEvents
+      security: [{token: [read]}, {certificate: [read]}]
       tags: [cluster]
       summary: Follow verdict changes as server-sent events
       parameters:
@@ -279,10 +307,28 @@ paths:
             comment and ends the stream.
           content: {text/event-stream: {schema: {type: string}}}
         '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/whoami:
+    get:
+      operationId: whoAmI
+      security: [{}, {token: []}, {certificate: []}]
+      tags: [cluster]
+      summary: Show the caller's rights
+      responses:
+        '200':
+          description: The rights. Without credentials they are empty, unless the node is open.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Caller'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '503': {$ref: '#/components/responses/Unavailable'}
 
   /livez:
     get:
       operationId: getLiveness
+      security: []
       tags: [monitoring]
       summary: Check that the node's event loops run
       responses: &healthResponses
@@ -297,6 +343,7 @@ paths:
   /readyz:
     get:
       operationId: getReadiness
+      security: []
       tags: [monitoring]
       summary: Check that the node is in the view and able to judge
       description: Losing the shared store or most peers does not make a node unready.
@@ -305,6 +352,7 @@ paths:
   /metrics:
     get:
       operationId: getMetrics
+      security: [{token: [read-all]}, {certificate: [read-all]}]
       tags: [monitoring]
       summary: Scrape the node's metrics
       responses:
@@ -312,11 +360,14 @@ paths:
           description: The Prometheus text format.
           content: {text/plain: {schema: {type: string}}}
         '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /openapi.json:
     get:
       operationId: getOpenApi
+      security: []
       tags: [cluster]
       summary: Download this document
       responses:
@@ -327,12 +378,29 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
 
 components:
+  securitySchemes:
+    token:
+      type: http
+      scheme: bearer
+      bearerFormat: JWT
+      description: >-
+        Grants `beat` and `read` for id prefixes, and `admin`. `read-all` means `read` for `*`.
+        An open node needs no credentials.
+    certificate:
+      type: mutualTLS
+      description: A client certificate that `tls.client-ca` signed. A token takes precedence.
   responses:
     Invalid:
       description: A parameter is unknown, repeated or invalid.
       content: &problem {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+    Unauthorized:
+      description: The token is missing, invalid or expired.
+      content: *problem
+    Forbidden:
+      description: The caller lacks the right, or the Host or Origin is foreign.
+      content: *problem
     UnknownClient:
-      description: No client has this id.
+      description: No client has this id, or the caller may not read it.
       content: *problem
     SlowBody:
       description: The body took over 10 s to arrive.

@@ -381,3 +381,18 @@ Health:
       type: array
       items: {type: string}
       description: What an operator should fix although the node works.
+
+Caller:
+  description: What the caller may do.
+  type: object
+  required: [open, subject, beat, read, admin, expiresAt]
+  properties:
+    open: {type: boolean, description: The node checks no credentials.}
+    subject: {type: string, description: The caller's name. Empty without credentials.}
+    beat: {type: array, items: {type: string}, description: The id prefixes that it may beat for.}
+    read: {type: array, items: {type: string}, description: The id prefixes that it may see.}
+    admin: {type: boolean, description: It has the admin right.}
+    expiresAt:
+      type: [integer, 'null']
+      format: int64
+      description: When the rights end, in Unix milliseconds. Null if they do not.

@@ -1,6 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.node.access.http.HttpIngress;
+import io.phial.node.auth.Authenticator;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.VerdictEvent;
@@ -48,7 +49,7 @@ public final class ApiFixture implements AutoCloseable {
     if (isLoaded) {
       journal.caughtUp(0);
     }
-    api = new HttpApi(vertx, "127.0.0.1", settings, queries, journal, metrics);
+    api = new HttpApi(vertx, "127.0.0.1", settings, queries, journal, Authenticator.OPEN, metrics);
     port = await(api.start());
   }
 
@@ -56,7 +57,13 @@ public final class ApiFixture implements AutoCloseable {
   public static int serve(Vertx vertx, HttpIngress beats, Metrics metrics) {
     var api =
         new HttpApi(
-            vertx, "127.0.0.1", SETTINGS, new FakeQueries(), new EventJournal(EVENTS), metrics);
+            vertx,
+            "127.0.0.1",
+            SETTINGS,
+            new FakeQueries(),
+            new EventJournal(EVENTS),
+            Authenticator.OPEN,
+            metrics);
     api.beats(beats);
     return await(api.start());
   }

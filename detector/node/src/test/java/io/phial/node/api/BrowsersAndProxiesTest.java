@@ -30,7 +30,8 @@ class BrowsersAndProxiesTest {
     try (ApiFixture api = new ApiFixture(settings(""))) {
       var answer = ask(api, "GET", "/v1/clients/a/b%2Fc/d", PAGE);
 
-      assertThat(answer.body()).contains("no client a/b/c/d");
+      assertThat(answer.statusCode()).isEqualTo(403);
+      assertThat(api.get("/v1/clients/a/b%2Fc/d").body()).contains("no client a/b/c/d");
       assertThat(answer.headers().firstValue(ALLOW)).isEmpty();
     }
   }

@@ -305,7 +305,7 @@ class HttpApiTest {
     String request =
         "GET /"
             + "x".repeat(pathCharacters)
-            + " HTTP/1.1\r\nhost: a\r\nx: "
+            + " HTTP/1.1\r\nhost: localhost\r\nx: "
             + "y".repeat(headerCharacters)
             + "\r\n\r\n";
     String answer = send(request.getBytes(StandardCharsets.US_ASCII));

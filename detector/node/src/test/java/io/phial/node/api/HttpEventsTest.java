@@ -228,7 +228,9 @@ class HttpEventsTest {
       slow.setReceiveBufferSize(4096);
       slow.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), api.port));
       slow.getOutputStream()
-          .write("GET /v1/events HTTP/1.1\r\nhost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+          .write(
+              "GET /v1/events HTTP/1.1\r\nhost: localhost\r\n\r\n"
+                  .getBytes(StandardCharsets.US_ASCII));
       until(() -> api.gauge("phial.http.event.readers") == 1);
       try (BufferedReader quick = lines(open(""))) {
         next(quick, "retry");

@@ -12,6 +12,7 @@ import io.phial.node.access.IngressCounters;
 import io.phial.node.access.Problem;
 import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.access.SessionlessBeatSink.Owner;
+import io.phial.node.auth.Rights;
 import io.phial.node.sockets.ConnectionCloser;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -80,7 +81,8 @@ public final class HttpIngress {
    * @param parameters the decoded query parameters and {@code id}
    * @throws Unreadable if the id is reserved or a duration is out of range
    */
-  public void take(HttpServerRequest request, Map<String, String> parameters) throws Unreadable {
+  public void take(HttpServerRequest request, Map<String, String> parameters, Rights rights)
+      throws Unreadable {
     boolean goodbye = request.method().equals(HttpMethod.DELETE);
     String id = BeatUrlParameters.id(parameters.get("id"));
     ClientSpec spec = BeatUrlParameters.spec(id, Transport.UDP, parameters);

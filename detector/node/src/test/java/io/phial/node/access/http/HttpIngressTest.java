@@ -10,6 +10,7 @@ import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.api.ApiFixture;
+import io.phial.node.auth.Rights;
 import io.phial.node.metrics.Metrics;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -121,7 +122,8 @@ class HttpIngressTest {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), firstPort)) {
       socket.setSoTimeout(40_000);
       OutputStream out = socket.getOutputStream();
-      String head = "PUT /v1/clients/slow/beat HTTP/1.1\r\nhost: a\r\ncontent-length: 9\r\n\r\n";
+      String head =
+          "PUT /v1/clients/slow/beat HTTP/1.1\r\nhost: localhost\r\ncontent-length: 9\r\n\r\n";
       out.write(head.getBytes(StandardCharsets.US_ASCII));
       CompletableFuture<String> answer =
           CompletableFuture.supplyAsync(
@@ -276,7 +278,7 @@ class HttpIngressTest {
             .requestHandler(
                 beat -> {
                   try {
-                    ingress(first).take(beat, Map.of("id", "a"));
+                    ingress(first).take(beat, Map.of("id", "a"), Rights.ALL);
                   } catch (Unreadable e) {
                     throw new AssertionError(e);
                   }

@@ -324,7 +324,7 @@ class WebSocketIngressTest {
       String upgrade =
           """
           GET /v1/beat?id=hasty HTTP/1.1\r
-          host: a\r
+          host: localhost\r
           upgrade: websocket\r
           connection: upgrade\r
           sec-websocket-version: 13\r

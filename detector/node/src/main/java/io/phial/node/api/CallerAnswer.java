@@ -1,0 +1,25 @@
+package io.phial.node.api;
+
+import io.phial.node.auth.Rights;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The answer of {@code /v1/whoami}; see the schema {@code Caller}. */
+record CallerAnswer(
+    boolean open,
+    String subject,
+    List<String> beat,
+    List<String> read,
+    boolean admin,
+    @Nullable Long expiresAt) {
+  static CallerAnswer of(boolean open, Rights rights) {
+    long expiry = rights.expiresAtMillis();
+    return new CallerAnswer(
+        open,
+        rights.subject(),
+        rights.beat(),
+        rights.read(),
+        rights.admin(),
+        expiry == Long.MAX_VALUE ? null : expiry);
+  }
+}

@@ -1,0 +1,126 @@
+package io.phial.node.api;
+
+import io.phial.node.auth.AuthenticationException;
+import io.phial.node.auth.Authenticator;
+import io.phial.node.auth.OriginPolicy;
+import io.phial.node.auth.Rights;
+import io.phial.node.logging.RateLimitedLog;
+import io.phial.node.sockets.ConnectionCloser;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds the rights of each request and refuses those that lack one (RFC 6750). One event loop. */
+final class RequestGuard {
+  private static final Logger LOG = LoggerFactory.getLogger(RequestGuard.class);
+  private static final String BEARER = "Bearer ";
+  private static final String CHALLENGE = "Bearer realm=\"phial\"";
+
+  private final Authenticator authenticator;
+  private final HttpResponses answers;
+  private final RateLimitedLog log = new RateLimitedLog(LOG);
+
+  RequestGuard(Authenticator authenticator, HttpResponses answers) {
+    this.authenticator = authenticator;
+    this.answers = answers;
+  }
+
+  /** Passes the caller's rights on if they include the required one, and otherwise answers. */
+  void admit(HttpServerRequest request, RequiredRight required, Consumer<Rights> admitted) {
+    if (required == RequiredRight.PUBLIC) {
+      admitted.accept(Rights.NONE);
+      return;
+    }
+    Future<Rights> found =
+        authenticator.authenticate(token(request), request.sslSession(), host(request));
+    if (found.isComplete()) {
+      decide(request, required, found, admitted);
+      return;
+    }
+    // The body must wait until its handler is set.
+    request.pause();
+    found.onComplete(
+        done -> {
+          try {
+            if (!request.response().closed()) {
+              decide(request, required, found, admitted);
+            }
+          } catch (RuntimeException e) {
+            answers.failed(request, e);
+          }
+          request.resume();
+        });
+  }
+
+  private void decide(
+      HttpServerRequest request,
+      RequiredRight required,
+      Future<Rights> found,
+      Consumer<Rights> admitted) {
+    if (found.failed()) {
+      unverified(request, found.cause());
+      return;
+    }
+    Rights rights = found.result();
+    String missing = required.missingFrom(rights);
+    if (missing != null && rights.equals(Rights.NONE)) {
+      request.response().putHeader("www-authenticate", CHALLENGE);
+      refuse(request, 401, "send a token with " + missing + " as Authorization: Bearer");
+    } else if (missing != null) {
+      refuse(request, 403, "this request needs " + missing);
+    } else if (required == RequiredRight.ADMIN && request.getHeader("origin") != null) {
+      refuse(request, 403, "web pages cannot administer a node");
+    } else if (required == RequiredRight.ADMIN
+        && authenticator.isOpen()
+        && !OriginPolicy.isLoopback(host(request))) {
+      refuse(request, 403, "a node without access control can only be administered from loopback");
+    } else {
+      admitted.accept(rights);
+    }
+  }
+
+  private void unverified(HttpServerRequest request, Throwable cause) {
+    if (!(cause instanceof AuthenticationException refused)) {
+      answers.failed(request, cause);
+    } else if (refused.retryAfterMillis() > 0) {
+      int seconds = (refused.retryAfterMillis() + 999) / 1000;
+      request.response().putHeader("retry-after", Integer.toString(seconds));
+      refuse(request, 503, refused.getMessage());
+    } else {
+      request.response().putHeader("www-authenticate", CHALLENGE + ", error=\"invalid_token\"");
+      refuse(request, 401, refused.getMessage());
+    }
+  }
+
+  /** Sends a problem document and logs it at a limited rate. */
+  void refuse(HttpServerRequest request, int status, String reason) {
+    log.warn(
+        host(request),
+        "refused an HTTP request from " + host(request) + ": " + reason,
+        System.nanoTime());
+    if (!isRead(request)) {
+      // Skip the body.
+      ConnectionCloser.afterAnswer(request);
+    }
+    answers.error(request, status, reason);
+  }
+
+  static boolean isRead(HttpServerRequest request) {
+    return request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD);
+  }
+
+  private static String host(HttpServerRequest request) {
+    return request.connection().remoteAddress().hostAddress();
+  }
+
+  private static @Nullable String token(HttpServerRequest request) {
+    String header = request.getHeader("authorization");
+    return header != null && header.regionMatches(true, 0, BEARER, 0, BEARER.length())
+        ? header.substring(BEARER.length()).strip()
+        : null;
+  }
+}

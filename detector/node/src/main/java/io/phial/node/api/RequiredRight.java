@@ -1,0 +1,48 @@
+package io.phial.node.api;
+
+import io.phial.node.auth.Rights;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import io.vertx.openapi.contract.Operation;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** What an operation demands of its caller, as its {@code security} in the document declares. */
+enum RequiredRight {
+  /** Credentials are ignored. */
+  PUBLIC,
+  /** Credentials are not needed, but must be valid if they are sent. */
+  OPTIONAL,
+  BEAT,
+  READ,
+  READ_ALL,
+  ADMIN;
+
+  /** Throws if the operation declares nothing, so that no endpoint is public by mistake. */
+  static RequiredRight of(Operation operation) {
+    JsonArray security = operation.getOpenAPIModel().getJsonArray("security");
+    if (security == null) {
+      throw new IllegalStateException(operation.getOperationId() + " must declare its security");
+    }
+    if (security.isEmpty()) {
+      return PUBLIC;
+    }
+    JsonObject first = security.getJsonObject(0);
+    if (first.isEmpty()) {
+      return OPTIONAL;
+    }
+    return valueOf(
+        first.getJsonArray("token").getString(0).toUpperCase(Locale.ROOT).replace('-', '_'));
+  }
+
+  /** Names the right that the caller lacks, or returns null. */
+  @Nullable String missingFrom(Rights rights) {
+    return switch (this) {
+      case PUBLIC, OPTIONAL -> null;
+      case BEAT -> rights.beat().isEmpty() ? "a beat right" : null;
+      case READ -> rights.read().isEmpty() ? "a read right" : null;
+      case READ_ALL -> rights.mayReadAll() ? null : "the read right for *";
+      case ADMIN -> rights.admin() ? null : "the admin right";
+    };
+  }
+}

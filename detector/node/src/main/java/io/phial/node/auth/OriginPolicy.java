@@ -1,0 +1,116 @@
+package io.phial.node.auth;
+
+import io.netty.util.NetUtil;
+import io.phial.core.wire.ClientIds;
+import io.vertx.core.http.HttpServerRequest;
+import java.net.InetAddress;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps foreign web pages from using a visitor's network access or client certificate. Browsers
+ * name the page in {@code Origin}. After DNS rebinding, only {@code Host} shows it. Thread-safe.
+ */
+public final class OriginPolicy {
+  private static final int REMEMBERED_MAX = 64;
+  private static final Pattern SCHEME_OR_PORT = Pattern.compile("^https?://|:[0-9]*$");
+  private static final Pattern LOOPBACK =
+      Pattern.compile("//(127\\.0\\.0\\.1|\\[::1]|\\[0:0:0:0:0:0:0:1]):");
+
+  private final boolean isOnLoopback;
+  private final List<String> origins;
+  private final List<String> hosts;
+  private final Supplier<List<String>> nodeUrls;
+
+  /** Members whose page has read from here. A page may stay open after gossip forgets its node. */
+  private final ArrayDeque<String> remembered = new ArrayDeque<>();
+
+  /**
+   * Creates the policy of one server.
+   *
+   * @param bind the numeric address that it listens on
+   * @param origins the value of {@code http.cors-origins}
+   * @param nodeUrls the origins of the cluster's own pages; must not block
+   */
+  public OriginPolicy(String bind, List<String> origins, Supplier<List<String>> nodeUrls) {
+    this.isOnLoopback = isLoopback(bind);
+    this.origins = origins;
+    this.hosts = origins.stream().map(OriginPolicy::hostOf).toList();
+    this.nodeUrls = nodeUrls;
+  }
+
+  /** True for {@code localhost} and numeric loopback addresses. Resolves no name. */
+  public static boolean isLoopback(String host) {
+    InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
+    return address == null ? host.equals("localhost") : address.isLoopbackAddress();
+  }
+
+  /**
+   * Returns why the request must be answered with 403, or null if it may go on.
+   *
+   * @param isHarmless true if a foreign page gains nothing from the visitor: the browser hides the
+   *     response of a read, or the request carries a token that the node will check
+   */
+  public @Nullable String refusal(HttpServerRequest request, boolean isHarmless) {
+    String host = request.getHeader("host");
+    // With TLS, the browser has checked the name against the node's certificate.
+    if (isOnLoopback && !request.isSSL() && host != null && !isOwn(hostOf(host))) {
+      return "Host must be localhost, a loopback address or a host in http.cors-origins, was "
+          + ClientIds.printable(host);
+    }
+    String origin = request.getHeader("origin");
+    boolean isAllowed =
+        origin == null
+            || (isHarmless && !isOnLoopback)
+            || origin.equalsIgnoreCase((request.isSSL() ? "https://" : "http://") + host)
+            // A proxy may have changed the scheme or the host. Pages cannot set this header.
+            || "same-origin".equals(request.getHeader("sec-fetch-site"))
+            || isNamed(origin)
+            || (origins.contains("*") && (isHarmless || !hasCertificate(request)));
+    return isAllowed
+        ? null
+        : "Origin must be listed in http.cors-origins, was " + ClientIds.printable(origin);
+  }
+
+  /** True if the origin is listed by name or belongs to a member of the cluster. */
+  public synchronized boolean isNamed(String origin) {
+    if (origins.contains(origin) || remembered.contains(origin)) {
+      return true;
+    }
+    // Browsers omit the default port.
+    List<String> spellings =
+        List.of(origin, origin + (origin.startsWith("https:") ? ":443" : ":80"));
+    for (String url : nodeUrls.get()) {
+      if (spellings.contains(url)
+          || spellings.contains(LOOPBACK.matcher(url).replaceFirst("//localhost:"))) {
+        if (remembered.size() == REMEMBERED_MAX) {
+          remembered.remove();
+        }
+        remembered.add(origin);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isOwn(String host) {
+    return isLoopback(host) || hosts.contains(host);
+  }
+
+  private static String hostOf(String address) {
+    return SCHEME_OR_PORT.matcher(address.toLowerCase(Locale.ROOT)).replaceAll("");
+  }
+
+  private static boolean hasCertificate(HttpServerRequest request) {
+    try {
+      return request.isSSL() && request.sslSession().getPeerCertificates().length > 0;
+    } catch (SSLPeerUnverifiedException e) {
+      return false;
+    }
+  }
+}
