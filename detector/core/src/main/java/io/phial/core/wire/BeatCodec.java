@@ -43,6 +43,12 @@ public final class BeatCodec {
   /** Ack flag: this node is leaving, so the client should use another. */
   public static final int GO_ELSEWHERE = 2;
 
+  /** Ack flag: the key is from an old secret. Left out of an ack that assigns an interval. */
+  public static final int RENEW_KEY = 4;
+
+  /** An interval code with count 0, which changes no interval. */
+  private static final int RENEW_KEY_CODE = 0x300;
+
   private static final int DOMAIN_BEAT = 0x01;
   private static final int DOMAIN_GOODBYE = 0x02;
   private static final int DOMAIN_PAYLOAD = 0x03;
@@ -190,12 +196,14 @@ public final class BeatCodec {
    * Encodes the acknowledgement of a beat or goodbye.
    *
    * @param counter the acknowledged counter; only 4 bits are sent, but the MAC covers all 16
-   * @param flags {@link #REGISTER_AGAIN}, {@link #GO_ELSEWHERE}
+   * @param flags {@link #REGISTER_AGAIN}, {@link #GO_ELSEWHERE}, {@link #RENEW_KEY}
    * @param intervalMillis the client's new interval, or 0 for no change
    */
   public static byte[] ack(
       SessionKey key, int session, int counter, int flags, int intervalMillis) {
-    int info = (counter & 15) << 12 | (flags & 3) << 10 | IntervalCode.encode(intervalMillis);
+    boolean renew = (flags & RENEW_KEY) != 0 && intervalMillis == 0;
+    int code = renew ? RENEW_KEY_CODE : IntervalCode.encode(intervalMillis);
+    int info = (counter & 15) << 12 | (flags & 3) << 10 | code;
     byte[] data = head(session, info, ACK_BYTES);
     ByteArrayNumbers.putLittleEndian(data, 6, ackMac(key, session, counter, info), 4);
     return data;
@@ -230,7 +238,12 @@ public final class BeatCodec {
   public record Ack(boolean registerAgain, boolean goElsewhere, int info) {
     /** The requested interval as an {@link IntervalCode}, or {@link IntervalCode#NONE}. */
     public int intervalCode() {
-      return info & 0x3ff;
+      return renewKey() ? IntervalCode.NONE : info & 0x3ff;
+    }
+
+    /** True if the client should fetch a new key with its token. */
+    public boolean renewKey() {
+      return (info & 0x3ff) == RENEW_KEY_CODE;
     }
   }
 

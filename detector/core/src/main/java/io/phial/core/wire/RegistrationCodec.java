@@ -32,15 +32,19 @@ final class RegistrationCodec {
     return data;
   }
 
+  /** Returns the type in a header, or 0 if the first 8 bytes are not a header. */
+  static int type(byte[] data) {
+    return ByteArrayNumbers.get(data, 0, 6) == MAGIC && data[6] == RegistrationMessage.VERSION
+        ? data[7]
+        : 0;
+  }
+
   static @Nullable RegistrationMessage decode(byte[] data, int length) {
-    if (length < 21
-        || ByteArrayNumbers.get(data, 0, 4) != 0
-        || ByteArrayNumbers.get(data, 4, 2) != MAGIC
-        || data[6] != RegistrationMessage.VERSION) {
+    if (length < 21) {
       return null;
     }
     long nonce = ByteArrayNumbers.get(data, 8, 8);
-    return switch (data[7]) {
+    return switch (type(data)) {
       case 1 -> hello(nonce, data, length);
       case 2 -> challenge(nonce, data, length);
       case 3 -> welcome(nonce, data, length);

@@ -82,16 +82,32 @@ public sealed interface RegistrationMessage {
    * @param intervalMillis the interval to use, never 0
    * @param firstBeatMillis delay before the first beat, or -1 to let the client choose. Set only if
    *     the hello had traits, because other clients cannot parse it
+   * @param ticket binds the session to the id; {@link Tickets#NONE} from an open node
    */
-  record Welcome(long nonce, int session, SessionKey key, int intervalMillis, int firstBeatMillis)
+  record Welcome(
+      long nonce, int session, SessionKey key, int intervalMillis, int firstBeatMillis, long ticket)
       implements RegistrationMessage {
+    /** The welcome of an open node. */
+    public Welcome(
+        long nonce, int session, SessionKey key, int intervalMillis, int firstBeatMillis) {
+      this(nonce, session, key, intervalMillis, firstBeatMillis, Tickets.NONE);
+    }
+
     /** A welcome that leaves the first beat to the client. */
     public Welcome(long nonce, int session, SessionKey key, int intervalMillis) {
       this(nonce, session, key, intervalMillis, -1);
     }
 
+    /** Returns a copy with another key and ticket. */
+    public Welcome withKey(SessionKey newKey, long newTicket) {
+      return new Welcome(nonce, session, newKey, intervalMillis, firstBeatMillis, newTicket);
+    }
+
     @Override
     public byte[] encode() {
+      if (ticket != Tickets.NONE) {
+        throw new IllegalStateException("a welcome with a ticket must be signed, to hide its key");
+      }
       byte[] data = RegistrationCodec.head(3, nonce, firstBeatMillis < 0 ? 40 : 44);
       ByteArrayNumbers.put(data, 16, session, 4);
       key.write(data, 20);
@@ -112,6 +128,9 @@ public sealed interface RegistrationMessage {
   record Refused(long nonce, int retryAfterMillis, String reason) implements RegistrationMessage {
     /** Longest reason: {@value}. */
     public static final int REASON_BYTES_MAX = HELLO_BYTES_MIN - 21;
+
+    /** The reason for a hello that is not signed with a key that the node accepts. */
+    public static final String TOKEN_REQUIRED = "token required: POST /v1/sessions";
 
     @Override
     public byte[] encode() {

@@ -8,6 +8,11 @@ import java.util.List;
 /**
  * The cluster-wide secret from which session keys and cookies are derived. It lets any node verify
  * any client datagram without per-client state. Immutable and thread-safe.
+ *
+ * <p>An open node derives a key from the session. Under access control that would let one client
+ * collect the keys of sessions that others get later, so the key comes from a secret hash of the
+ * id. A ticket is that hash, masked with a secret hash of the session. It leads to the client's key
+ * only together with the session that it was issued for.
  */
 public final class SessionMasterSecret {
   /** Length in bytes: {@value}. */
@@ -19,18 +24,25 @@ public final class SessionMasterSecret {
    */
   public static final long COOKIE_BUCKET_MILLIS = 30_000;
 
-  // Domain separation: each use of the secret hashes a different first byte.
+  // Domain separation: each use of the secret hashes a different first byte or length.
   private static final int DOMAIN_KEY_LOW = 0x21;
   private static final int DOMAIN_KEY_HIGH = 0x22;
+  private static final int DOMAIN_TICKET = 0x23;
+  private static final int DOMAIN_ID_LOW = 0x24;
+  private static final int DOMAIN_ID_HIGH = 0x25;
   private static final byte DOMAIN_COOKIE = 0x31;
 
   private final long k0;
   private final long k1;
+  private final long idK0;
+  private final long idK1;
   private final List<SessionMasterSecret> others;
 
   private SessionMasterSecret(long k0, long k1, List<SessionMasterSecret> others) {
     this.k0 = k0;
     this.k1 = k1;
+    this.idK0 = SipHash.hashShort(k0, k1, DOMAIN_ID_LOW, 1);
+    this.idK1 = SipHash.hashShort(k0, k1, DOMAIN_ID_HIGH, 1);
     this.others = List.copyOf(others);
   }
 
@@ -58,12 +70,52 @@ public final class SessionMasterSecret {
     return others;
   }
 
-  /** The key of a session: the same on every node. */
+  /** The key of a session without access control: the same on every node. */
   public SessionKey keyOf(int session) {
     long bytes = (Integer.reverseBytes(session) & 0xffffffffL) << 8;
     return new SessionKey(
         SipHash.hashShort(k0, k1, bytes | DOMAIN_KEY_LOW, 5),
         SipHash.hashShort(k0, k1, bytes | DOMAIN_KEY_HIGH, 5));
+  }
+
+  /** The key of a client under access control. */
+  public SessionKey keyOfId(String id) {
+    return keyOfHash(hash(id));
+  }
+
+  /** The key of the client that got this session and ticket. For others, a key that nobody has. */
+  public SessionKey keyOfTicket(int session, long ticket) {
+    return keyOfHash(ticket ^ mask(session));
+  }
+
+  /** The ticket that binds a session to a client. */
+  public long ticket(String id, int session) {
+    return hash(id) ^ mask(session);
+  }
+
+  /** True if any accepted secret gives this ticket to the id in the array. Does not allocate. */
+  public boolean isTicket(long ticket, int session, byte[] id, int from, int length) {
+    boolean valid = ticket == (SipHash.hash(idK0, idK1, id, from, length) ^ mask(session));
+    for (int i = 0; !valid && i < others.size(); i++) {
+      valid = others.get(i).isTicket(ticket, session, id, from, length);
+    }
+    return valid;
+  }
+
+  private long hash(String id) {
+    byte[] bytes = id.getBytes(StandardCharsets.UTF_8);
+    return SipHash.hash(idK0, idK1, bytes, 0, bytes.length);
+  }
+
+  private long mask(int session) {
+    long bytes = (Integer.reverseBytes(session) & 0xffffffffL) << 8;
+    return SipHash.hashShort(k0, k1, bytes | DOMAIN_TICKET, 5);
+  }
+
+  private SessionKey keyOfHash(long hash) {
+    return new SessionKey(
+        SipHash.hashLong(k0, k1, hash, DOMAIN_KEY_LOW),
+        SipHash.hashLong(k0, k1, hash, DOMAIN_KEY_HIGH));
   }
 
   /**

@@ -66,6 +66,32 @@ public final class SipHash {
     return finish(v0 ^ word, v1, v2, v3);
   }
 
+  /** Hashes 9 bytes: those of the number, lowest first, and then one more. */
+  static long hashLong(long k0, long k1, long bytes, int last) {
+    long v0 = k0 ^ 0x736f6d6570736575L;
+    long v1 = k1 ^ 0x646f72616e646f6dL;
+    long v2 = k0 ^ 0x6c7967656e657261L;
+    long v3 = k1 ^ 0x7465646279746573L;
+    for (int i = 0; i < 2; i++) {
+      long word = i == 0 ? bytes : 9L << 56 | (last & 0xff);
+      v3 ^= word;
+      for (int round = 0; round < 2; round++) {
+        v0 += v1;
+        v2 += v3;
+        v1 = Long.rotateLeft(v1, 13) ^ v0;
+        v3 = Long.rotateLeft(v3, 16) ^ v2;
+        v0 = Long.rotateLeft(v0, 32);
+        v2 += v1;
+        v0 += v3;
+        v1 = Long.rotateLeft(v1, 17) ^ v2;
+        v3 = Long.rotateLeft(v3, 21) ^ v0;
+        v2 = Long.rotateLeft(v2, 32);
+      }
+      v0 ^= word;
+    }
+    return finish(v0, v1, v2, v3);
+  }
+
   private static long finish(long a, long b, long c, long d) {
     long v0 = a;
     long v1 = b;
