@@ -18,6 +18,7 @@ final class ClusterMeters {
   final Counter recordBatchesFailed;
   final Counter membersEvicted;
   final Counter rejoins;
+  final Counter connectionsRefused;
   final Counter publicationsDropped;
   final Timer recordScan;
 
@@ -29,6 +30,7 @@ final class ClusterMeters {
     recordsMalformed = counter("phial_cluster_records_malformed");
     recordBatchesFailed = counter("phial_cluster_record_batches_failed");
     membersEvicted = counter("phial_cluster_members_evicted");
+    connectionsRefused = counter("phial_cluster_connections_refused");
     rejoins = counter("phial_cluster_rejoins");
     publicationsDropped = counter("phial_cluster_publications_dropped");
     recordScan = Timer.builder("phial_cluster_record_scan").register(registry);

@@ -26,6 +26,7 @@ final class ClusterSeal {
   private final @Nullable CurrentKeyRing keys;
   private final @Nullable ValueSeal values;
   private final BusSeal bus;
+  private final @Nullable PeerGate gate;
   private final String hazelcastName;
   private final AtomicBoolean warned = new AtomicBoolean();
   private volatile @Nullable View lastView;
@@ -35,8 +36,14 @@ final class ClusterSeal {
     this.keys = keys;
     this.values = keys == null ? null : new ValueSeal(clusterName, keys);
     this.bus = new BusSeal(keys == null ? null : new ValueSeal(clusterName, keys), meters);
+    this.gate = keys == null ? null : new PeerGate(new ValueSeal(clusterName, keys), meters);
     // Fixed for this process. If it changed, a rejoining node would not find its cluster.
     this.hazelcastName = keys == null ? clusterName : clusterName + "-" + keys.ring().clusterId();
+  }
+
+  /** Null without keys. */
+  @Nullable PeerGate gate() {
+    return gate;
   }
 
   BusSeal bus() {

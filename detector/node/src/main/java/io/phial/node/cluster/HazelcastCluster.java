@@ -162,7 +162,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
       PeerJoiner.claimEarly(config);
     }
     HazelcastSession opened = HazelcastSession.open(config, isPeer, seal, hints, this::onLost);
-    opened.openBus(options, seal.bus(), handlers, meters);
+    opened.openBus(options, seal, handlers, meters);
     synchronized (this) {
       if (state != State.STOPPED) {
         operations.answered();

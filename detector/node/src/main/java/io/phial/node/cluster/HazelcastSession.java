@@ -70,7 +70,7 @@ final class HazelcastSession {
       ViewChangeNotifier hints,
       Consumer<HazelcastSession> onLost) {
     AsyncThreadLimit.install();
-    HazelcastInstance hazelcast = PeerJoiner.start(config, isPeer);
+    HazelcastInstance hazelcast = PeerJoiner.start(config, isPeer, seal.gate());
     LifecycleService lifecycle = hazelcast.getLifecycleService();
     try {
       HazelcastSession link = new HazelcastSession(hazelcast, seal);
@@ -97,12 +97,19 @@ final class HazelcastSession {
    *
    * @throws ClusterException on failure or timeout; the session is then closed
    */
-  void openBus(ClusterOptions options, BusSeal seal, BusHandlers handlers, ClusterMeters meters) {
+  void openBus(
+      ClusterOptions options, ClusterSeal seal, BusHandlers handlers, ClusterMeters meters) {
     long seconds = options.startTimeout().toSeconds();
     try {
       var builder = Vertx.builder().with(vertxOptions(options)).withClusterManager(manager);
+      PeerGate gate = seal.gate();
+      if (gate != null) {
+        builder.withTransport(new GatedBusTransport(gate));
+      }
       vertx = await("event bus", seconds, builder.buildClustered());
-      bus = new HazelcastBus(options.nodeId(), manager.getNodeId(), vertx, seal, handlers, meters);
+      bus =
+          new HazelcastBus(
+              options.nodeId(), manager.getNodeId(), vertx, seal.bus(), handlers, meters);
       await("event bus consumers", seconds, bus.open());
     } catch (RuntimeException e) {
       abandon();

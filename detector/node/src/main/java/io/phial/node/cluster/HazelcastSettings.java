@@ -12,6 +12,7 @@ import com.hazelcast.config.MultiMapConfig;
 import com.hazelcast.config.MultiMapConfig.ValueCollectionType;
 import com.hazelcast.config.RingbufferConfig;
 import com.hazelcast.config.ServerSocketEndpointConfig;
+import com.hazelcast.config.SocketInterceptorConfig;
 import com.hazelcast.map.listener.MapListener;
 import java.util.UUID;
 
@@ -64,6 +65,14 @@ final class HazelcastSettings {
         .setAttribute(INCARNATION_ATTRIBUTE, Long.toString(incarnation))
         .setAttribute(LIFE_ATTRIBUTE, life);
     network(config, options, names);
+    config
+        .getAdvancedNetworkConfig()
+        .getEndpointConfigs()
+        .values()
+        .forEach(
+            port ->
+                port.setSocketInterceptorConfig(
+                    new SocketInterceptorConfig().setEnabled(seal.gate() != null)));
     serialization(config, seal);
     maps(config, hints);
     events(config, options);

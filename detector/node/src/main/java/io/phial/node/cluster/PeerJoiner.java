@@ -7,12 +7,14 @@ import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.instance.impl.DefaultNodeContext;
 import com.hazelcast.instance.impl.HazelcastInstanceFactory;
 import com.hazelcast.instance.impl.Node;
+import com.hazelcast.instance.impl.NodeExtension;
 import com.hazelcast.internal.cluster.Joiner;
 import com.hazelcast.internal.cluster.impl.DiscoveryJoiner;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stops waiting for a member once gossip has lost it. Hazelcast's own joiner needs the consent of
@@ -52,11 +54,19 @@ final class PeerJoiner extends DiscoveryJoiner {
   }
 
   /** Starts a member and blocks until it has joined or founded the cluster. */
-  static HazelcastInstance start(Config config, Predicate<InetSocketAddress> isPeer) {
+  static HazelcastInstance start(
+      Config config, Predicate<InetSocketAddress> isPeer, @Nullable PeerGate gate) {
     return HazelcastInstanceFactory.newHazelcastInstance(
         config,
         config.getInstanceName(),
         new DefaultNodeContext() {
+          @Override
+          public NodeExtension createNodeExtension(Node starting) {
+            return gate == null
+                ? super.createNodeExtension(starting)
+                : new HazelcastGate(gate).extension(starting);
+          }
+
           @Override
           public Joiner createJoiner(Node starting) {
             return new PeerJoiner(starting, isPeer);

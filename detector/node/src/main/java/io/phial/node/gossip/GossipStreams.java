@@ -40,6 +40,7 @@ final class GossipStreams {
   private static final int CONNECT_TIMEOUT_MILLIS = 500;
   private static final int STREAMS_MAX = 64;
   private static final int KEEP_ALIVES_PER_IDLE = 3;
+  private static final int STRANGER_UNKNOWN_FRAMES_MAX = 8;
   private static final int LENGTH_BYTES = 4;
 
   private final Vertx vertx;
@@ -217,6 +218,7 @@ final class GossipStreams {
     private final Endpoint from;
     private Buffer pending = Buffer.buffer();
     private int unproven;
+    private int unknownFrames;
     private boolean closed;
 
     Reader(NetSocket connection) {
@@ -290,6 +292,9 @@ final class GossipStreams {
         // An unknown frame may come from a newer node. Any other error closes the connection.
         if (e.kind() != Kind.UNKNOWN) {
           close();
+        } else if (++unknownFrames > STRANGER_UNKNOWN_FRAMES_MAX) {
+          // Anyone can claim a newer version, and would keep the gossip event loop busy.
+          closeStranger();
         }
       }
     }
