@@ -64,6 +64,7 @@ final class Agent implements AutoCloseable {
             System::nanoTime);
     this.peers =
         PhialWatcher.builder()
+            .credentials(config.credentials())
             .ageMax(OwnState.FRESH)
             .groupsMax(GROUPS_MAX)
             .clientsMax(PEERS_MAX)
@@ -205,8 +206,8 @@ final class Agent implements AutoCloseable {
 
     SdkSender(AgentConfig config, long incarnation, Log log) {
       this.log = log;
-      List<Endpoint> nodes = config.nodes().stream().map(NodeAddress::beats).toList();
-      Phial.Builder builder = Phial.builder();
+      String[] nodes = config.nodes().stream().map(NodeAddress::beats).toArray(String[]::new);
+      Phial.Builder builder = Phial.builder().credentials(config.credentials());
       if (!config.profile().isEmpty()) {
         builder.profile(config.profile());
       }

@@ -1,5 +1,6 @@
 package io.phial.agent;
 
+import io.phial.client.access.Credentials;
 import io.phial.core.DurationText;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.BeatLine;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param healthBind numeric address of the health port
  * @param healthPort 0 for none
  * @param poll the time between background queries for the program's own group
+ * @param credentials the token and the trusted certificates
  */
 record AgentConfig(
     List<NodeAddress> nodes,
@@ -57,7 +59,9 @@ record AgentConfig(
     int port,
     String healthBind,
     int healthPort,
-    Duration poll) {
+    Duration poll,
+    Credentials credentials) {
+  private static final String TOKEN = AgentOption.PREFIX + "TOKEN";
   private static final Pattern HTTP = Pattern.compile("(\\d{1,5})(/[!-~]{0,200})?");
 
   private static final Duration TIMEOUT_MAX_UNSAID = Duration.ofSeconds(1);
@@ -112,7 +116,10 @@ record AgentConfig(
       String name = equals < 0 ? flag : flag.substring(0, equals);
       Optional<AgentOption> option =
           Arrays.stream(AgentOption.values()).filter(o -> o.flag().equals(name)).findFirst();
-      if (option.isEmpty()) {
+      if (name.equals("--token")) {
+        problems.add("use --token-file or " + TOKEN + ", because other users can see flags");
+        i += equals < 0 ? 1 : 0;
+      } else if (option.isEmpty()) {
         problems.add("unknown flag " + name + "; --help lists them all");
       } else if (equals < 0 && i + 1 == flags.size()) {
         problems.add(name + " needs a value");
@@ -146,7 +153,9 @@ record AgentConfig(
       return new AgentConfig(
           of(
               AgentOption.NODES,
-              "a list of HOST[:TCP-PORT[:HTTP-PORT]]",
+              text(AgentOption.NODES).contains("://")
+                  ? "a list of tls://HOST:TLS-PORT:HTTPS-PORT"
+                  : "a list of HOST[:TCP-PORT[:HTTP-PORT]]",
               NodeAddress::parse,
               List.of()),
           group,
@@ -171,7 +180,19 @@ record AgentConfig(
           number(AgentOption.PORT, text(AgentOption.PORT), 0, 65535),
           of(AgentOption.HEALTH_BIND, "a numeric address", Reader::address, ""),
           number(AgentOption.HEALTH_PORT, text(AgentOption.HEALTH_PORT), 0, 65535),
-          duration(AgentOption.POLL, "100ms", "1m"));
+          duration(AgentOption.POLL, "100ms", "1m"),
+          credentials(environment));
+    }
+
+    private Credentials credentials(Map<String, String> environment) {
+      String file = text(AgentOption.TOKEN_FILE);
+      try {
+        return Credentials.warningTo(text -> new Log(System.err).line("warning", "problem", text))
+            .withSettings(environment.getOrDefault(TOKEN, ""), file, text(AgentOption.CA_FILE));
+      } catch (IllegalArgumentException e) {
+        problems.add((file.isEmpty() ? TOKEN : "--token-file") + ": " + e.getMessage());
+        return Credentials.NONE;
+      }
     }
 
     // The kubelet polls containers once a second, so it may need seconds to stop a sidecar. Only

@@ -7,7 +7,13 @@ enum AgentOption {
   NODES(
       "",
       "Comma-separated nodes as HOST[:TCP-PORT[:HTTP-PORT]]. The ports default to"
-          + " 7070 and 8080. All addresses of a host name are used. Required."),
+          + " 7070 and 8080. All addresses of a host name are used. For TLS, give every node"
+          + " as tls://HOST:TLS-PORT:HTTPS-PORT. Required."),
+  TOKEN_FILE(
+      "",
+      "File with the access token. It is read again for each connection and request."
+          + " Default: the token in PHIAL_AGENT_TOKEN, or none."),
+  CA_FILE("", "PEM certificates to trust for tls:// nodes. Default: Java's own."),
   NAME("", "Name of the program, such as the pod name. Default: the host name."),
   GROUP("", "Peer group, such as namespace/app. The client id is GROUP/NAME, or just NAME."),
   PROFILE(

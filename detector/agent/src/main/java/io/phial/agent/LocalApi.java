@@ -75,6 +75,10 @@ final class LocalApi {
 
   /** Returns null if the response was a stream, which has ended. */
   private @Nullable Answer answer(HttpExchange exchange) throws IOException {
+    String foreign = LocalCallers.problem(exchange.getRequestHeaders());
+    if (foreign != null) {
+      return error(403, foreign);
+    }
     String path = exchange.getRequestURI().getPath();
     String wanted =
         switch (path) {
@@ -208,6 +212,7 @@ final class LocalApi {
     String title =
         switch (status) {
           case 400 -> "Bad Request";
+          case 403 -> "Forbidden";
           case 404 -> "Not Found";
           case 405 -> "Method Not Allowed";
           case 409 -> "Conflict";

@@ -1,6 +1,7 @@
 package io.phial.agent;
 
 import io.phial.client.ConnectionStatus;
+import io.phial.client.access.AccessProblems;
 
 /** Logs each new reason why the agent is not registered, at most once every 30 s. */
 final class RegistrationFailureLog {
@@ -26,7 +27,7 @@ final class RegistrationFailureLog {
     if (isNews && nowNanos - toldNanos >= PAUSE_NANOS) {
       told = problem;
       toldNanos = nowNanos;
-      log.line("not registered", "problem", problem);
+      log.line("not registered", "problem", AccessProblems.withAdvice(problem));
     }
   }
 }

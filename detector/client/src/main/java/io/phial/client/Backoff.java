@@ -1,5 +1,6 @@
 package io.phial.client;
 
+import io.phial.client.access.AccessProblems;
 import java.util.random.RandomGenerator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -10,6 +11,9 @@ import java.util.regex.Pattern;
  */
 final class Backoff {
   private static final Pattern ASKED = Pattern.compile("retry after (\\d{1,9}) ms$");
+
+  /** The least delay after a refused token. Another node may already have the new signing key. */
+  static final long REFUSED_NANOS = 500_000_000L;
 
   private static final long NANOS_MIN = 250_000_000L;
   private static final long CAP_NANOS_MIN = 2_000_000_000L;
@@ -41,6 +45,9 @@ final class Backoff {
 
   /** Parses the retry delay from an error line. Returns 0 if the line has none. */
   static long askedNanos(String refusal) {
+    if (AccessProblems.isRefusal(refusal)) {
+      return REFUSED_NANOS;
+    }
     Matcher asked = ASKED.matcher(refusal);
     long nanos = asked.find() ? Long.parseLong(asked.group(1)) * 1_000_000 : 0;
     return Math.min(nanos, BeaterOptions.RETRY_AFTER_NANOS_MAX);

@@ -17,6 +17,7 @@ final class ConnectionTimeouts {
 
   private final RoundTripEstimator roundTrip = new RoundTripEstimator();
   private long askedNanos;
+  private boolean connecting;
 
   /**
    * Records the start of a connection attempt and returns its timeout.
@@ -26,13 +27,24 @@ final class ConnectionTimeouts {
    */
   long connectNanos(int failed, int nodes, long nowNanos) {
     askedNanos = nowNanos;
+    connecting = true;
     return failed > nodes
         ? CONNECT_NANOS_MAX
         : Math.max(CONNECT_NANOS_MIN, roundTrip.patienceNanos());
   }
 
+  /** Only the first call of an attempt counts, because a handshake is more than a round trip. */
   void connected(long nowNanos) {
-    roundTrip.took(nowNanos - askedNanos);
+    if (connecting) {
+      connecting = false;
+      roundTrip.took(nowNanos - askedNanos);
+    }
+  }
+
+  /** Records that the socket has connected, and returns the timeout for the handshake. */
+  long handshakeNanos(long nowNanos) {
+    connected(nowNanos);
+    return CONNECT_NANOS_MAX;
   }
 
   void answered(long roundTripNanos) {

@@ -7,12 +7,10 @@ import java.net.SocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,10 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeAddresses {
   private static final long LOOKUP_AGAIN_NANOS = 1_000_000_000L;
-  // One slow DNS lookup must not block the others.
-  private static final int LOOKUPS_MAX = 4;
-  private static final int LOOKUPS_WAITING_MAX = 1_024;
-  private static final ThreadPoolExecutor LOOKUPS = lookups();
 
   private final BeatLoop loop;
   private final List<Endpoint> nodes;
@@ -45,7 +39,7 @@ final class NodeAddresses {
    * @param lookedUp called on the loop thread when a lookup succeeds or fails
    */
   NodeAddresses(BeatLoop loop, List<Endpoint> nodes, IntConsumer lookedUp) {
-    this(loop, nodes, lookedUp, LOOKUPS);
+    this(loop, nodes, lookedUp, Workers.LOOKUPS);
   }
 
   /** Uses the given executor for lookups. */
@@ -67,21 +61,15 @@ final class NodeAddresses {
     }
   }
 
-  private static ThreadPoolExecutor lookups() {
-    ThreadPoolExecutor executor =
-        new ThreadPoolExecutor(
-            LOOKUPS_MAX,
-            LOOKUPS_MAX,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(LOOKUPS_WAITING_MAX),
-            task -> {
-              Thread thread = new Thread(task, "phial-lookups");
-              thread.setDaemon(true);
-              return thread;
-            });
-    executor.allowCoreThreadTimeOut(true);
-    return executor;
+  /** Returns the configured host that resolved to this IP literal and port, or null. */
+  @Nullable String configuredHostOf(Endpoint target) {
+    List<InetSocketAddress> wanted = lookup(target);
+    for (int i = 0; i < nodes.size(); i++) {
+      if (!Collections.disjoint(all.get(i), wanted)) {
+        return nodes.get(i).host();
+      }
+    }
+    return null;
   }
 
   /** Stores a redirect target, an IP literal, after the configured nodes. */

@@ -1,5 +1,9 @@
 package io.phial.client;
 
+import static io.phial.core.Bounds.check;
+
+import io.phial.client.access.CredentialsBuilder;
+import io.phial.client.access.NodeList;
 import io.phial.core.DurationText;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatCodec;
@@ -14,7 +18,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,14 +66,14 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Starts a client that beats once a second over UDP.
+   * Starts a client that beats once a second, over UDP unless the nodes start with tls://.
    *
    * @param id the client id, 1 to 128 printable ASCII characters without spaces
    * @param nodes host:port of 1 to 64 nodes, the preferred one first
    * @throws IllegalArgumentException if an argument is invalid
    */
   public static Phial connect(String id, String... nodes) {
-    return builder().id(id).nodes(Stream.of(nodes).map(Endpoint::parse).toList()).connect();
+    return builder().id(id).nodes(nodes).connect();
   }
 
   /** Returns a new builder. */
@@ -252,10 +255,10 @@ public final class Phial implements AutoCloseable {
   }
 
   /** Configures a client. Not thread-safe. */
-  public static final class Builder {
+  public static final class Builder extends CredentialsBuilder<Builder> {
     private String id = "";
-    private List<Endpoint> nodes = List.of();
-    private Transport transport = Transport.UDP;
+    private NodeList nodes = NodeList.EMPTY;
+    private @Nullable Transport transport;
     private @Nullable Duration interval;
     private @Nullable Long incarnation;
     private ConnectionStatusListener listener = new ConnectionStatusListener() {};
@@ -281,11 +284,17 @@ public final class Phial implements AutoCloseable {
      * The JVM caches them for 30 s unless your program calls {@link NameCache#shorten} first.
      */
     public Builder nodes(List<Endpoint> value) {
-      nodes = List.copyOf(value);
+      nodes = new NodeList(value, false);
       return this;
     }
 
-    /** Sets the transport. The default is UDP. */
+    /** Like {@link #nodes(List)}, as {@code host:port} or all as {@code tls://host:port}. */
+    public Builder nodes(String... value) {
+      nodes = NodeList.ofBeatPorts(List.of(value));
+      return this;
+    }
+
+    /** Sets the transport. The default is UDP, or TCP with TLS or a token. */
     public Builder transport(Transport value) {
       transport = value;
       return this;
@@ -405,9 +414,9 @@ public final class Phial implements AutoCloseable {
       ConnectionStatusListener guarded = new GuardedListener(listener);
       BeatLoop loop = BeatLoop.shared();
       ClientChannel channel =
-          switch (transport) {
+          switch (options.transport()) {
             case UDP -> new UdpChannel(loop, options, guarded, random);
-            case TCP -> new TcpChannel(loop, options, guarded, random);
+            case TCP -> new TcpChannel(loop, options, guarded, random, security());
           };
       loop.execute(() -> channel.start(System.nanoTime()));
       return new Phial(id, channel, manual);
@@ -432,21 +441,27 @@ public final class Phial implements AutoCloseable {
      */
     public DrivenClient driven(DrivenClient.Network network, String payload) {
       requirePayload(payload);
-      if (transport != Transport.UDP) {
-        throw new IllegalArgumentException("transport must be UDP, was " + transport);
-      }
+      check(transport != Transport.TCP, "transport", "UDP", Transport.TCP);
+      check(!security().needsHandshake(), "token and TLS", "unset for a driven client", "set");
       return new DrivenClient(
           options().saying(payload), new GuardedListener(listener), random, network);
     }
 
+    private TcpChannel.Security security() {
+      return new TcpChannel.Security(credentials(), nodes.tls());
+    }
+
     private BeaterOptions options() {
+      Transport usual = security().needsHandshake() ? Transport.TCP : Transport.UDP;
+      Transport used = transport == null ? usual : transport;
+      check(used == usual || used == Transport.TCP, "transport", "TCP with TLS or a token", used);
       ClientTraits usage =
           new ClientTraits(
               profile, ClientTraits.Mode.UNSAID, ClientTraits.UNSAID, zone, graceMillis);
       Duration promised = interval == null ? Duration.ofSeconds(1) : interval;
       long life = incarnation == null ? Incarnations.next(id) : incarnation;
       BeaterOptions options =
-          BeaterOptions.of(id, nodes, transport, nanos(promised), life, usage)
+          BeaterOptions.of(id, nodes.endpoints(), used, nanos(promised), life, usage)
               .with(manual, usage, nanos(backgroundInterval), answerEvery);
       return interval == null && !profile.isEmpty() && graceMillis == 0
           ? options.leavingInterval()

@@ -2,6 +2,7 @@ package io.phial.client;
 
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 
+import io.phial.client.access.AccessProblems;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.IntervalLine;
 import java.nio.charset.StandardCharsets;
@@ -62,7 +63,7 @@ final class TcpBeater implements Beater {
   // The announced silence, until it ends.
   private @Nullable AnnouncedSilence silence;
   private boolean leaving;
-  private String stranger = ""; // Set if the peer sent a line outside the protocol.
+  private String closeReason = ""; // Set by a refusal or a line outside the protocol.
   private byte @Nullable [] lastWord;
   private long lastWordDueNanos;
 
@@ -216,8 +217,13 @@ final class TcpBeater implements Beater {
     dueNanos = nowNanos + (lastWord == null ? limitNanos : GOODBYE_TIMEOUT_NANOS);
     waiting.clear();
     line.setLength(0);
-    stranger = "";
+    closeReason = "";
     out.connect(tally.node());
+  }
+
+  /** The socket has connected. {@link #onConnected} follows when TLS and the token are ready. */
+  void onHandshake(long nowNanos) {
+    dueNanos = lastWord == null ? nowNanos + patience.handshakeNanos(nowNanos) : lastWordDueNanos;
   }
 
   void onConnected(long nowNanos) {
@@ -274,15 +280,16 @@ final class TcpBeater implements Beater {
       // If the node also closes the connection, wait the requested time before reconnecting.
       retryAfterNanos = Backoff.askedNanos(text);
       wanted |= options.isJob();
+      closeReason = AccessProblems.isRefusal(text) ? text.substring(4) : closeReason;
       tally.refused(tally.node(), text.substring(4), retryAfterNanos);
-    } else if (stranger.isEmpty() && !text.isBlank()) {
-      stranger = "not a Phial node, it replied " + text.strip().replaceAll("[^ -~]", "?");
+    } else if (closeReason.isEmpty() && !text.isBlank()) {
+      closeReason = "not a Phial node, it replied " + text.strip().replaceAll("[^ -~]", "?");
     }
   }
 
   // The node treats this disconnect as the move it requested.
   private void onMoved(@Nullable Endpoint to, long nowNanos) {
-    if (to == null) {
+    if (to == null || !out.mayFollow(to)) {
       return;
     }
     if (tally.follow(to)) {
@@ -332,7 +339,7 @@ final class TcpBeater implements Beater {
     } else if (state == State.OPEN || state == State.CONNECTING) {
       unanswered(nowNanos);
       attempts++;
-      tally.unreachable(tally.node(), attempts, stranger.isEmpty() ? why : stranger);
+      tally.unreachable(tally.node(), attempts, closeReason.isEmpty() ? why : closeReason);
       moveOn(nowNanos);
     }
   }

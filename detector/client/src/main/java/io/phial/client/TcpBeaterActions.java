@@ -7,6 +7,11 @@ interface TcpBeaterActions {
   /** Connects to the node of this index; {@code onConnected} or {@code onDisconnected} follows. */
   void connect(int node);
 
+  /** False if a redirect to this IP literal would send the token to an unverified host. */
+  default boolean mayFollow(Endpoint node) {
+    return true;
+  }
+
   /** Stores a redirect target, an IP literal, after the configured nodes. */
   void learn(Endpoint node);
 

@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import io.phial.client.access.AccessProblems;
+import io.phial.client.access.Credentials;
 import io.phial.core.wire.Endpoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -7,28 +9,47 @@ import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A client's TCP connection. */
+/** A client's TCP connection, with or without TLS. */
 final class TcpChannel extends ClientChannel implements TcpBeaterActions {
   private static final int UNSENT_BYTES_MAX = 4_096;
 
   private final TcpBeater beater;
   private final NodeAddresses addresses;
   private final ByteBuffer input = ByteBuffer.allocate(512);
-  private final ByteBuffer unsent = ByteBuffer.allocate(UNSENT_BYTES_MAX);
+  private final List<Endpoint> nodes;
+  private final Security security;
+  private ByteBuffer unsent = ByteBuffer.allocate(UNSENT_BYTES_MAX);
   private @Nullable SocketChannel socket;
   private int wanted = -1;
+  private @Nullable TcpHandshake handshake;
+  private @Nullable TlsConnection tls;
+  // The name that the certificate of the redirect target must have.
+  private String redirectHost = "";
+
+  /** How all connections of a client are protected, including those after a redirect. */
+  record Security(Credentials credentials, boolean tls) {
+    boolean needsHandshake() {
+      return tls || credentials.hasToken();
+    }
+  }
 
   TcpChannel(
       BeatLoop loop,
       BeaterOptions options,
       ConnectionStatusListener listener,
-      RandomGenerator random) {
+      RandomGenerator random,
+      Security security) {
     super(
         loop,
         new ConnectionStatusTracker(options.nodes(), listener).status(options.intervalNanos()));
+    this.nodes = options.nodes();
+    this.security = security;
     this.beater = new TcpBeater(options, listener, random, this);
     this.addresses = new NodeAddresses(loop, options.nodes(), this::onLookedUp);
   }
@@ -40,6 +61,10 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
 
   @Override
   void open(long nowNanos) {
+    // Redirects are checked against the addresses of all configured nodes.
+    for (int node = 1; security.needsHandshake() && node < nodes.size(); node++) {
+      addresses.refresh(node, nowNanos);
+    }
     beater.start(nowNanos);
   }
 
@@ -53,8 +78,22 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
   }
 
   @Override
+  public boolean mayFollow(Endpoint node) {
+    return security.tls()
+        || !security.credentials().hasToken()
+        || addresses.configuredHostOf(node) != null;
+  }
+
+  // Certificates rarely list IP addresses, so the target may share the name of the current node.
+  @Override
   public void learn(Endpoint node) {
+    String inherited = NodeAddresses.isLiteral(host()) ? node.host() : host();
+    redirectHost = Objects.requireNonNullElse(addresses.configuredHostOf(node), inherited);
     addresses.learn(node);
+  }
+
+  private String host() {
+    return wanted < nodes.size() ? nodes.get(wanted).host() : redirectHost;
   }
 
   // The local address identifies the network, because it differs in each one.
@@ -92,7 +131,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
         submit(() -> onConnected(opened, key));
       }
     } catch (IOException e) {
-      failSoon(why(e));
+      failSoon(AccessProblems.describe(e));
     }
   }
 
@@ -109,8 +148,56 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
   }
 
   private void onConnected(SocketChannel connected, SelectionKey key) {
-    if (connected == socket && key.isValid()) {
+    if (connected != socket || !key.isValid()) {
+      return;
+    }
+    if (security.needsHandshake()) {
+      handshake =
+          new TcpHandshake(connected, security.credentials(), security.tls() ? host() : null);
+      beater.onHandshake(System.nanoTime());
+      continueHandshake(handshake, key);
+    } else {
       key.interestOps(SelectionKey.OP_READ);
+      beater.onConnected(System.nanoTime());
+    }
+  }
+
+  private void continueHandshake(TcpHandshake running, SelectionKey key) {
+    key.interestOps(0);
+    try {
+      Workers.HANDSHAKES.execute(() -> stepOnWorker(running, key));
+    } catch (RejectedExecutionException e) {
+      failSoon("too many clients of this process are connecting");
+    }
+  }
+
+  private void stepOnWorker(TcpHandshake running, SelectionKey key) {
+    try {
+      int awaited = running.step();
+      submitIfOpen(key, () -> onStep(running, key, awaited));
+    } catch (IOException | RuntimeException e) {
+      String why = AccessProblems.describe(e);
+      submitIfOpen(key, () -> onEnd(why, System.nanoTime()));
+    }
+  }
+
+  private void submitIfOpen(SelectionKey key, Runnable input) {
+    submit(
+        () -> {
+          if (key.isValid()) {
+            input.run();
+          }
+        });
+  }
+
+  private void onStep(TcpHandshake running, SelectionKey key, int awaited) {
+    key.interestOps(awaited == 0 ? SelectionKey.OP_READ : awaited);
+    if (awaited == 0) {
+      handshake = null;
+      tls = running.tls();
+      // The token leaves in one write with the first beat.
+      byte[] auth = running.authLine();
+      unsent = ByteBuffer.allocate(auth.length + UNSENT_BYTES_MAX).put(auth);
       beater.onConnected(System.nanoTime());
     }
   }
@@ -121,9 +208,14 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
     if (open == null || !key.isValid() || key.channel() != open) {
       return;
     }
+    if (handshake != null) {
+      continueHandshake(handshake, key);
+      return;
+    }
     try {
       if (key.isConnectable() && open.finishConnect()) {
         onConnected(open, key);
+        return;
       }
       if (key.isValid() && key.isWritable()) {
         flush(key);
@@ -132,23 +224,18 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
         read(open, nowNanos);
       }
     } catch (IOException e) {
-      onEnd(why(e), nowNanos);
+      onEnd(AccessProblems.describe(e), nowNanos);
     }
   }
 
   private void read(SocketChannel open, long nowNanos) throws IOException {
     input.clear();
-    int count = open.read(input);
+    int count = tls == null ? open.read(input) : tls.read();
     if (count < 0) {
       onEnd("closed the connection", nowNanos);
     } else {
-      beater.onBytes(input.array(), count, nowNanos);
+      beater.onBytes(tls == null ? input.array() : tls.decrypted(), count, nowNanos);
     }
-  }
-
-  private static String why(IOException failure) {
-    String message = failure.getMessage();
-    return message == null ? failure.getClass().getSimpleName() : message;
   }
 
   private void onEnd(String why, long nowNanos) {
@@ -169,24 +256,32 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
       unsent.put(bytes);
       flush(open.keyFor(loop().selector()));
     } catch (IOException e) {
-      failSoon(why(e));
+      failSoon(AccessProblems.describe(e));
     }
   }
 
   private void flush(SelectionKey key) throws IOException {
     unsent.flip();
+    boolean isSent;
     try {
-      ((SocketChannel) key.channel()).write(unsent);
+      if (tls == null) {
+        ((SocketChannel) key.channel()).write(unsent);
+        isSent = !unsent.hasRemaining();
+      } else {
+        isSent = tls.write(unsent);
+      }
     } finally {
       unsent.compact();
     }
-    int writable = unsent.position() > 0 ? SelectionKey.OP_WRITE : 0;
+    int writable = isSent ? 0 : SelectionKey.OP_WRITE;
     key.interestOps(SelectionKey.OP_READ | writable);
   }
 
   @Override
   public void disconnect() {
     wanted = -1;
+    handshake = null;
+    tls = null;
     try {
       if (socket != null) {
         socket.close();

@@ -1,5 +1,6 @@
 package io.phial.client.watch;
 
+import io.phial.client.access.NodeApi;
 import io.phial.core.wire.ClientIds;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -91,7 +92,7 @@ final class EventStream {
     }
   }
 
-  private NodeRequests.Response open(String node) throws IOException {
+  private NodeRequests.Response open(NodeApi node) throws IOException {
     String since = beganMillis == 0 ? "" : "?since=" + beganMillis;
     NodeRequests.Response response = nodes.get(node, "/v1/events" + since, lastId);
     try {

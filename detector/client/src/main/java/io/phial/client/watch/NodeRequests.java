@@ -1,43 +1,40 @@
 package io.phial.client.watch;
 
+import io.phial.client.access.AccessProblems;
+import io.phial.client.access.Credentials;
+import io.phial.client.access.NodeApi;
+import io.phial.client.access.NodeList;
 import io.phial.core.registry.Verdict;
-import io.phial.core.wire.Endpoint;
 import java.io.BufferedInputStream;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
-import java.net.InetAddress;
-import java.net.Proxy;
-import java.net.URI;
 import java.net.URLEncoder;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes all of a watcher's HTTP requests. Stays with a node while it answers. After a failure it
  * resolves the names again and tries their addresses in random order. Blocking and thread-safe.
  */
 final class NodeRequests {
-  private static final int CONNECT_MILLIS = 1_000;
-
   /** A node waits one second for its peers before it answers with a partial list. */
   private static final int READ_MILLIS = 2_500;
 
   private static final int TRIES_MAX = 8;
 
-  private final List<Endpoint> nodes;
-  private volatile String preferred = "";
+  private final NodeList nodes;
+  private final Credentials credentials;
+  private volatile @Nullable NodeApi preferred;
 
   /** A request to one address. */
   @FunctionalInterface
   interface Request<T> {
-    T send(String node) throws IOException;
+    T send(NodeApi node) throws IOException;
   }
 
   /** An open response. A read fails after {@value #READ_MILLIS} ms of silence. */
@@ -49,8 +46,9 @@ final class NodeRequests {
     }
   }
 
-  NodeRequests(List<Endpoint> nodes) {
+  NodeRequests(NodeList nodes, Credentials credentials) {
     this.nodes = nodes;
+    this.credentials = credentials;
   }
 
   /** Lists a group. If it is too large, its ALIVE clients take priority. */
@@ -69,13 +67,14 @@ final class NodeRequests {
               .filter(client -> client.verdict() != Verdict.ALIVE)
               .forEach(client -> merged.putIfAbsent(client.id(), client));
           List<WatchedClient> kept = merged.values().stream().limit(clientsMax).toList();
-          return new NodeJson.Listing(kept, some.total(), some.partial() || alive.partial(), node);
+          return new NodeJson.Listing(
+              kept, some.total(), some.partial() || alive.partial(), node.address());
         });
   }
 
-  private NodeJson.Listing page(String node, String path, int clientsMax) throws IOException {
+  private NodeJson.Listing page(NodeApi node, String path, int clientsMax) throws IOException {
     try (Response response = get(node, path, "")) {
-      return NodeJson.listing(response.body(), clientsMax, node);
+      return NodeJson.listing(response.body(), clientsMax, node.address());
     }
   }
 
@@ -84,9 +83,10 @@ final class NodeRequests {
     return atAnyNode(
         node -> {
           try (Response response = get(node, "/v1/clients/" + encoded(id), "")) {
-            return new NodeJson.Listing(List.of(NodeJson.client(response.body())), 1, false, node);
+            return new NodeJson.Listing(
+                List.of(NodeJson.client(response.body())), 1, false, node.address());
           } catch (FileNotFoundException e) {
-            return new NodeJson.Listing(List.of(), 0, false, node);
+            return new NodeJson.Listing(List.of(), 0, false, node.address());
           }
         });
   }
@@ -96,17 +96,17 @@ final class NodeRequests {
   }
 
   <T> T atAnyNode(Request<T> request) throws IOException {
-    IOException failure = new IOException("cannot resolve any of " + nodes);
-    String first = preferred;
-    if (!first.isEmpty()) {
+    IOException failure = new IOException("cannot resolve any of " + nodes.endpoints());
+    NodeApi first = preferred;
+    if (first != null) {
       try {
         return request.send(first);
       } catch (IOException e) {
-        failure = new IOException(first + ": " + e.getMessage(), e);
-        preferred = "";
+        failure = failure(first, e);
+        preferred = null;
       }
     }
-    for (String node : addressesExcept(first)) {
+    for (NodeApi node : addressesExcept(first)) {
       if (Thread.currentThread().isInterrupted()) {
         break;
       }
@@ -115,7 +115,11 @@ final class NodeRequests {
         preferred = node;
         return answer;
       } catch (IOException e) {
-        failure = new IOException(node + ": " + e.getMessage(), e);
+        // A refused token explains more than a node that is down.
+        failure =
+            AccessProblems.isRefusal(String.valueOf(failure.getMessage()))
+                ? failure
+                : failure(node, e);
       }
     }
     throw failure;
@@ -123,43 +127,38 @@ final class NodeRequests {
 
   /** Lets the next request choose among all nodes again. */
   void forgetPreferred() {
-    preferred = "";
+    preferred = null;
   }
 
-  private List<String> addressesExcept(String failed) {
-    List<String> found = new ArrayList<>();
-    for (Endpoint node : nodes) {
-      try {
-        for (InetAddress address : InetAddress.getAllByName(node.host())) {
-          found.add(new Endpoint(address.getHostAddress(), node.port()).toString());
-        }
-      } catch (UnknownHostException e) {
-        // The other names may resolve.
-      }
-    }
-    Collections.shuffle(found);
-    return found.stream().distinct().filter(node -> !node.equals(failed)).limit(TRIES_MAX).toList();
+  private static IOException failure(NodeApi node, IOException cause) {
+    return new IOException(node.address() + ": " + AccessProblems.describe(cause), cause);
   }
 
-  Response get(String node, String path, String lastEventId) throws IOException {
-    var connection =
-        (HttpURLConnection)
-            URI.create("http://" + node + path).toURL().openConnection(Proxy.NO_PROXY);
-    connection.setConnectTimeout(CONNECT_MILLIS);
-    connection.setReadTimeout(READ_MILLIS);
-    connection.setInstanceFollowRedirects(false);
-    connection.setRequestProperty("Accept", "*/*");
+  private List<NodeApi> addressesExcept(@Nullable NodeApi failed) {
+    return NodeApi.resolve(nodes, credentials).stream()
+        .filter(node -> failed == null || !node.address().equals(failed.address()))
+        .limit(TRIES_MAX)
+        .toList();
+  }
+
+  Response get(NodeApi node, String path, String lastEventId) throws IOException {
+    HttpURLConnection connection = node.request(path, READ_MILLIS);
     if (!lastEventId.isEmpty()) {
       connection.setRequestProperty("Last-Event-ID", lastEventId);
     }
     try {
-      // This throws for a status of 400 or more: FileNotFoundException for 404.
-      return new Response(connection, new BufferedInputStream(connection.getInputStream()), node);
+      int status = connection.getResponseCode();
+      if (status == 404) {
+        throw new FileNotFoundException("answered 404; check that this is a node's http.port");
+      }
+      if (status >= 300) {
+        throw new IOException(AccessProblems.describe(connection));
+      }
+      return new Response(
+          connection, new BufferedInputStream(connection.getInputStream()), node.address());
     } catch (IOException e) {
       connection.disconnect();
-      throw e instanceof FileNotFoundException
-          ? new FileNotFoundException("answered 404; check that this is a node's http.port")
-          : e;
+      throw e;
     }
   }
 }

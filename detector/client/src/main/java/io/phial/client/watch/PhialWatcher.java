@@ -1,8 +1,9 @@
 package io.phial.client.watch;
 
+import io.phial.client.access.CredentialsBuilder;
+import io.phial.client.access.NodeList;
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.Endpoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -51,8 +52,8 @@ public final class PhialWatcher implements AutoCloseable {
   /**
    * Creates a watcher. It contacts the nodes in the background once you use it.
    *
-   * @param nodes the nodes' HTTP APIs as {@code host:port} or {@code http://host:port}; all
-   *     addresses of a name are used
+   * @param nodes the nodes' HTTP APIs as {@code host:port} or {@code http://host:port}, or all as
+   *     {@code https://host:port}; all addresses of a name are used
    */
   public static PhialWatcher connect(String... nodes) {
     return connect(List.of(nodes));
@@ -63,7 +64,7 @@ public final class PhialWatcher implements AutoCloseable {
     return builder().connect(nodes);
   }
 
-  /** Starts a watcher with other than the default limits. */
+  /** Starts a watcher with a token, a CA file or other limits. */
   public static Builder builder() {
     return new Builder();
   }
@@ -150,8 +151,8 @@ public final class PhialWatcher implements AutoCloseable {
     return new WatchedGroups.Query(text, isId);
   }
 
-  /** The limits of a watcher. Not thread-safe. */
-  public static final class Builder {
+  /** The credentials and limits of a watcher. Not thread-safe. */
+  public static final class Builder extends CredentialsBuilder<Builder> {
     private static final int LIMIT_MAX = 10_000;
 
     private Duration ageMax = Duration.ofSeconds(1);
@@ -196,17 +197,8 @@ public final class PhialWatcher implements AutoCloseable {
       if (nodes.isEmpty()) {
         throw new IllegalArgumentException("nodes must not be empty");
       }
-      NodeRequests requests = new NodeRequests(nodes.stream().map(Builder::endpoint).toList());
+      NodeRequests requests = new NodeRequests(NodeList.ofApis(nodes), credentials());
       return new PhialWatcher(new WatchedGroups(requests, ageMax, groupsMax, clientsMax));
-    }
-
-    private static Endpoint endpoint(String node) {
-      String address = node.replaceAll("^http://|/$", "");
-      if (address.contains("/")) {
-        throw new IllegalArgumentException(
-            "node must be host:port or http://host:port, was " + node);
-      }
-      return Endpoint.parse(address);
     }
   }
 }

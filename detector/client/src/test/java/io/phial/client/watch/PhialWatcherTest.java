@@ -164,7 +164,7 @@ class PhialWatcherTest {
   void shouldNameWhatIsWrong() {
     node.answers = path -> "{}";
     assertThatThrownBy(() -> watcher.group("g/").get()).hasMessageContaining(node.address());
-    assertThatThrownBy(() -> PhialWatcher.connect("https://a:1")).hasMessageContaining("host:port");
+    assertThatThrownBy(() -> PhialWatcher.connect("ftp://a:1")).hasMessageContaining("host:port");
     watcher.close();
     assertThatThrownBy(() -> watcher.group("g/").get()).hasMessage("the watcher is closed");
   }

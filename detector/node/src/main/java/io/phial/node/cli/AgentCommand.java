@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -45,9 +46,19 @@ final class AgentCommand implements Callable<Integer> {
     command.addAll(JVM);
     command.addAll(List.of("-jar", jar().toString()));
     command.addAll(arguments);
-    Process agent = new ProcessBuilder(command).inheritIO().start();
+    ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+    passCredentials(builder.environment());
+    Process agent = builder.start();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> end(agent)));
     return agent.waitFor();
+  }
+
+  /** Gives the agent the token and CA file of the other commands, unless it has its own. */
+  private static void passCredentials(Map<String, String> environment) {
+    boolean hasToken = environment.containsKey("PHIAL_AGENT_TOKEN");
+    for (String name : hasToken ? List.of("CA_FILE") : List.of("CA_FILE", "TOKEN", "TOKEN_FILE")) {
+      environment.putIfAbsent("PHIAL_AGENT_" + name, environment.getOrDefault("PHIAL_" + name, ""));
+    }
   }
 
   // Stop the agent gracefully so that it can send its goodbye.

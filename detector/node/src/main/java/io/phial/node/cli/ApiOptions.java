@@ -1,18 +1,24 @@
 package io.phial.node.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.phial.client.access.AccessProblems;
+import io.phial.client.access.Credentials;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.node.config.Url;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -35,7 +41,10 @@ final class ApiOptions {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
 
+  @Mixin private CredentialOptions access;
+
   ApiOptions(Map<String, String> environment) {
+    access = new CredentialOptions(environment);
     String given = environment.getOrDefault(VARIABLE, "");
     api = given.isEmpty() ? DEFAULT : given;
   }
@@ -105,7 +114,23 @@ final class ApiOptions {
     request.setReadTimeout((int) timeout.toMillis());
     request.setInstanceFollowRedirects(false);
     request.setRequestProperty("accept", accept);
+    authorize(request, access.credentials(spec.commandLine()));
     return request;
+  }
+
+  private static void authorize(HttpURLConnection request, Credentials credentials)
+      throws IOException {
+    if (credentials.hasToken()) {
+      request.setRequestProperty("authorization", "Bearer " + credentials.token());
+    }
+    if (request instanceof HttpsURLConnection https) {
+      https.setSSLSocketFactory(credentials.tlsContext().getSocketFactory());
+    } else if (credentials.hasToken()) {
+      var node = new InetSocketAddress(request.getURL().getHost(), 0);
+      if (!node.isUnresolved()) {
+        credentials.warnIfExposed(node.getAddress());
+      }
+    }
   }
 
   private String base() {
@@ -129,6 +154,8 @@ final class ApiOptions {
     int status;
     try {
       status = request.getResponseCode();
+    } catch (SSLException e) {
+      throw new IOException(api + ": " + AccessProblems.withAdvice(AccessProblems.describe(e)), e);
     } catch (IOException e) {
       throw new IOException("no answer from " + api + ": " + cause(e), e);
     }
@@ -138,6 +165,10 @@ final class ApiOptions {
     }
     if (status == 200) {
       return request.getInputStream();
+    }
+    if (status == 401 || status == 403) {
+      throw new IOException(
+          api + ": " + AccessProblems.withAdvice(AccessProblems.describe(request)));
     }
     try (InputStream body = request.getErrorStream()) {
       String message =

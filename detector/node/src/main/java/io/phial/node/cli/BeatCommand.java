@@ -3,12 +3,14 @@ package io.phial.node.cli;
 import io.phial.client.ConnectionStatus;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.client.Phial;
+import io.phial.client.access.AccessProblems;
 import io.phial.core.DurationText;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,7 @@ final class BeatCommand implements Callable<Integer> {
   private static final Duration SLACK = Duration.ofSeconds(10);
 
   private final StopSignals signals;
+  private volatile @Nullable Phial running;
 
   @Option(names = "--id", required = true, paramLabel = "ID", description = "The client's name.")
   private String id = "";
@@ -33,7 +36,7 @@ final class BeatCommand implements Callable<Integer> {
   @Option(
       names = "--transport",
       paramLabel = "udp|tcp",
-      description = "Transport for heartbeats (default: udp, or tcp with --once).")
+      description = "Transport for heartbeats (default: udp, or tcp with --once, TLS or a token).")
   private @Nullable String transport;
 
   @Option(
@@ -54,12 +57,13 @@ final class BeatCommand implements Callable<Integer> {
           "Send one heartbeat and no goodbye, as a scheduled job. The next is due after --interval.")
   private boolean isOnce;
 
-  @Mixin private ClientOptions options = new ClientOptions();
+  @Mixin private ClientOptions options;
 
   @Mixin private OutputOptions output = new OutputOptions();
   @Spec private CommandSpec spec;
 
-  BeatCommand(StopSignals signals) {
+  BeatCommand(Map<String, String> environment, StopSignals signals) {
+    this.options = new ClientOptions(environment);
     this.signals = signals;
   }
 
@@ -74,6 +78,7 @@ final class BeatCommand implements Callable<Integer> {
     }
     signals.install(SLACK.toMillis());
     Phial client = connect(every);
+    running = client;
     try {
       boolean isDone = await(client, every);
       ConnectionStatus status = client.status();
@@ -93,26 +98,26 @@ final class BeatCommand implements Callable<Integer> {
     }
     Phial client = connect(every);
     try {
-      return ClientOptions.awaitDelivery(client, 0, SLACK, spec.commandLine().getErr())
-          ? Main.OK
-          : Main.FAILED;
+      return options.awaitDelivery(client, 0, SLACK, () -> {}) ? Main.OK : Main.FAILED;
     } finally {
       client.abandon();
     }
   }
 
   private Phial connect(Duration every) {
-
-    Transport how =
-        options.read(
-            "--transport",
-            "udp or tcp",
-            transport == null ? (isOnce ? "tcp" : "udp") : transport,
-            text -> Transport.valueOf(text.toUpperCase(Locale.ROOT)));
-    Phial.Builder builder = Phial.builder().id(id).transport(how);
+    Phial.Builder builder = Phial.builder().id(id);
+    if (transport != null) {
+      builder.transport(
+          options.read(
+              "--transport",
+              "udp or tcp",
+              transport,
+              text -> Transport.valueOf(text.toUpperCase(Locale.ROOT))));
+    } else if (isOnce) {
+      builder.transport(Transport.TCP);
+    }
     // Cron mails all output, so a single beat prints only failures.
-    return options.connect(
-        isOnce ? builder : builder.listener(new Notes(spec.commandLine().getErr())), every, isOnce);
+    return options.connect(isOnce ? builder : builder.listener(new Notes()), every, isOnce);
   }
 
   /** Waits for a stop signal or the last beat. Returns false on timeout. */
@@ -122,7 +127,9 @@ final class BeatCommand implements Callable<Integer> {
     double nanosMax = SLACK.toNanos() + 2.0 * count * every.toNanos();
     while (!signals.isRequested() && (count == 0 || client.status().beats() < count)) {
       if (count > 0 && System.nanoTime() - begun > nanosMax) {
-        spec.commandLine().getErr().println("beats took too long: " + client.status().problem());
+        spec.commandLine()
+            .getErr()
+            .println("beats took too long: " + ClientOptions.problem(client.status()));
         return false;
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
@@ -131,7 +138,9 @@ final class BeatCommand implements Callable<Integer> {
   }
 
   /** Prints connection status changes to stderr. */
-  private record Notes(PrintWriter err) implements ConnectionStatusListener {
+  private final class Notes implements ConnectionStatusListener {
+    private final PrintWriter err = spec.commandLine().getErr();
+
     @Override
     public void onRegistered(Endpoint node, Duration interval) {
       err.println("registered at " + node + ", beats every " + DurationText.exact(interval));
@@ -139,7 +148,12 @@ final class BeatCommand implements Callable<Integer> {
 
     @Override
     public void onSilent(Endpoint node, int unacknowledged) {
-      err.println(node + " left " + unacknowledged + " beats unanswered");
+      Phial client = running;
+      if (client == null || client.status().registered()) {
+        err.println(node + " left " + unacknowledged + " beats unanswered");
+      } else if (!AccessProblems.isRefusal(client.status().problem())) {
+        err.println(ClientOptions.problem(client.status()));
+      }
     }
 
     @Override
@@ -152,7 +166,7 @@ final class BeatCommand implements Callable<Integer> {
       err.println(
           node
               + " refused: "
-              + Terminal.escape(reason)
+              + Terminal.escape(AccessProblems.withAdvice(reason))
               + "; retrying in "
               + DurationText.rounded(retryAfter.toNanos()));
     }

@@ -2,16 +2,18 @@ package io.phial.node.cli;
 
 import io.phial.client.ConnectionStatus;
 import io.phial.client.Phial;
+import io.phial.client.access.AccessProblems;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.Endpoint;
 import io.phial.node.config.Durations;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -24,7 +26,8 @@ final class ClientOptions {
       paramLabel = "HOST:PORT,…",
       split = ",",
       defaultValue = "127.0.0.1:7070",
-      description = "Node addresses, with their port for heartbeats (default: ${DEFAULT-VALUE}).")
+      description =
+          "Node addresses, with their port for heartbeats. For TLS, start each with tls:// (default: ${DEFAULT-VALUE}).")
   private List<String> nodes = List.of();
 
   @Option(
@@ -37,12 +40,19 @@ final class ClientOptions {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
 
+  @Mixin private CredentialOptions access;
+
+  ClientOptions(Map<String, String> environment) {
+    access = new CredentialOptions(environment);
+  }
+
   /** Starts the client. A scheduled one gets a grace even if the user gave none. */
   Phial connect(Phial.Builder builder, Duration interval, boolean isScheduled) {
-    List<Endpoint> endpoints =
-        nodes.stream()
-            .map(node -> read("--nodes", "host:port", node.strip(), Endpoint::parse))
-            .toList();
+    String[] endpoints = nodes.stream().map(String::strip).toArray(String[]::new);
+    for (String node : endpoints) {
+      read("--nodes", "host:port", node.replaceFirst("^tls://", ""), Endpoint::parse);
+    }
+    builder.credentials(access.credentials(spec.commandLine()));
     try {
       if (grace != null) {
         builder.grace(duration("--grace", grace));
@@ -76,8 +86,12 @@ final class ClientOptions {
     }
   }
 
-  /** Waits until the client is registered and has this many acks. Prints the problem on timeout. */
-  static boolean awaitDelivery(Phial client, long acknowledged, Duration limit, PrintWriter err)
+  /**
+   * Waits until the client is registered and has this many acks. Prints the problem on timeout.
+   *
+   * @param retry runs repeatedly while the client is not registered
+   */
+  boolean awaitDelivery(Phial client, long acknowledged, Duration limit, Runnable retry)
       throws InterruptedException {
     long begun = System.nanoTime();
     // Look twice: over TCP, a busy node sends its refusal just after the ack.
@@ -86,16 +100,21 @@ final class ClientOptions {
       ConnectionStatus status = client.status();
       seen = status.registered() && status.acknowledged() >= acknowledged ? seen + 1 : 0;
       if (seen == 0 && System.nanoTime() - begun > limit.toNanos()) {
-        err.println(
-            "phial: cannot report "
-                + client.id()
-                + ": "
-                + (status.problem().isEmpty()
-                    ? "no answer from " + status.node()
-                    : status.problem()));
+        spec.commandLine()
+            .getErr()
+            .println("phial: cannot report " + client.id() + ": " + problem(status));
         return false;
+      }
+      if (!status.registered()) {
+        retry.run();
       }
     }
     return true;
+  }
+
+  static String problem(ConnectionStatus status) {
+    return status.problem().isEmpty()
+        ? "no answer from " + status.node()
+        : Terminal.escape(AccessProblems.withAdvice(status.problem()));
   }
 }

@@ -98,8 +98,8 @@ public final class Main {
     commands.put("explain", () -> new ExplainCommand(environment));
     commands.put("check", () -> new CheckCommand(environment));
     commands.put("watch", () -> new WatchCommand(environment));
-    commands.put("beat", () -> new BeatCommand(StopSignals.ofProcess()));
-    commands.put("run", () -> new RunCommand(StopSignals.ofProcess()));
+    commands.put("beat", () -> new BeatCommand(environment, StopSignals.ofProcess()));
+    commands.put("run", () -> new RunCommand(environment, StopSignals.ofProcess()));
     commands.put("config", () -> new ConfigCommand(environment));
     commands.put("keygen", KeygenCommand::new);
     commands.put("plan", PlanCommand::new);

@@ -5,6 +5,7 @@ import io.phial.core.registry.Transport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -52,11 +53,12 @@ final class RunCommand implements Callable<Integer> {
           "Time between runs, up to 31d. The job stays ALIVE after exit code 0, and is DEAD if it misses its next run.")
   private @Nullable String every;
 
-  @Mixin private ClientOptions options = new ClientOptions();
+  @Mixin private ClientOptions options;
 
   @Spec private CommandSpec spec;
 
-  RunCommand(StopSignals signals) {
+  RunCommand(Map<String, String> environment, StopSignals signals) {
+    this.options = new ClientOptions(environment);
     this.signals = signals;
   }
 
@@ -114,8 +116,8 @@ final class RunCommand implements Callable<Integer> {
   private int report(Phial client, int exitCode, String how) throws InterruptedException {
     long acknowledged = client.status().acknowledged();
     client.beat();
-    ClientOptions.awaitDelivery(
-        client, acknowledged + 1, REPORT_LIMIT, spec.commandLine().getErr());
+    // The client drops a beat that is older than its interval, and a TLS handshake can take longer.
+    options.awaitDelivery(client, acknowledged + 1, REPORT_LIMIT, client::beat);
     if (exitCode != 0) {
       client.gone(how);
     } else if (every == null) {

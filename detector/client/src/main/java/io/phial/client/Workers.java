@@ -1,0 +1,37 @@
+package io.phial.client;
+
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Daemon threads for work that would hold up the beat loop. Each kind has its own, so a slow DNS
+ * server delays no handshake. Threads exist only while they are used. A full queue rejects tasks.
+ */
+final class Workers {
+  private static final int THREADS_MAX = 4;
+  private static final int WAITING_MAX = 1_024;
+
+  static final Executor LOOKUPS = pool("phial-lookups");
+  static final Executor HANDSHAKES = pool("phial-handshakes");
+
+  private Workers() {}
+
+  private static Executor pool(String name) {
+    ThreadPoolExecutor executor =
+        new ThreadPoolExecutor(
+            THREADS_MAX,
+            THREADS_MAX,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(WAITING_MAX),
+            task -> {
+              Thread thread = new Thread(task, name);
+              thread.setDaemon(true);
+              return thread;
+            });
+    executor.allowCoreThreadTimeOut(true);
+    return executor;
+  }
+}

@@ -1,0 +1,80 @@
+package io.phial.client.access;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.security.cert.CertificateException;
+import javax.net.ssl.SSLException;
+
+/** Describes refusals and TLS failures in one line, with the same words for every protocol. */
+public final class AccessProblems {
+  private static final String UNAUTHORIZED = "unauthorized: ";
+  private static final String FORBIDDEN = "forbidden: ";
+  private static final String UNTRUSTED = "untrusted certificate: ";
+  private static final int BODY_BYTES_MAX = 4_096;
+
+  private AccessProblems() {}
+
+  /** Describes a failed connection. */
+  public static String describe(Exception failure) {
+    Throwable root = failure;
+    boolean isCertificate = false;
+    while (failure instanceof SSLException && root.getCause() != null) {
+      root = root.getCause();
+      isCertificate |= root instanceof CertificateException;
+    }
+    String text = root.getMessage() == null ? root.getClass().getSimpleName() : root.getMessage();
+    if (isCertificate) {
+      return UNTRUSTED + printable(text.replaceFirst("\\.$", ""));
+    }
+    return failure instanceof SSLException ? "TLS failed (is this a TLS port?): " + text : text;
+  }
+
+  /** Describes an HTTP response that is not a success. */
+  public static String describe(HttpURLConnection response) throws IOException {
+    int status = response.getResponseCode();
+    String kind = status == 401 ? UNAUTHORIZED : status == 403 ? FORBIDDEN : "";
+    String detail = printable(detail(response));
+    return kind + (detail.isEmpty() ? "answered with status " + status : detail);
+  }
+
+  private static String detail(HttpURLConnection response) {
+    try (InputStream body = response.getErrorStream();
+        JsonParser json =
+            new JsonFactory()
+                .createParser(body == null ? new byte[0] : body.readNBytes(BODY_BYTES_MAX))) {
+      while (json.nextToken() != null) {
+        if (json.currentToken().isScalarValue() && "detail".equals(json.currentName())) {
+          return json.getText();
+        }
+      }
+      return "";
+    } catch (IOException notAProblemDocument) {
+      return "";
+    }
+  }
+
+  private static String printable(String text) {
+    return text.replaceAll("[^ -~]", "?");
+  }
+
+  /** True if the problem is a missing or refused token, or a missing right. */
+  public static boolean isRefusal(String problem) {
+    return problem.contains(UNAUTHORIZED) || problem.contains(FORBIDDEN);
+  }
+
+  /** Appends what a user of the agent or the command line can do. Other problems stay unchanged. */
+  public static String withAdvice(String problem) {
+    if (problem.contains(UNTRUSTED)) {
+      return problem + "; pass its CA with --ca-file, and use a host name that it lists";
+    }
+    if (problem.contains(UNAUTHORIZED)) {
+      return problem + "; pass a valid token with --token-file ('phial token' makes one)";
+    }
+    return problem.contains(FORBIDDEN)
+        ? problem + "; check the token's rights ('phial token --beat PREFIX --read PREFIX')"
+        : problem;
+  }
+}
