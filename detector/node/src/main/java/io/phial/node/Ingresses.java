@@ -3,6 +3,7 @@ package io.phial.node;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.SessionMasterSecret;
+import io.phial.core.wire.ValueSeal;
 import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.SessionlessBeatSink;
@@ -20,6 +21,7 @@ import io.phial.node.access.websocket.WebSocketIngressOptions;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.clients.ClientMonitor;
+import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
@@ -77,21 +79,24 @@ final class Ingresses {
       Vertx vertx,
       NodeConfig config,
       ClientMonitor clients,
-      NodeBus bus,
+      ClusterBackend cluster,
       Authenticator authenticator,
       MeterRegistry meters) {
     this.config = config;
     this.protocols = config.protocols();
     this.bind = config.node().bind();
-    this.bus = bus;
+    this.bus = cluster.bus();
     BeatSink beats = clients.beats();
     SessionlessBeatSink sessionless = clients.sessionlessBeats();
     StatusFeed status = clients.status();
     sockets = ServerSocketSetup.of(vertx, protocols.sockets(), meters);
     tcp = new TcpIngress(vertx, tcpOptions(), sockets, config.tcp().tlsPort(), beats, meters);
     udp = new UdpIngress(udpOptions(), secrets(), beats, meters);
+    ValueSeal seal =
+        HttpIngress.seal(config.cluster().name(), cluster.keys(), authenticator.isOpen());
     http =
-        new HttpIngress(vertx, sessionless, payloadBytesMax(), config.http().forwardsMax(), meters);
+        new HttpIngress(
+            vertx, sessionless, payloadBytesMax(), config.http().forwardsMax(), seal, meters);
     ClientProtocolSettings.WebSocket ws = protocols.webSocket();
     webSocket =
         isOff(ws.port(), ws.tlsPort())

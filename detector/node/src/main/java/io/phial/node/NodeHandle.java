@@ -1,9 +1,11 @@
 package io.phial.node;
 
 import io.phial.core.wire.NodeInfo;
+import io.phial.node.config.EffectiveSetting;
 import io.phial.node.events.EventJournal;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.List;
 
 /**
  * The interface through which the command line controls a node.
@@ -25,6 +27,14 @@ public interface NodeHandle {
 
   /** Returns the node's journal of the cluster's verdicts. */
   EventJournal events();
+
+  /** Gives the node the settings to show to administrators. Call it before the start. */
+  default void show(List<EffectiveSetting> settings) {}
+
+  /** Completes when an administrator asks for a {@link #stop}. */
+  default Future<Void> drainRequested() {
+    return Promise.<Void>promise().future();
+  }
 
   /** Fails when the node cannot recover. The process then exits with code 1. */
   default Future<Void> failure() {

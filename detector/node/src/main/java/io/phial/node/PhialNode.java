@@ -3,11 +3,13 @@ package io.phial.node;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
+import io.phial.node.api.AdminApi;
 import io.phial.node.api.HealthApi;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.clients.ClientMonitor;
 import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
 import io.phial.node.events.EventJournal;
@@ -17,6 +19,7 @@ import io.phial.node.metrics.Metrics;
 import io.phial.node.view.ViewLifecycle;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +39,7 @@ public final class PhialNode implements NodeHandle {
   private final Ingresses ingresses;
   private final HttpApi api;
   private final HealthApi health;
+  private final AdminApi admin;
   private volatile @Nullable NodeInfo info;
 
   /**
@@ -66,8 +70,10 @@ public final class PhialNode implements NodeHandle {
             authenticator,
             metrics);
     health = new HealthApi(vertx, bind, config.health().port(), clients.queries(), metrics);
-    ingresses = new Ingresses(vertx, config, clients, cluster.bus(), authenticator, meters);
+    ingresses = new Ingresses(vertx, config, clients, cluster, authenticator, meters);
     ingresses.attachTo(api);
+    admin = new AdminApi(config.log().level());
+    api.admin(admin);
   }
 
   @Override
@@ -102,6 +108,16 @@ public final class PhialNode implements NodeHandle {
         .eventually(cluster.store()::stop)
         .eventually(vertx::close)
         .onComplete(done -> metrics.close());
+  }
+
+  @Override
+  public void show(List<EffectiveSetting> settings) {
+    admin.show(settings);
+  }
+
+  @Override
+  public Future<Void> drainRequested() {
+    return admin.drainRequested();
   }
 
   @Override

@@ -95,6 +95,7 @@ class OpenApiPropertyTest {
 
   @AfterContainer
   static void stop() throws Exception {
+    send(new Call("setLogLevel", Map.of(), 0));
     await(node.stop());
   }
 

@@ -44,11 +44,6 @@ public interface SessionlessBeatSink {
    */
   default void probeFailed(ClientSpec spec, String cause) {}
 
-  /** True if a node of the view advertises this numeric address. */
-  default boolean isNode(String host) {
-    return false;
-  }
-
   /** Returns the owner of a client's slot. */
   Owner ownerOf(String id);
 

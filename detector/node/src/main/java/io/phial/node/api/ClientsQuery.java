@@ -1,7 +1,10 @@
 package io.phial.node.api;
 
 import io.phial.core.registry.Verdict;
+import io.phial.core.wire.ClientIds;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.auth.Rights;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,13 +16,26 @@ import org.jspecify.annotations.Nullable;
  * @param local only clients that the queried node monitors
  * @param prefix only ids that match, see {@link io.phial.core.wire.ClientIds#hasPrefix}; empty for
  *     all
+ * @param readable only ids that also match one of these prefixes
  */
 public record ClientsQuery(
-    @Nullable Verdict verdict, int limit, String after, boolean local, String prefix) {
+    @Nullable Verdict verdict,
+    int limit,
+    String after,
+    boolean local,
+    String prefix,
+    List<String> readable) {
   /** Replaces nulls with empty strings. Older nodes send no prefix. */
   public ClientsQuery {
     after = after == null ? "" : after;
     prefix = prefix == null ? "" : prefix;
+    readable = readable == null ? Rights.ALL.read() : List.copyOf(readable);
+  }
+
+  /** Creates a query for a caller that may read everything. */
+  public ClientsQuery(
+      @Nullable Verdict verdict, int limit, String after, boolean local, String prefix) {
+    this(verdict, limit, after, local, prefix, Rights.ALL.read());
   }
 
   /** Creates a query without a prefix. */
@@ -38,12 +54,27 @@ public record ClientsQuery(
     if (!prefix.isEmpty()) {
       throw new Unreadable("give either search or prefix, not both");
     }
-    return new ClientsQuery(verdict, limit, after, local, text + "*");
+    return new ClientsQuery(verdict, limit, after, local, text + "*", readable);
   }
 
   /** Returns a copy restricted to the queried node's own clients. */
   public ClientsQuery asLocal() {
-    return new ClientsQuery(verdict, limit, after, true, prefix);
+    return new ClientsQuery(verdict, limit, after, true, prefix, readable);
+  }
+
+  /** Returns a copy that finds and counts only what the caller may read. */
+  public ClientsQuery within(Rights rights) {
+    return new ClientsQuery(verdict, limit, after, local, prefix, rights.read());
+  }
+
+  /** Returns true if an id matches the prefix and may be read. */
+  public boolean selects(String id) {
+    for (String allowed : readable) {
+      if (ClientIds.hasPrefix(id, allowed)) {
+        return ClientIds.hasPrefix(id, prefix);
+      }
+    }
+    return false;
   }
 
   /** Returns true if a verdict passes this query's filter. */

@@ -4,9 +4,11 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.auth.Rights;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
-import io.vertx.core.Context;
+import io.phial.node.sockets.ConnectionLimit;
+import io.phial.node.sockets.FairShares;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
@@ -17,18 +19,29 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the readers of the event stream, limits their number and cleans up after them. */
+/**
+ * Tracks the readers of the event stream and ends each stream when its token expires. When all
+ * places are taken, a subject with fewer readers takes one from the subject with the most.
+ */
 final class EventStreams {
   private final Vertx vertx;
   private final EventJournal journal;
   private final int readersMax;
   private final long keepAliveMillis;
   private final Set<EventSubscriber> readers = ConcurrentHashMap.newKeySet();
+  private final FairShares<EventSubscriber> places = new FairShares<>();
+  private final ConnectionLimit room;
   private final Counter missed;
   private final Counter refused;
   private long timer = -1;
 
-  EventStreams(Vertx vertx, NodeConfig.Http http, EventJournal journal, MeterRegistry registry) {
+  EventStreams(
+      Vertx vertx,
+      NodeConfig.Http http,
+      EventJournal journal,
+      ConnectionLimit room,
+      MeterRegistry registry) {
+    this.room = room;
     this.vertx = vertx;
     this.journal = journal;
     this.readersMax = http.eventReadersMax();
@@ -44,13 +57,13 @@ final class EventStreams {
   }
 
   /** Answers a request with the stream. */
-  void open(Context context, HttpServerRequest request, Map<String, String> parameters)
+  void open(HttpServerRequest request, Map<String, String> parameters, Rights rights)
       throws Unreadable {
     Supplier<EventJournal.Start> start =
         start(
             request,
             parameters.get("after"),
-            EventWindow.of(parameters.get("since"), parameters.get("tail")));
+            EventWindow.of(parameters.get("since"), parameters.get("tail"), rights));
     HttpServerResponse response = request.response();
     response.putHeader("content-type", "text/event-stream");
     response.putHeader("cache-control", "no-store");
@@ -60,7 +73,7 @@ final class EventStreams {
       response.end().onFailure(cause -> response.reset());
       return;
     }
-    if (readers.size() >= readersMax) {
+    if (readers.size() >= readersMax && !makeRoomFor(rights.subject())) {
       refused.increment();
       // A browser gives up for good after any status but 200. It retries a stream that ends.
       response
@@ -70,11 +83,39 @@ final class EventStreams {
     }
     response.setChunked(true);
     EventSubscriber reader =
-        new EventSubscriber(context, response, journal, start, missed::increment);
+        new EventSubscriber(
+            vertx.getOrCreateContext(), response, journal, start, rights, missed::increment);
     readers.add(reader);
-    response.closeHandler(nothing -> remove(reader));
-    response.exceptionHandler(cause -> remove(reader));
+    places.add(reader, rights.subject());
+    // If the hold fails, the stream still works but may be evicted at the connection limit.
+    room.hold(request.connection());
+    long leftMillis = Math.max(1, rights.expiresAtMillis() - System.currentTimeMillis());
+    long expiry =
+        rights.expiresAtMillis() == Long.MAX_VALUE
+            ? -1
+            : vertx.setTimer(leftMillis, id -> reader.end());
+    Runnable remove =
+        () -> {
+          if (readers.remove(reader)) {
+            reader.close();
+            places.remove(reader);
+            vertx.cancelTimer(expiry);
+            room.release(request.connection());
+          }
+        };
+    response.endHandler(nothing -> remove.run());
+    response.closeHandler(nothing -> remove.run());
+    response.exceptionHandler(cause -> remove.run());
     reader.start();
+  }
+
+  private boolean makeRoomFor(String subject) {
+    EventSubscriber surplus = places.oldestOfLargest(places.placesOf(subject) + 1);
+    if (surplus != null) {
+      refused.increment();
+      surplus.end();
+    }
+    return surplus != null;
   }
 
   /**
@@ -96,16 +137,10 @@ final class EventStreams {
     return () -> window.resume(journal, after);
   }
 
-  private void remove(EventSubscriber reader) {
-    reader.close();
-    readers.remove(reader);
-  }
-
   /** Ends every stream. */
   void stop() {
     vertx.cancelTimer(timer);
     for (EventSubscriber reader : Set.copyOf(readers)) {
-      readers.remove(reader);
       reader.end();
     }
   }

@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventLine;
 import io.phial.node.events.VerdictEvent;
@@ -29,10 +30,14 @@ final class EventSubscriber {
   private final AtomicBoolean isWoken = new AtomicBoolean();
   private final EventJournal.Subscription subscription;
   private final Supplier<EventJournal.Start> start;
+  private final Rights rights;
   private long position;
   private boolean hasBegun;
   private String lastId = "";
   private boolean isClosed;
+
+  /** Keeps events that the reader may not see from causing a write, which would show their time. */
+  private boolean isIdDue = true;
 
   /**
    * Creates a reader. Call {@link #start} to begin writing.
@@ -45,7 +50,9 @@ final class EventSubscriber {
       HttpServerResponse response,
       EventJournal journal,
       Supplier<EventJournal.Start> start,
+      Rights rights,
       LongConsumer onMissed) {
+    this.rights = rights;
     this.context = context;
     this.response = response;
     this.journal = journal;
@@ -97,8 +104,15 @@ final class EventSubscriber {
         writeIdIfChanged();
         return;
       }
-      write(text(page));
+      String text = text(page);
       position = page.next();
+      if (text.isEmpty()) {
+        // Hidden events never fill the write queue, so give other work a turn.
+        wake();
+        return;
+      }
+      write(text);
+      isIdDue = true;
     }
   }
 
@@ -107,7 +121,11 @@ final class EventSubscriber {
   // log entry from before the burst, which another node would replay or report as missed.
   private void writeIdIfChanged() {
     String id = journal.idAtEnd(position);
-    if (id != null && !id.equals(lastId)) {
+    if (id == null || !isIdDue) {
+      return;
+    }
+    isIdDue = rights.mayReadAll();
+    if (!id.equals(lastId)) {
       lastId = id;
       write("id: " + id + "\n\n");
     }
@@ -120,6 +138,9 @@ final class EventSubscriber {
     }
     for (EventJournal.Item item : page.items()) {
       VerdictEvent event = item.event();
+      if (event != null && !rights.maySee(event)) {
+        continue;
+      }
       lastId = item.id();
       if (event == null) {
         text.append(gap(item.missed()));
@@ -131,19 +152,23 @@ final class EventSubscriber {
     return text.toString();
   }
 
-  /** Formats a "missed" event. Its count is null if unknown. */
+  /** Formats a "missed" event. Its count is null if it is unknown or may include hidden events. */
   private String gap(long missed) {
     boolean known = missed != EventJournal.Start.UNKNOWN;
     if (known) {
       onMissed.accept(missed);
     }
-    return "event: missed\ndata: {\"missed\":" + (known ? missed : "null") + "}\n\n";
+    return "event: missed\ndata: {\"missed\":"
+        + (known && rights.mayReadAll() ? missed : "null")
+        + "}\n\n";
   }
 
   /** Sends a comment line, unless the write queue is full. */
   void keepAlive() {
     if (!isClosed && !response.writeQueueFull()) {
       write(hasBegun ? ": keep-alive\n\n" : LOADING);
+      isIdDue = true;
+      pump();
     }
   }
 
@@ -157,7 +182,7 @@ final class EventSubscriber {
     subscription.close();
   }
 
-  /** Stops reading and ends the response, on shutdown. */
+  /** Stops reading and ends the response. */
   void end() {
     close();
     response.end().onFailure(cause -> response.reset());

@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventJournal.Start;
 import org.jspecify.annotations.Nullable;
@@ -9,11 +10,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param since a Unix time in milliseconds, or null for the present
  * @param tail the number of events before that time, or null if the reader did not say
+ * @param rights the tail counts only the events that these allow
  */
-record EventWindow(@Nullable Long since, @Nullable Long tail) {
+record EventWindow(@Nullable Long since, @Nullable Long tail, Rights rights) {
 
-  static EventWindow of(@Nullable String since, @Nullable String tail) {
-    return new EventWindow(number(since), number(tail));
+  static EventWindow of(@Nullable String since, @Nullable String tail, Rights rights) {
+    return new EventWindow(number(since), number(tail), rights);
   }
 
   private static @Nullable Long number(@Nullable String text) {
@@ -27,6 +29,9 @@ record EventWindow(@Nullable Long since, @Nullable Long tail) {
 
   private long firstWanted(EventJournal journal, long from) {
     long moment = since == null ? journal.end() : journal.skipOlder(from, since);
+    if (tail != null && !rights.mayReadAll()) {
+      return journal.skipToLast(from, moment, tail, rights::maySee);
+    }
     return Math.max(from, moment - (tail == null ? 0 : tail));
   }
 

@@ -12,7 +12,9 @@ import io.phial.node.events.EventJournal;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;
+import io.phial.node.sockets.FairShares;
 import io.phial.node.sockets.OpenFileBudget;
+import io.phial.node.sockets.PendingHandshakes;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -24,6 +26,7 @@ import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +44,9 @@ public final class HttpApi {
   /** Larger results are encoded on a worker thread, to keep the event loop free. */
   private static final int ROWS_ON_LOOP_MAX = 128;
 
+  /** Each list scans the shards, so one subject may ask for only this many at a time. */
+  private static final int LISTS_PER_SUBJECT_MAX = 16;
+
   private final Vertx vertx;
   private final String bind;
   private final NodeConfig.Http http;
@@ -50,6 +56,9 @@ public final class HttpApi {
   private final HttpRoutes routes;
   private ServerSocketSetup sockets = ServerSocketSetup.plain();
   private final ConnectionLimit room;
+  private final HttpMeters meters;
+  private final FairShares<HttpServerRequest> lists = new FairShares<>();
+  private volatile int port;
   private volatile int tlsPort;
   private @Nullable Context context;
 
@@ -71,15 +80,17 @@ public final class HttpApi {
     this.bind = bind;
     this.http = http;
     this.queries = queries;
-    HttpMeters meters = new HttpMeters(metrics.registry(), "phial.http");
+    this.meters = new HttpMeters(metrics.registry(), "phial.http");
     this.room = new ConnectionLimit(http.connectionsMax(), OpenFileBudget.of(vertx));
-    this.events = new EventStreams(vertx, http, journal, metrics.registry());
+    this.events = new EventStreams(vertx, http, journal, room, metrics.registry());
     this.answers = new HttpResponses(vertx, meters, http.queryTimeout());
-    OriginPolicy origins = new OriginPolicy(bind, http.corsOrigins(), queries::nodeUrls);
+    OriginPolicy origins = new OriginPolicy(bind, http.corsOrigins(), this::pageOrigins);
     this.routes = new HttpRoutes(vertx, meters, answers, room, authenticator, origins);
     CrossOriginReads crossOrigin = new CrossOriginReads(http.corsOrigins(), origins);
     PageHandler page = new PageHandler(queries::nodeUrls, null);
-    routes.others(request -> crossOrigin.take(request) || page.take(request));
+    PageHandler securePage = new PageHandler(this::secureNodeUrls, null);
+    routes.others(crossOrigin::take);
+    routes.others(request -> (request.isSSL() ? securePage : page).take(request));
     routes.add(
         "whoAmI",
         (request, none, rights) ->
@@ -88,9 +99,9 @@ public final class HttpApi {
     routes.add("getView", (request, none, rights) -> answers.json(request, 200, queries.view()));
     routes.add("listClients", this::clients);
     routes.add("getClient", (request, parameters, rights) -> client(request, parameters));
-    routes.add("getSummary", (request, none, rights) -> summary(request));
+    routes.add("getSummary", (request, none, rights) -> summary(request, rights));
     routes.add("getTrace", (request, parameters, rights) -> trace(request, parameters));
-    routes.add("streamEvents", this::events);
+    routes.add("streamEvents", events::open);
     routes.add("getOpenApi", (request, none, rights) -> document(request));
     routes.addMonitoring(queries, metrics, queries::live, http.queryTimeout());
   }
@@ -100,6 +111,12 @@ public final class HttpApi {
     for (String operation : List.of("putBeat", "postBeat", "sayGoodbye")) {
       routes.add(operation, ingress::take, ingress::refuseInvalid);
     }
+    routes.others(request -> ingress.takeForwarded(request, room));
+  }
+
+  /** Serves the endpoints for administrators too. Call before starting. */
+  public void admin(AdminApi admin) {
+    admin.addTo(routes, answers);
   }
 
   /** Sets the socket configuration, which TLS requires. Call before starting. */
@@ -122,6 +139,7 @@ public final class HttpApi {
     return routes
         .load()
         .compose(loaded -> listen(options(), http.port()))
+        .onSuccess(plain -> port = plain.actualPort())
         .onSuccess(plain -> events.start())
         .compose(plain -> secure().map(plain.actualPort()));
   }
@@ -138,6 +156,7 @@ public final class HttpApi {
         .map(
             listening -> {
               tlsPort = listening.actualPort();
+              PendingHandshakes.limit(vertx, tlsPort, http.connectionsMax(), meters::evicted);
               sockets.follow(listening::updateSSLOptions);
               return null;
             });
@@ -178,10 +197,20 @@ public final class HttpApi {
                 parameters.getOrDefault("after", ""),
                 Boolean.parseBoolean(parameters.get("local")),
                 parameters.getOrDefault("prefix", ""))
-            .withSearch(parameters.getOrDefault("search", ""));
+            .withSearch(parameters.getOrDefault("search", ""))
+            .within(rights);
+    if (!rights.subject().isEmpty() && lists.placesOf(rights.subject()) >= LISTS_PER_SUBJECT_MAX) {
+      request.response().putHeader("retry-after", "1");
+      answers.error(request, 503, "too many lists are running for this subject, try again");
+      return;
+    }
+    Context own = vertx.getOrCreateContext();
+    Future<ClientsAnswer> found = queries.clients(query);
+    lists.add(request, rights.subject());
+    found.onComplete(done -> own.runOnContext(nothing -> lists.remove(request)));
     answers.later(
         request,
-        queries.clients(query).compose(this::clientsJson),
+        found.compose(this::clientsJson),
         json -> answers.send(request, 200, HttpResponses.JSON, json));
   }
 
@@ -209,8 +238,12 @@ public final class HttpApi {
                 () -> answers.error(request, 404, "no client " + id)));
   }
 
-  private void summary(HttpServerRequest request) {
-    answers.later(request, queries.summary(), found -> answers.json(request, 200, found));
+  private void summary(HttpServerRequest request, Rights rights) {
+    answers.later(
+        request,
+        queries.summary(rights),
+        found ->
+            answers.json(request, 200, request.isSSL() ? found.withUrls(this::secureUrl) : found));
   }
 
   private void trace(HttpServerRequest request, Map<String, String> parameters) {
@@ -224,12 +257,20 @@ public final class HttpApi {
                 () -> answers.error(request, 404, "no client " + id)));
   }
 
-  private void events(HttpServerRequest request, Map<String, String> parameters, Rights rights)
-      throws Unreadable {
-    events.open(vertx.getOrCreateContext(), request, parameters);
-    if (!request.response().ended()) {
-      // If the hold fails, the stream still works but may be evicted at the connection limit.
-      room.hold(request.connection());
-    }
+  private List<String> pageOrigins() {
+    return tlsPort == 0
+        ? queries.nodeUrls()
+        : Stream.concat(queries.nodeUrls().stream(), secureNodeUrls().stream()).toList();
+  }
+
+  private List<String> secureNodeUrls() {
+    return queries.nodeUrls().stream().map(this::secureUrl).toList();
+  }
+
+  /** Nodes announce only their plain port, so assume this node's offset to the TLS port. */
+  private String secureUrl(String plainUrl) {
+    int portAt = plainUrl.lastIndexOf(':') + 1;
+    int securePort = Integer.parseInt(plainUrl.substring(portAt)) + tlsPort - port;
+    return "https" + plainUrl.substring("http".length(), portAt) + securePort;
   }
 }

@@ -41,6 +41,11 @@ final class HttpMeters {
     }
   }
 
+  /** Counts a connection that was closed to make room. */
+  void evicted() {
+    refused.increment();
+  }
+
   /** Counts a request for a known route. */
   void asked(String route) {
     Counter.builder(prefix + ".requests").tag("route", route).register(registry).increment();

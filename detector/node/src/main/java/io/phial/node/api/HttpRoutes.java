@@ -17,6 +17,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -103,9 +104,9 @@ final class HttpRoutes {
     add("getMetrics", (request, none, rights) -> scrape(request, metrics));
   }
 
-  /** Sets a handler that sees each request before the router, and returns true to keep it. */
+  /** Adds a handler that sees each request before the router, and returns true to keep it. */
   void others(Predicate<HttpServerRequest> taker) {
-    others = taker;
+    others = others.or(taker);
   }
 
   static HttpServerOptions options(int lineBytesMax, int headerBytesMax, Duration idleTimeout) {
@@ -143,6 +144,12 @@ final class HttpRoutes {
   }
 
   private void handle(HttpServerRequest request) {
+    if (request.connection() instanceof ConnectionBase open && !open.channel().isWritable()) {
+      // A peer that sends requests and reads no responses would fill the memory.
+      meters.evicted();
+      ConnectionCloser.reset(open.channel());
+      return;
+    }
     room.asked(request.connection());
     try {
       String foreign = origins.refusal(request, RequestGuard.isRead(request));
@@ -209,6 +216,7 @@ final class HttpRoutes {
           request,
           required,
           rights -> {
+            room.identified(request.connection(), rights.subject());
             try {
               act(
                   request,

@@ -1,5 +1,6 @@
 package io.phial.node.api;
 
+import io.phial.node.auth.Rights;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
@@ -28,8 +29,11 @@ public interface NodeQueries {
    */
   Future<Optional<ClientRow>> client(String id, boolean local);
 
-  /** Summarizes the cluster. Nodes that do not answer make the answer partial, not failed. */
-  Future<SummaryAnswer> summary();
+  /**
+   * Summarizes the nodes and the clients that the caller may read. Nodes that do not answer make
+   * the answer partial, not failed.
+   */
+  Future<SummaryAnswer> summary(Rights rights);
 
   /** Returns a client's recent beats and phi. The result is empty for an unknown client. */
   Future<Optional<TraceAnswer>> trace(String id);

@@ -3,8 +3,11 @@ package io.phial.node.api;
 import io.phial.core.member.Member;
 import io.phial.core.registry.BeatStatistics;
 import io.phial.core.registry.Verdict;
+import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +28,39 @@ public record SummaryAnswer(
     String cluster,
     boolean partial,
     Map<Verdict, Long> clients,
-    double beatsPerSecond,
-    Mistakes mistakes,
+    @Nullable Double beatsPerSecond,
+    @Nullable Mistakes mistakes,
     List<Node> nodes) {
+  /** Returns a copy with these counts for each node, and null for all else that covers clients. */
+  public SummaryAnswer withOnly(Map<String, Map<Verdict, Long>> countsByNode) {
+    Map<Verdict, Long> total = new EnumMap<>(Verdict.class);
+    for (Verdict verdict : Verdict.values()) {
+      total.put(
+          verdict,
+          countsByNode.values().stream()
+              .mapToLong(counts -> counts.getOrDefault(verdict, 0L))
+              .sum());
+    }
+    boolean isPartial = partial;
+    List<Node> cut = new ArrayList<>();
+    for (Node node : nodes) {
+      Map<Verdict, Long> counts = countsByNode.get(node.id());
+      isPartial |= node.answered() && counts == null;
+      Long sum = counts == null ? null : counts.values().stream().reduce(0L, Long::sum);
+      cut.add(node.with(node.url(), sum, null));
+    }
+    return new SummaryAnswer(at, self, cluster, isPartial, total, null, null, cut);
+  }
+
+  SummaryAnswer withUrls(UnaryOperator<String> change) {
+    List<Node> changed =
+        nodes.stream()
+            .map(node -> node.with(change.apply(node.url()), node.clients(), node.beatsPerSecond()))
+            .toList();
+    return new SummaryAnswer(
+        at, self, cluster, partial, clients, beatsPerSecond, mistakes, changed);
+  }
+
   /** The wrong verdicts for a number of beats that phi judged. */
   public record Mistakes(long beats, Comparison suspect, Comparison dead) {
     /** Converts the counts of shards. */
@@ -55,7 +88,12 @@ public record SummaryAnswer(
       @Nullable Double beatsPerSecond,
       @Nullable String impaired,
       List<String> problems,
-      List<Peer> peers) {}
+      List<Peer> peers) {
+    private Node with(String newUrl, @Nullable Long count, @Nullable Double rate) {
+      return new Node(
+          id, state, reason, zone, newUrl, slots, answered, count, rate, impaired, problems, peers);
+    }
+  }
 
   /** How one node sees another. See {@link Member} for the fields. */
   public record Peer(

@@ -1,6 +1,7 @@
 package io.phial.node.auth;
 
 import io.phial.core.wire.ClientIds;
+import io.phial.node.events.VerdictEvent;
 import java.util.List;
 
 /**
@@ -35,6 +36,11 @@ public record Rights(
   /** True if the caller may see this client. */
   public boolean mayRead(String id) {
     return matches(read, id);
+  }
+
+  /** True if the caller may see this event. Any read right shows the events of nodes. */
+  public boolean maySee(VerdictEvent event) {
+    return event.kind() == VerdictEvent.Kind.NODE ? !read.isEmpty() : mayRead(event.id());
   }
 
   /** True if no answer needs to be filtered for this caller. */

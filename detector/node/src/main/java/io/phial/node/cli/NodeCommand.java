@@ -5,6 +5,7 @@ import io.phial.core.wire.NodeInfo;
 import io.phial.node.NodeHandle;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
 import io.phial.node.config.Version;
@@ -13,6 +14,7 @@ import io.vertx.core.Future;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -70,13 +72,14 @@ final class NodeCommand implements Callable<Integer> {
           .addKeyValue("cluster", config.cluster().name())
           .log("node starting");
       loaded.warnings().forEach(LOG::warn);
-      return run(config, logging);
+      return run(config, loaded.settings(), logging);
     } finally {
       signals.finished();
     }
   }
 
-  private int run(NodeConfig config, Logging logging) throws InterruptedException {
+  private int run(NodeConfig config, List<EffectiveSetting> settings, Logging logging)
+      throws InterruptedException {
     NodeHandle node;
     try {
       node = factory.apply(config);
@@ -86,6 +89,8 @@ final class NodeCommand implements Callable<Integer> {
     }
     AtomicReference<Throwable> failure = new AtomicReference<>();
     node.failure().onFailure(cause -> end(failure, cause));
+    node.show(settings);
+    node.drainRequested().onSuccess(nothing -> signals.request());
     Future<Void> started = node.start();
     started.onFailure(cause -> end(failure, cause));
     started.onSuccess(nothing -> LOG.debug("node started"));

@@ -5,7 +5,6 @@ import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
-import io.phial.core.wire.ClientIds;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
@@ -14,7 +13,9 @@ import io.vertx.core.Promise;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,23 @@ final class ClientPages {
     List<Search> searches = clients.all().stream().map(shard -> new Search(shard, query)).toList();
     return Future.all(searches.stream().map(search -> run(search.shard, search)).toList())
         .compose(found -> rows(query, searches));
+  }
+
+  /** Counts the clients that match one of the prefixes, by verdict. */
+  Future<Map<Verdict, Long>> count(List<String> prefixes) {
+    ClientsQuery query = new ClientsQuery(null, 0, "", true, "*", prefixes);
+    List<Search> searches = clients.all().stream().map(shard -> new Search(shard, query)).toList();
+    return Future.all(searches.stream().map(search -> run(search.shard, search)).toList())
+        .map(
+            done -> {
+              Map<Verdict, Long> counts = new EnumMap<>(Verdict.class);
+              for (Verdict verdict : Verdict.values()) {
+                counts.put(
+                    verdict,
+                    searches.stream().mapToLong(search -> search.byVerdict.get(verdict)[0]).sum());
+              }
+              return counts;
+            });
   }
 
   private Future<ClientsAnswer> rows(ClientsQuery query, List<Search> searches) {
@@ -112,6 +130,8 @@ final class ClientPages {
     // A set, because the scan can see a client twice if it moves to another row.
     private final TreeSet<String> page = new TreeSet<>();
     private final byte[] start;
+    private final byte[][] readableStarts;
+    private final Map<Verdict, long[]> byVerdict = new EnumMap<>(Verdict.class);
     private int bound = Integer.MAX_VALUE;
     private long total;
     private int idsRead;
@@ -119,15 +139,32 @@ final class ClientPages {
     Search(ClientShard shard, ClientsQuery query) {
       this.shard = shard;
       this.query = query;
-      String prefix = query.prefix();
+      this.start = startOf(query.prefix());
+      this.readableStarts = query.readable().stream().map(Search::startOf).toArray(byte[][]::new);
+      for (Verdict verdict : Verdict.values()) {
+        byVerdict.put(verdict, new long[1]);
+      }
+    }
+
+    // Rules out most rows without building their ids.
+    private boolean mayBeReadable(Shard rows, int row) {
+      for (byte[] readable : readableStarts) {
+        if (rows.idStartsWith(row, readable)) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    private static byte[] startOf(String prefix) {
       int length = prefix.length() - (prefix.endsWith("*") ? 1 : 0);
-      this.start = prefix.substring(0, length).getBytes(StandardCharsets.UTF_8);
+      return prefix.substring(0, length).getBytes(StandardCharsets.UTF_8);
     }
 
     @Override
     public boolean next(long nowNanos) {
       Shard rows = shard.shard();
-      if (query.limit() == 0 && query.prefix().isEmpty()) {
+      if (query.limit() == 0 && query.prefix().isEmpty() && query.readable().contains("*")) {
         Verdict verdict = query.verdict();
         total = verdict == null ? rows.size() : rows.count(verdict);
         return false;
@@ -140,15 +177,18 @@ final class ClientPages {
     }
 
     private void look(Shard rows, int row) {
-      if (!query.matches(rows.verdict(row)) || !rows.idStartsWith(row, start)) {
+      if (!query.matches(rows.verdict(row))
+          || !rows.idStartsWith(row, start)
+          || !mayBeReadable(rows, row)) {
         return;
       }
       idsRead++;
       String id = rows.id(row);
-      if (!ClientIds.hasPrefix(id, query.prefix())) {
+      if (!query.selects(id)) {
         return;
       }
       total++;
+      byVerdict.get(rows.verdict(row))[0]++;
       boolean fits =
           page.size() < roomOf(query) || (!page.isEmpty() && id.compareTo(page.last()) < 0);
       if (fits && id.compareTo(query.after()) > 0) {

@@ -17,6 +17,7 @@ import io.phial.node.api.NodesAnswer;
 import io.phial.node.api.SummaryAnswer;
 import io.phial.node.api.TraceAnswer;
 import io.phial.node.api.ViewAnswer;
+import io.phial.node.auth.Rights;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.ClusterStore;
 import io.phial.node.cluster.NodeBus;
@@ -61,6 +62,7 @@ public final class ClusterQueries implements NodeQueries {
   private final ClientPages pages;
   private final ClusterSummary summary;
   private final TraceQueries traces;
+  private final PrefixCounts prefixCounts;
   private final ClusterStore store;
   private final NodeBus bus;
   private final MembershipSource members;
@@ -88,6 +90,7 @@ public final class ClusterQueries implements NodeQueries {
     this.members = members;
     this.memory = memory;
     String selfId = slotOwners.selfId();
+    this.prefixCounts = new PrefixCounts(pages, bus);
     this.traces = new TraceQueries(selfId, clients, bus);
     this.summary =
         new ClusterSummary(bus, clusterName, this, () -> NodeReport.of(selfId, clients, members));
@@ -97,6 +100,7 @@ public final class ClusterQueries implements NodeQueries {
   void serve() {
     summary.serve();
     traces.serve();
+    prefixCounts.serve();
     bus.serve(
         CLIENTS,
         body ->
@@ -132,8 +136,13 @@ public final class ClusterQueries implements NodeQueries {
   }
 
   @Override
-  public Future<SummaryAnswer> summary() {
-    return summary.get(System.nanoTime());
+  public Future<SummaryAnswer> summary(Rights rights) {
+    Future<SummaryAnswer> whole = summary.get(System.nanoTime());
+    return rights.mayReadAll()
+        ? whole
+        : prefixCounts
+            .of(rights.read(), slotOwners.selfId(), peers())
+            .compose(counts -> whole.map(answer -> answer.withOnly(counts)));
   }
 
   @Override

@@ -67,12 +67,6 @@ final class SessionlessBeats implements SessionlessBeatSink {
   }
 
   @Override
-  public boolean isNode(String host) {
-    var view = slotOwners.view();
-    return view != null && view.nodes().stream().anyMatch(node -> node.http().host().equals(host));
-  }
-
-  @Override
   public Owner ownerOf(String id) {
     NodeInfo owner = slotOwners.ownerOf(Slots.slotOf(id));
     if (owner == null) {

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -430,6 +431,20 @@ public final class EventJournal {
       }
     }
     return next;
+  }
+
+  /** Returns the lowest position in a range that at most this many wanted events or gaps follow. */
+  public synchronized long skipToLast(
+      long from, long until, long wantedMax, Predicate<VerdictEvent> wanted) {
+    long found = 0;
+    long first = firstAtOrAfter(from);
+    for (long at = firstAtOrAfter(until) - 1; at >= first; at--) {
+      JournalItem kept = kept(at);
+      if ((kept.event == null || wanted.test(kept.event)) && ++found > wantedMax) {
+        return kept.position + Math.max(1, kept.missed);
+      }
+    }
+    return from;
   }
 
   /**

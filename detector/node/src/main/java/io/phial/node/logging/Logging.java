@@ -12,6 +12,9 @@ import org.slf4j.LoggerFactory;
 
 /** Configures logging for the process. Logs go to stderr, because stdout is reserved for data. */
 public final class Logging implements AutoCloseable {
+  /** The logger for the actions of administrators. No log level hides them. */
+  public static final String AUDIT = "io.phial.audit";
+
   private static final String OWN = "io.phial";
   private static final String HAZELCAST = "com.hazelcast";
   private static final String HAZELCAST_SYSTEM = "com.hazelcast.system";
@@ -61,8 +64,14 @@ public final class Logging implements AutoCloseable {
     context.getLogger(HAZELCAST_JOINER).setLevel(context.getLogger(HAZELCAST).getEffectiveLevel());
     // At INFO, this logger prints the Hazelcast cluster name, which would let anyone join.
     context.getLogger(HAZELCAST_SYSTEM).setLevel(Level.WARN);
+    context.getLogger(AUDIT).setLevel(Level.INFO);
     context.getLogger(OWN).setLevel(level(settings.level()));
     return new Logging(appender);
+  }
+
+  /** Changes the level of Phial's own loggers. Libraries keep theirs, as they may log secrets. */
+  public static void setLevel(LogLevel level) {
+    ((Logger) LoggerFactory.getLogger(OWN)).setLevel(level(level));
   }
 
   /** Waits up to one second for queued lines to be written. */

@@ -2,8 +2,11 @@ package io.phial.node.sockets;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
+import io.vertx.core.net.impl.ConnectionBase;
+import java.util.concurrent.TimeUnit;
 
 /** Closes connections. Call on the connection's event loop. */
 public final class ConnectionCloser {
@@ -17,6 +20,14 @@ public final class ConnectionCloser {
   public static void afterAnswer(HttpServerRequest request) {
     if (request.version() != HttpVersion.HTTP_2) {
       request.response().putHeader("connection", "close");
+    }
+  }
+
+  /** Closes a connection, and resets it after a second if its peer has stopped reading. */
+  public static void evict(HttpConnection connection) {
+    if (!connection.close().isComplete() && connection instanceof ConnectionBase open) {
+      Channel channel = open.channel();
+      var unused = channel.eventLoop().schedule(() -> reset(channel), 1, TimeUnit.SECONDS);
     }
   }
 

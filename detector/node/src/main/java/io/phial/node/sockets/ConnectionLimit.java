@@ -1,27 +1,32 @@
 package io.phial.node.sockets;
 
 import io.vertx.core.http.HttpConnection;
+import io.vertx.core.net.SocketAddress;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
- * Limits the connections of one HTTP port by closing the one that has been idle longest. Idle
- * connections therefore never lock out a health probe. Connections with a long-running call are
- * held, which exempts them from eviction, but they cannot use the whole limit. Confined to the
- * port's event loop.
+ * Limits the connections of one HTTP port by closing the one that has been idle longest, of the
+ * caller that has the most. Connections without credentials count by address, and go first while
+ * they make up over a quarter of the idle ones. Idle connections therefore never lock out a health
+ * probe. Connections with a long-running call are held, which exempts them from eviction, but they
+ * cannot use the whole limit. Confined to the port's event loop.
  */
 public final class ConnectionLimit {
   /**
    * Allowed even when files are short, so that concurrent health checks do not evict each other.
    */
-  private static final int IDLE_MIN = 8;
+  static final int IDLE_MIN = 8;
 
   private final OpenFileBudget files;
   private final int connectionsMax;
   private final int heldMax;
-  private final LinkedHashSet<HttpConnection> idle = new LinkedHashSet<>();
+  private final FairShares<HttpConnection> idleByAddress = new FairShares<>();
+  private final FairShares<HttpConnection> idleBySubject = new FairShares<>();
+  private final Map<HttpConnection, String> addresses = new HashMap<>();
+  private final Map<HttpConnection, String> subjects = new HashMap<>();
   private final Map<HttpConnection, Integer> held = new HashMap<>();
 
   /**
@@ -42,22 +47,42 @@ public final class ConnectionLimit {
    * @return true if another connection was evicted
    */
   public boolean opened(HttpConnection connection) {
-    idle.add(connection);
-    if (idle.size() + held.size() <= connectionsMax
-        && (idle.size() <= IDLE_MIN || !files.isShort())) {
+    SocketAddress from = connection.remoteAddress();
+    addresses.put(connection, from == null ? "" : from.hostAddress());
+    asked(connection);
+    int idle = idleByAddress.size() + idleBySubject.size();
+    if (idle + held.size() <= connectionsMax && (idle <= IDLE_MIN || !files.isShort())) {
       return false;
     }
-    HttpConnection longest = idle.iterator().next();
-    idle.remove(longest);
-    // Ignore failures: the connection is gone either way.
-    longest.close().otherwiseEmpty();
+    FairShares<HttpConnection> crowded =
+        idleByAddress.size() > Math.max(1, idle / 4) ? idleByAddress : idleBySubject;
+    HttpConnection longest = Objects.requireNonNull(crowded.oldestOfLargest(0));
+    closed(longest);
+    ConnectionCloser.evict(longest);
     return true;
+  }
+
+  /** Counts a connection for the subject of its credentials. An empty subject changes nothing. */
+  public void identified(HttpConnection connection, String subject) {
+    if (!subject.isEmpty()
+        && addresses.containsKey(connection)
+        && !subject.equals(subjects.put(connection, subject))) {
+      idleByAddress.remove(connection);
+      asked(connection);
+    }
   }
 
   /** Marks a connection as recently used. */
   public void asked(HttpConnection connection) {
-    if (idle.remove(connection)) {
-      idle.add(connection);
+    String address = addresses.get(connection);
+    if (address == null || held.containsKey(connection)) {
+      return;
+    }
+    String subject = subjects.get(connection);
+    if (subject == null) {
+      idleByAddress.add(connection, address);
+    } else {
+      idleBySubject.add(connection, subject);
     }
   }
 
@@ -70,7 +95,8 @@ public final class ConnectionLimit {
     if (!held.containsKey(connection) && held.size() >= heldMax) {
       return false;
     }
-    idle.remove(connection);
+    idleByAddress.remove(connection);
+    idleBySubject.remove(connection);
     held.merge(connection, 1, Integer::sum);
     return true;
   }
@@ -82,13 +108,16 @@ public final class ConnectionLimit {
       held.put(connection, calls - 1);
     } else if (calls != null) {
       held.remove(connection);
-      idle.add(connection);
+      asked(connection);
     }
   }
 
   /** Removes a closed connection. */
   public void closed(HttpConnection connection) {
-    idle.remove(connection);
+    idleByAddress.remove(connection);
+    idleBySubject.remove(connection);
+    addresses.remove(connection);
+    subjects.remove(connection);
     held.remove(connection);
   }
 

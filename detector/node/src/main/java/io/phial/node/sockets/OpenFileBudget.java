@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +39,7 @@ public final class OpenFileBudget implements Shareable {
   private final AtomicInteger open = new AtomicInteger();
   private final ChannelFutureListener onClosed = closed -> open.decrementAndGet();
   private final Map<Integer, Counter> clientPorts = new ConcurrentHashMap<>();
+  private final Map<Integer, Consumer<Channel>> listeners = new ConcurrentHashMap<>();
   private volatile long files = Long.MAX_VALUE;
   private volatile long reserve;
   private volatile long warnedNanos = System.nanoTime() - WARNING_NANOS;
@@ -83,6 +85,11 @@ public final class OpenFileBudget implements Shareable {
     clientPorts.put(port, refused);
   }
 
+  /** Reports each connection of a port once it has an event loop, on the accepting thread. */
+  void onAccepted(int port, Consumer<Channel> listener) {
+    listeners.put(port, listener);
+  }
+
   private long clientsMax() {
     return files - 2 * reserve;
   }
@@ -126,6 +133,10 @@ public final class OpenFileBudget implements Shareable {
         warn("few open files are left for port " + port(server));
       }
       server.fireChannelRead(connection);
+      Consumer<Channel> listener = listeners.isEmpty() ? null : listeners.get(port(server));
+      if (listener != null && connection.isOpen()) {
+        listener.accept(connection);
+      }
     }
 
     @Override

@@ -18,6 +18,7 @@ tags:
   - {name: clients, description: The verdicts about monitored programs and devices.}
   - {name: beats, description: Heartbeats as HTTP requests.}
   - {name: cluster, description: The nodes and their events.}
+  - {name: admin, description: These affect only the answering node.}
   - {name: monitoring, description: 'Probes and metrics. `health.port`, if set, also serves these.'}
 
 paths:
@@ -323,6 +324,62 @@ paths:
           content: {application/json: {schema: {$ref: 'schemas.yaml#/Caller'}}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthorized'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/admin/drain:
+    post:
+      operationId: drain
+      security: [{token: [admin]}, {certificate: [admin]}]
+      tags: [admin]
+      summary: Hand over the clients and stop, as on SIGTERM
+      responses:
+        '200':
+          description: The node has begun to stop.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/DrainReply'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/admin/log-level:
+    get:
+      operationId: getLogLevel
+      security: [{token: [admin]}, {certificate: [admin]}]
+      tags: [admin]
+      summary: Show the log level
+      responses: &levelResponses
+        '200':
+          description: The current level.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/LogLevel'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    put:
+      operationId: setLogLevel
+      security: [{token: [admin]}, {certificate: [admin]}]
+      tags: [admin]
+      summary: Change the log level until the node restarts
+      parameters:
+        - name: level
+          in: query
+          description: Without it, the node returns to `log.level`.
+          schema: {type: string, enum: [trace, debug, info, warn, error]}
+      responses: *levelResponses
+
+  /v1/admin/config:
+    get:
+      operationId: getConfig
+      security: [{token: [admin]}, {certificate: [admin]}]
+      tags: [admin]
+      summary: Show the effective configuration
+      responses:
+        '200':
+          description: All settings, with secrets and the paths of URLs masked.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Configuration'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /livez:

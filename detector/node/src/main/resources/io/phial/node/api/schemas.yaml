@@ -178,8 +178,12 @@ Summary:
       description: >-
         The clients of all nodes that answered. A client that is moving between nodes may count
         twice or not at all.
-    beatsPerSecond: {type: number, description: The beats accepted in the last second.}
-    mistakes: {$ref: '#/Mistakes', description: Counted since these nodes started.}
+    beatsPerSecond:
+      type: [number, 'null']
+      description: The beats accepted in the last second. Null unless the caller may read `*`.
+    mistakes:
+      oneOf: [{$ref: '#/Mistakes'}, {type: 'null'}]
+      description: Counted since these nodes started. Null unless the caller may read `*`.
     nodes: {type: array, items: {$ref: '#/NodeSummary'}, description: Sorted by id.}
 
 VerdictCounts:
@@ -232,7 +236,7 @@ NodeSummary:
       type: [integer, 'null']
       format: int64
       description: The clients it monitors. Null if it did not answer.
-    beatsPerSecond: {type: [number, 'null'], description: Null if it did not answer.}
+    beatsPerSecond: {type: [number, 'null'], description: As in Summary. Null if it did not answer.}
     impaired: {type: [string, 'null'], description: "Why it has paused judging, or null."}
     problems:
       type: array
@@ -368,7 +372,7 @@ MissedEvents:
     missed:
       type: [integer, 'null']
       format: int64
-      description: The number of lost events, or null if unknown.
+      description: The number of lost events. Null if unknown, or if the caller may not read `*`.
 
 Health:
   description: The result of a probe that passed.
@@ -396,3 +400,25 @@ Caller:
       type: [integer, 'null']
       format: int64
       description: When the rights end, in Unix milliseconds. Null if they do not.
+
+DrainReply:
+  description: Confirms that the node stops.
+  type: object
+  required: [draining]
+  properties: {draining: {type: boolean, description: Always true.}}
+
+LogLevel:
+  description: The level of Phial's own loggers.
+  type: object
+  required: [level]
+  properties: {level: {type: string, description: As in `log.level`.}}
+
+Configuration:
+  description: The settings of one node.
+  type: object
+  required: [settings]
+  properties:
+    settings:
+      type: array
+      items: {type: object, required: [name, value, source], additionalProperties: {type: string}}
+      description: Each setting, its value and where that came from.

@@ -2,6 +2,7 @@ package io.phial.node.api;
 
 import io.phial.node.access.http.HttpIngress;
 import io.phial.node.auth.Authenticator;
+import io.phial.node.config.LogLevel;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.VerdictEvent;
@@ -32,6 +33,7 @@ public final class ApiFixture implements AutoCloseable {
           .version(HttpClient.Version.HTTP_1_1)
           .connectTimeout(Duration.ofSeconds(10))
           .build();
+  final AdminApi admin = new AdminApi(LogLevel.INFO);
   final int port;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
   private final HttpApi api;
@@ -46,10 +48,15 @@ public final class ApiFixture implements AutoCloseable {
 
   /** If {@code isLoaded} is false, the test decides when the log finishes loading. */
   ApiFixture(NodeConfig.Http settings, boolean isLoaded) {
+    this(settings, isLoaded, Authenticator.OPEN);
+  }
+
+  ApiFixture(NodeConfig.Http settings, boolean isLoaded, Authenticator authenticator) {
     if (isLoaded) {
       journal.caughtUp(0);
     }
-    api = new HttpApi(vertx, "127.0.0.1", settings, queries, journal, Authenticator.OPEN, metrics);
+    api = new HttpApi(vertx, "127.0.0.1", settings, queries, journal, authenticator, metrics);
+    api.admin(admin);
     port = await(api.start());
   }
 

@@ -4,6 +4,7 @@ import static io.phial.node.events.EventJournal.FIRST;
 import static io.phial.node.events.EventJournalTest.event;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventJournal.Start;
 import org.junit.jupiter.api.Test;
@@ -24,21 +25,22 @@ class EventWindowTest {
 
   @Test
   void shouldNotCountEventsFromBeforeTheReaderBeganAsMissed() {
-    assertThat(new EventWindow(990L, null).resume(afterBurst(), BEFORE_BURST))
+    assertThat(new EventWindow(990L, null, Rights.ALL).resume(afterBurst(), BEFORE_BURST))
         .isEqualTo(new Start(FIRST + 990, 0));
   }
 
   @Test
   void shouldReportAGapThatMayHoldWantedEvents() {
-    assertThat(new EventWindow(400L, null).resume(afterBurst(), BEFORE_BURST))
+    assertThat(new EventWindow(400L, null, Rights.ALL).resume(afterBurst(), BEFORE_BURST))
         .isEqualTo(new Start(FIRST + 500, 500));
-    assertThat(new EventWindow(990L, null).resume(afterBurst(), "700-00000000").missed())
+    assertThat(
+            new EventWindow(990L, null, Rights.ALL).resume(afterBurst(), "700-00000000").missed())
         .isEqualTo(Start.UNKNOWN);
 
     EventJournal journal = afterBurst();
     journal.appendGap(1000, 7);
     journal.append(1000, event(1), true);
-    assertThat(new EventWindow(2000L, null).resume(journal, BEFORE_BURST).position())
+    assertThat(new EventWindow(2000L, null, Rights.ALL).resume(journal, BEFORE_BURST).position())
         .isEqualTo(FIRST + 1000);
   }
 
@@ -48,6 +50,7 @@ class EventWindowTest {
     for (int i = 0; i < 400; i++) {
       journal.append(1000 + i, event(i), true);
     }
-    assertThat(new EventWindow(990L, null).start(journal).position()).isEqualTo(FIRST + 990);
+    assertThat(new EventWindow(990L, null, Rights.ALL).start(journal).position())
+        .isEqualTo(FIRST + 990);
   }
 }

@@ -9,6 +9,7 @@ import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
+import io.phial.node.auth.Rights;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -111,7 +112,7 @@ final class FakeQueries implements NodeQueries {
   }
 
   @Override
-  public Future<SummaryAnswer> summary() {
+  public Future<SummaryAnswer> summary(Rights rights) {
     var peer = new SummaryAnswer.Peer("n2", "SUSPECT", true, 5, 1200, 0.3, false);
     Map<Verdict, Long> counts = new EnumMap<>(Verdict.class);
     for (Verdict verdict : Verdict.values()) {
@@ -124,7 +125,7 @@ final class FakeQueries implements NodeQueries {
             "test",
             true,
             counts,
-            2,
+            2.0,
             SummaryAnswer.Mistakes.of(BeatStatistics.NONE),
             List.of(
                 new SummaryAnswer.Node(

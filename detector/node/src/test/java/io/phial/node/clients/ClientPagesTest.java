@@ -7,6 +7,7 @@ import io.phial.node.access.BeatSink.Connected;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
+import io.phial.node.auth.Rights;
 import io.phial.node.cluster.RecordingStore;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -119,6 +120,21 @@ class ClientPagesTest {
     assertThat(idsWith("eu/db/")).containsExactly("eu/db/0");
     assertThat(idsWith("eu/db-")).containsExactly("eu/db-old/0");
     assertThat(idsWith("eu/db*")).hasSize(4);
+  }
+
+  @Test
+  void shouldPageAndCountOnlyWhatTheCallerMayRead() {
+    for (String id : List.of("eu/db/0", "eu/db/1", "eu/dbadmin/0", "us/0")) {
+      parts.register(ShardsFixture.udp(id));
+    }
+    Rights rights = new Rights("a", List.of(), List.of("eu/db", "us/", "us/0"), false, 0);
+    assertThat(answer(pages.page(query(0, "").within(rights))).total()).isEqualTo(3);
+    assertThat(ids(answer(pages.page(query(2, "eu/db/0").within(rights).asLocal()))))
+        .containsExactly("eu/db/1", "us/0");
+    assertThat(
+            answer(pages.page(new ClientsQuery(null, 9, "", true, "eu/dba*").within(rights)))
+                .total())
+        .isZero();
   }
 
   private List<String> idsWith(String prefix) {

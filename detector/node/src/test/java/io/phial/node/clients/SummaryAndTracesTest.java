@@ -9,6 +9,7 @@ import io.phial.core.registry.Verdict;
 import io.phial.node.NodeFixture;
 import io.phial.node.api.SummaryAnswer;
 import io.phial.node.api.TraceAnswer;
+import io.phial.node.auth.Rights;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.RecordingStore;
 import io.phial.node.gossip.GossipLoop;
@@ -112,6 +113,18 @@ class SummaryAndTracesTest {
     assertThat(NodeFixture.await(summary.get(0)).nodes().get(2).peers())
         .extracting(SummaryAnswer.Peer::id)
         .containsExactly("n1", "n2");
+  }
+
+  @Test
+  void shouldCountOnlyWhatTheCallerMayRead() throws Exception {
+    List<String> read = List.of(ShardsFixture.idOf(view, "n2", 0));
+    Future<SummaryAnswer> asked = queries.summary(new Rights("a", List.of(), read, false, 0));
+    List.of(first, second, third).forEach(ShardsFixture::turn);
+    SummaryAnswer answer = NodeFixture.await(asked);
+    assertThat(answer.clients()).hasSize(5).containsEntry(Verdict.ALIVE, 1L);
+    assertThat(answer.nodes()).extracting(SummaryAnswer.Node::clients).containsExactly(0L, 1L, 0L);
+    assertThat(answer.mistakes()).isNull();
+    assertThat(answer.beatsPerSecond()).isNull();
   }
 
   @Test

@@ -3,8 +3,11 @@ package io.phial.node.access.http;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
-import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.CurrentKeyRing;
+import io.phial.core.wire.KeyRing;
+import io.phial.core.wire.MalformedFrameException;
+import io.phial.core.wire.ValueSeal;
 import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.access.BeatUrlParameters;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
@@ -12,10 +15,13 @@ import io.phial.node.access.IngressCounters;
 import io.phial.node.access.Problem;
 import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.access.SessionlessBeatSink.Owner;
+import io.phial.node.access.http.HttpBeat.Answer;
 import io.phial.node.auth.Rights;
 import io.phial.node.sockets.ConnectionCloser;
+import io.phial.node.sockets.ConnectionLimit;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
@@ -23,9 +29,10 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.json.JsonObject;
-import io.vertx.core.net.SocketAddress;
+import java.security.SecureRandom;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives beats as {@code PUT} or {@code POST /v1/clients/{id}/beat} and goodbyes as {@code
@@ -43,6 +50,17 @@ public final class HttpIngress {
   /** The timeout for receiving a complete body, in milliseconds. */
   static final long BODY_MILLIS_MAX = 10_000;
 
+  /** What the parameters of a beat declare. */
+  private record Declared(ClientSpec spec, ClientTraits usage, int silenceMillis) {
+    static Declared of(Map<String, String> parameters) throws Unreadable {
+      return new Declared(
+          BeatUrlParameters.spec(
+              BeatUrlParameters.id(parameters.get("id")), Transport.UDP, parameters),
+          BeatUrlParameters.usage(parameters),
+          BeatUrlParameters.silenceMillis(parameters.get("quiet")));
+    }
+  }
+
   private final Vertx vertx;
   private final SessionlessBeatSink sink;
   private final HttpBeatForwarder hop;
@@ -54,18 +72,36 @@ public final class HttpIngress {
    *
    * @param payloadBytesMax longer bodies are rejected
    * @param forwardsMax limit on pending forwarded beats; further beats are rejected
+   * @param seal protects forwarded beats; see {@link #seal}
    */
   public HttpIngress(
       Vertx vertx,
       SessionlessBeatSink sink,
       int payloadBytesMax,
       int forwardsMax,
+      ValueSeal seal,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.sink = sink;
     this.payloadBytesMax = payloadBytesMax;
     this.counters = new IngressCounters(meters, "http");
-    this.hop = new HttpBeatForwarder(vertx, forwardsMax);
+    this.hop = new HttpBeatForwarder(vertx, forwardsMax, seal);
+  }
+
+  /**
+   * Creates the seal for forwarded beats. Without gossip keys, open nodes share a public key of
+   * zeros. Other nodes then use a random key, and so accept no forwarded beat.
+   */
+  public static ValueSeal seal(String clusterName, @Nullable CurrentKeyRing keys, boolean isOpen) {
+    if (keys != null) {
+      return new ValueSeal(clusterName, keys);
+    }
+    SecureRandom random = new SecureRandom();
+    byte[] key = new byte[16];
+    if (!isOpen) {
+      random.nextBytes(key);
+    }
+    return new ValueSeal(clusterName, new CurrentKeyRing(KeyRing.of(1, key), random::nextLong));
   }
 
   /** Counts, logs and answers a request whose id or parameters are invalid. */
@@ -79,29 +115,80 @@ public final class HttpIngress {
    * Handles a beat or a goodbye.
    *
    * @param parameters the decoded query parameters and {@code id}
+   * @param rights the caller has checked that these cover the id
    * @throws Unreadable if the id is reserved or a duration is out of range
    */
   public void take(HttpServerRequest request, Map<String, String> parameters, Rights rights)
       throws Unreadable {
     boolean goodbye = request.method().equals(HttpMethod.DELETE);
-    String id = BeatUrlParameters.id(parameters.get("id"));
-    ClientSpec spec = BeatUrlParameters.spec(id, Transport.UDP, parameters);
-    ClientTraits usage = BeatUrlParameters.usage(parameters);
-    int silenceMillis = BeatUrlParameters.silenceMillis(parameters.get("quiet"));
+    Declared declared = Declared.of(parameters);
     body(
         request,
+        payloadBytesMax,
         payload -> {
-          Owner owner = sink.ownerOf(id);
-          if (owner instanceof Owner.Here && goodbye) {
-            goodbyeHere(request, id);
-          } else if (owner instanceof Owner.Here) {
-            beatHere(request, profiled(spec, usage), payload, silenceMillis);
-          } else if (owner instanceof Owner.There there) {
-            pass(request, there, payload);
-          } else {
-            refuse(request, "starting", RETRY_MILLIS);
-          }
+          var beat = new HttpBeat(goodbye, parameters, payload, address(request), rights.subject());
+          Context own = vertx.getOrCreateContext();
+          route(beat, declared)
+              .onSuccess(answer -> own.runOnContext(nothing -> send(request, answer)));
         });
+  }
+
+  private Future<Answer> route(HttpBeat beat, Declared declared) {
+    Owner owner = sink.ownerOf(beat.id());
+    if (owner instanceof Owner.There there) {
+      return hop.pass(there.http(), beat)
+          .otherwise(e -> refusal("owner not reached", RETRY_MILLIS));
+    }
+    return owner instanceof Owner.Here
+        ? here(beat, declared)
+        : Future.succeededFuture(refusal("starting", RETRY_MILLIS));
+  }
+
+  /** Answers and returns true if the request claims to be a beat that another node forwarded. */
+  public boolean takeForwarded(HttpServerRequest request, ConnectionLimit room) {
+    if (!HttpBeatForwarder.PATH.equals(request.path())
+        || !request.method().equals(HttpMethod.POST)) {
+      return false;
+    }
+    body(request, HttpBeatForwarder.SEALED_BYTES_MAX, bytes -> receive(request, bytes, room));
+    return true;
+  }
+
+  private void receive(HttpServerRequest request, Buffer sealed, ConnectionLimit room) {
+    Context own = vertx.getOrCreateContext();
+    try {
+      hop.receive(
+              sealed.getBytes(),
+              beat -> {
+                room.identified(
+                    request.connection(),
+                    "node at " + request.connection().remoteAddress().hostAddress());
+                Promise<Answer> answer = Promise.promise();
+                // Seal the reply here, not on the shard's event loop.
+                forwarded(beat)
+                    .onComplete(done -> own.runOnContext(nothing -> answer.handle(done)));
+                return answer.future();
+              })
+          .compose(reply -> request.response().end(reply))
+          .onFailure(failure -> counters.unsent.increment());
+    } catch (MalformedFrameException | RuntimeException e) {
+      String reason = "a forwarded beat must be new and sealed with this node's gossip.keys";
+      counters.malformed.increment();
+      counters.logRefused("", address(request), reason);
+      problem(request, 403, reason);
+    }
+  }
+
+  private Future<Answer> forwarded(HttpBeat beat) {
+    if (!(sink.ownerOf(beat.id()) instanceof Owner.Here)) {
+      // The two nodes have different views. Forwarding again could cause a loop.
+      return Future.succeededFuture(refusal("owner changing", RETRY_MILLIS));
+    }
+    try {
+      return here(beat, Declared.of(beat.parameters()));
+    } catch (Unreadable e) {
+      return Future.succeededFuture(Answer.problem(400, e.getMessage()));
+    }
   }
 
   /** A client that names a profile is expected to follow the interval in each response. */
@@ -114,9 +201,9 @@ public final class HttpIngress {
     return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
   }
 
-  private void body(HttpServerRequest request, Consumer<Buffer> whole) {
+  private void body(HttpServerRequest request, int bytesMax, Consumer<Buffer> whole) {
     Buffer body = Buffer.buffer();
-    boolean[] tooLong = {declaredLength(request) > payloadBytesMax};
+    boolean[] tooLong = {declaredLength(request) > bytesMax};
     if (tooLong[0]) {
       tooLong(request);
     } else if (request.version() != HttpVersion.HTTP_1_0
@@ -125,7 +212,7 @@ public final class HttpIngress {
     }
     request.handler(
         chunk -> {
-          if (!tooLong[0] && body.length() + chunk.length() > payloadBytesMax) {
+          if (!tooLong[0] && body.length() + chunk.length() > bytesMax) {
             tooLong[0] = true;
             tooLong(request);
           } else if (!tooLong[0]) {
@@ -171,27 +258,24 @@ public final class HttpIngress {
     problem(request, 413, "payload must be at most " + payloadBytesMax + " bytes");
   }
 
-  private void goodbyeHere(HttpServerRequest request, String id) {
-    Context own = vertx.getOrCreateContext();
-    sink.goodbye(id)
-        .onSuccess(known -> own.runOnContext(nothing -> saidGoodbye(request, id, known)))
-        .onFailure(e -> own.runOnContext(nothing -> refuse(request, "busy", RETRY_MILLIS)));
+  private Future<Answer> here(HttpBeat beat, Declared declared) {
+    Future<Answer> answer =
+        beat.goodbye()
+            ? sink.goodbye(beat.id()).map(known -> saidGoodbye(beat.id(), known))
+            : beatHere(beat, profiled(declared.spec(), declared.usage()), declared.silenceMillis());
+    return answer.otherwise(e -> refusal("busy", RETRY_MILLIS));
   }
 
-  private void beatHere(
-      HttpServerRequest request, ClientSpec spec, Buffer payload, int silenceMillis) {
-    Context own = vertx.getOrCreateContext();
-    if (payload.length() > sink.payloadBytesMax(spec)) {
+  private Future<Answer> beatHere(HttpBeat beat, ClientSpec spec, int silenceMillis) {
+    if (beat.payload().length() > sink.payloadBytesMax(spec)) {
       counters.oversized.increment();
       String bound = "payload must be at most " + sink.payloadBytesMax(spec) + " bytes";
-      problem(request, 413, bound + " for this profile");
-      return;
+      return Future.succeededFuture(Answer.problem(413, bound + " for this profile"));
     }
-    sink.sentFrom(spec, address(request));
-    sink.beat(spec, "http", payload.getBytes())
+    sink.sentFrom(spec, beat.address());
+    return sink.beat(spec, "http", beat.payload().getBytes(), beat.address(), beat.subject())
         .compose(taken -> silent(spec.id(), taken, silenceMillis))
-        .onSuccess(taken -> own.runOnContext(nothing -> taken(request, spec, taken)))
-        .onFailure(e -> own.runOnContext(nothing -> refuse(request, "busy", RETRY_MILLIS)));
+        .map(taken -> taken(spec, taken));
   }
 
   private Future<Registration> silent(String id, Registration taken, int silenceMillis) {
@@ -199,87 +283,55 @@ public final class HttpIngress {
     return announced ? sink.silent(id, silenceMillis).map(taken) : Future.succeededFuture(taken);
   }
 
-  private void saidGoodbye(HttpServerRequest request, String id, boolean known) {
-    if (known) {
-      counters.goodbyes.increment();
-      answer(request, 200, new JsonObject().put("id", id));
-    } else {
-      problem(request, 404, "no client " + id);
+  private Answer saidGoodbye(String id, boolean known) {
+    if (!known) {
+      return Answer.problem(404, "no client " + id);
     }
+    counters.goodbyes.increment();
+    return Answer.ok(new JsonObject().put("id", id));
   }
 
-  private void taken(HttpServerRequest request, ClientSpec spec, Registration taken) {
+  private Answer taken(ClientSpec spec, Registration taken) {
     if (taken instanceof Registration.Refused refused) {
-      refuse(request, refused.reason(), refused.retryAfterMillis());
-      return;
+      return refusal(refused.reason(), refused.retryAfterMillis());
     }
     counters.beats.increment();
     int chosen = ((Registration.Accepted) taken).intervalMillis();
     long millis = chosen > 0 ? chosen : spec.intervalNanos() / 1_000_000;
-    answer(
-        request,
-        200,
+    return Answer.ok(
         new JsonObject().put("id", spec.id()).put("intervalMs", millis == 0 ? null : millis));
   }
 
-  private void pass(HttpServerRequest request, Owner.There there, Buffer payload) {
-    if (request.getHeader(HttpBeatForwarder.HEADER) != null) {
-      // The two nodes have different views. Forwarding again could cause a loop.
-      refuse(request, "owner changing", RETRY_MILLIS);
-      return;
-    }
-    Future<HttpBeatForwarder.Answer> answer =
-        hop.pass(there.http(), request.method(), request.uri(), payload, address(request));
-    answer
-        .onSuccess(passed -> passed(request, passed))
-        .onFailure(e -> refuse(request, "owner not reached", RETRY_MILLIS));
-  }
-
-  private void passed(HttpServerRequest request, HttpBeatForwarder.Answer answer) {
-    if (answer.retryAfter() != null) {
-      request.response().putHeader(HttpHeaders.RETRY_AFTER, answer.retryAfter());
-    }
-    answer(request, answer.status(), answer.body());
-  }
-
-  private void refuse(HttpServerRequest request, String reason, int retryAfterMillis) {
+  private Answer refusal(String reason, int retryAfterMillis) {
     counters.refused.increment();
-    long seconds = Math.max(1, (retryAfterMillis + 999) / 1000);
-    request.response().putHeader(HttpHeaders.RETRY_AFTER, Long.toString(seconds));
-    problem(request, 503, reason + ", try again");
+    int seconds = Math.max(1, (retryAfterMillis + 999) / 1000);
+    return new Answer(503, seconds, Problem.of(503, reason + ", try again").encode());
   }
 
-  /** Anyone can send the forwarding header, so only a node's own address is left out. */
-  private String address(HttpServerRequest request) {
-    SocketAddress sender = request.connection().remoteAddress();
-    String forwarded = request.getHeader(HttpBeatForwarder.HEADER);
-    if (forwarded == null) {
-      return String.valueOf(sender);
-    }
-    String claimed = ClientIds.printable(forwarded);
-    return sender != null && sink.isNode(sender.hostAddress())
-        ? claimed
-        : sender + " for " + claimed;
+  private static String address(HttpServerRequest request) {
+    return String.valueOf(request.connection().remoteAddress());
   }
 
   private void problem(HttpServerRequest request, int status, String detail) {
-    answer(request, status, Problem.of(status, detail));
+    send(request, Answer.problem(status, detail));
   }
 
-  private void answer(HttpServerRequest request, int status, JsonObject body) {
-    answer(request, status, body.toBuffer());
-  }
-
-  private void answer(HttpServerRequest request, int status, Buffer body) {
+  private void send(HttpServerRequest request, Answer answer) {
     if (request.response().ended() || request.response().closed()) {
       return;
     }
+    if (answer.retryAfterSeconds() > 0) {
+      request
+          .response()
+          .putHeader(HttpHeaders.RETRY_AFTER, Integer.toString(answer.retryAfterSeconds()));
+    }
+    int status = answer.status();
     request
         .response()
         .setStatusCode(status)
         .putHeader("content-type", status < 400 ? "application/json" : Problem.CONTENT_TYPE)
         .putHeader("cache-control", "no-store")
-        .end(body)
+        .end(answer.body())
         .onFailure(failure -> counters.unsent.increment());
   }
 }

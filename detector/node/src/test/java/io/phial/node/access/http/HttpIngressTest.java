@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.wire.Endpoint;
+import io.phial.node.NodeFixture;
 import io.phial.node.access.Await;
 import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
@@ -14,6 +15,7 @@ import io.phial.node.auth.Rights;
 import io.phial.node.metrics.Metrics;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
@@ -59,13 +61,8 @@ class HttpIngressTest {
     final List<String> calls = new CopyOnWriteArrayList<>();
     volatile Owner owner = new Owner.Here();
     volatile Registration answer = new Registration.Accepted(0);
-    volatile boolean isSenderANode;
-    volatile String sender = "";
 
-    @Override
-    public boolean isNode(String host) {
-      return isSenderANode;
-    }
+    volatile String sender = "";
 
     @Override
     public void sentFrom(ClientSpec spec, String address) {
@@ -108,7 +105,8 @@ class HttpIngressTest {
   }
 
   private HttpIngress ingress(SessionlessBeatSink sink) {
-    return new HttpIngress(vertx, sink, 16, 8, new SimpleMeterRegistry());
+    return new HttpIngress(
+        vertx, sink, 16, 8, HttpIngress.seal("test", null, true), new SimpleMeterRegistry());
   }
 
   @AfterEach
@@ -238,18 +236,50 @@ class HttpIngressTest {
   }
 
   @Test
-  void shouldBelieveAForwardedAddressOnlyFromANode() throws Exception {
-    HttpRequest forged =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + firstPort + "/v1/clients/a/beat"))
-            .header(HttpBeatForwarder.HEADER, "10.9.8.7:6")
-            .PUT(HttpRequest.BodyPublishers.noBody())
-            .build();
-    HTTP.send(forged, HttpResponse.BodyHandlers.discarding());
-    assertThat(first.sender).startsWith("127.0.0.1:").endsWith(" for 10.9.8.7:6");
+  void shouldHideAForwardedBeatAndRefuseItsReplayOrForgery() throws Exception {
+    List<Buffer> wire = new CopyOnWriteArrayList<>();
+    HttpServer tap =
+        vertx
+            .createHttpServer()
+            .requestHandler(
+                request ->
+                    request
+                        .body()
+                        .onSuccess(wire::add)
+                        .compose(
+                            body ->
+                                vertx.executeBlocking(
+                                    () -> Buffer.buffer(forward(secondPort, body).body())))
+                        .onSuccess(wire::add)
+                        .onSuccess(request.response()::end));
+    int tapPort = Await.completed(tap.listen(0, "127.0.0.1")).actualPort();
+    first.owner = new SessionlessBeatSink.Owner.There("n2", new Endpoint("127.0.0.1", tapPort));
+    NodeFixture.until(
+        "forwarded", () -> send("PUT", "/v1/clients/secret/beat", "secret").statusCode() == 200);
+    assertThat(second.sender).startsWith("127.0.0.1:");
+    assertThat(wire).noneMatch(bytes -> bytes.toString().contains("secret"));
+    second.calls.clear();
 
-    first.isSenderANode = true;
-    HTTP.send(forged, HttpResponse.BodyHandlers.discarding());
-    assertThat(first.sender).isEqualTo("10.9.8.7:6");
+    Buffer recorded = wire.get(wire.size() - 2);
+    assertThat(forward(secondPort, recorded).statusCode()).isEqualTo(403);
+    int restarted = serve(second);
+    Buffer changed = recorded.copy().setByte(30, (byte) ~recorded.getByte(30));
+    assertThat(forward(restarted, changed).statusCode()).isEqualTo(403);
+    forward(restarted, recorded);
+    var closed =
+        new HttpIngress(
+            vertx, second, 16, 8, HttpIngress.seal("test", null, false), metrics.registry());
+    assertThat(forward(ApiFixture.serve(vertx, closed, metrics), recorded).statusCode())
+        .isEqualTo(403);
+    assertThat(second.calls).isEmpty();
+  }
+
+  private static HttpResponse<byte[]> forward(int port, Buffer body) throws Exception {
+    return HTTP.send(
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + HttpBeatForwarder.PATH))
+            .POST(HttpRequest.BodyPublishers.ofByteArray(body.getBytes()))
+            .build(),
+        HttpResponse.BodyHandlers.ofByteArray());
   }
 
   @Test

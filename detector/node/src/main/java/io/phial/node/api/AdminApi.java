@@ -1,0 +1,107 @@
+package io.phial.node.api;
+
+import io.phial.core.wire.ClientIds;
+import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.auth.Rights;
+import io.phial.node.config.EffectiveSetting;
+import io.phial.node.config.LogLevel;
+import io.phial.node.config.Secret;
+import io.phial.node.logging.Logging;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.http.HttpServerRequest;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves {@code /v1/admin} on the API's event loop, and logs who did what. */
+public final class AdminApi {
+  private static final Logger AUDIT = LoggerFactory.getLogger(Logging.AUDIT);
+  private static final Pattern URL_USER = Pattern.compile("://[^/\\s]*@");
+  private static final Pattern URL_PATH = Pattern.compile("(://[^/?#\\s,]*)[/?#][^\\s,]+");
+
+  private final Promise<Void> drain = Promise.promise();
+  private final LogLevel configuredLevel;
+  private LogLevel level;
+  private volatile List<EffectiveSetting> settings = List.of();
+
+  /** Creates the endpoints of a node that starts with this log level. */
+  public AdminApi(LogLevel configuredLevel) {
+    this.configuredLevel = configuredLevel;
+    this.level = configuredLevel;
+  }
+
+  /** Completes when an administrator asks the node to hand over and stop. Thread-safe. */
+  public Future<Void> drainRequested() {
+    return drain.future();
+  }
+
+  /** Sets the configuration to show. Thread-safe. */
+  public void show(List<EffectiveSetting> loaded) {
+    settings = loaded;
+  }
+
+  void addTo(HttpRoutes routes, HttpResponses answers) {
+    routes.add(
+        "drain",
+        (request, none, rights) -> {
+          audit(request, rights, "drains the node");
+          answers.json(request, 200, Map.of("draining", true));
+          drain.tryComplete();
+        });
+    routes.add(
+        "getLogLevel",
+        (request, none, rights) -> answers.json(request, 200, Map.of("level", levelName())));
+    routes.add(
+        "setLogLevel",
+        (request, parameters, rights) -> {
+          level = wantedLevel(request, parameters.get("level"));
+          Logging.setLevel(level);
+          audit(request, rights, "set the log level to " + levelName());
+          answers.json(request, 200, Map.of("level", levelName()));
+        });
+    routes.add(
+        "getConfig",
+        (request, none, rights) -> {
+          audit(request, rights, "read the configuration");
+          answers.json(
+              request, 200, Map.of("settings", settings.stream().map(this::shown).toList()));
+        });
+  }
+
+  private LogLevel wantedLevel(HttpServerRequest request, @Nullable String name) throws Unreadable {
+    String length = request.getHeader("content-length");
+    if (length != null && !length.equals("0")) {
+      throw new Unreadable("give the level in the URL, as ?level=debug, and send no body");
+    }
+    return name == null ? configuredLevel : LogLevel.valueOf(name.toUpperCase(Locale.ROOT));
+  }
+
+  private String levelName() {
+    return level.name().toLowerCase(Locale.ROOT);
+  }
+
+  /** The loader has masked the secrets, but a URL can hold one too. */
+  private EffectiveSetting shown(EffectiveSetting setting) {
+    if (setting.name().equals("log.level") && level != configuredLevel) {
+      return new EffectiveSetting(setting.name(), levelName(), "API");
+    }
+    String value = URL_USER.matcher(setting.value()).replaceAll("://");
+    value = URL_PATH.matcher(value).replaceAll("$1/" + Secret.MASK);
+    // Some webhook services put the secret in the host name.
+    boolean isHidden = setting.name().equals("webhooks.urls") && !value.isEmpty();
+    return new EffectiveSetting(setting.name(), isHidden ? Secret.MASK : value, setting.source());
+  }
+
+  private static void audit(HttpServerRequest request, Rights rights, String action) {
+    AUDIT
+        .atInfo()
+        .addKeyValue("subject", ClientIds.printable(rights.subject()))
+        .addKeyValue("from", String.valueOf(request.connection().remoteAddress()))
+        .log("an administrator {}", action);
+  }
+}
