@@ -2,7 +2,6 @@ package io.phial.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.SessionMasterSecret;
 import io.phial.core.wire.ValueSeal;
 import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.BeatSink;
@@ -14,6 +13,7 @@ import io.phial.node.access.mqtt.MqttIngressOptions;
 import io.phial.node.access.probe.Prober;
 import io.phial.node.access.tcp.TcpIngress;
 import io.phial.node.access.tcp.TcpIngressOptions;
+import io.phial.node.access.udp.SessionIssuer;
 import io.phial.node.access.udp.UdpIngress;
 import io.phial.node.access.udp.UdpIngressOptions;
 import io.phial.node.access.websocket.WebSocketIngress;
@@ -25,7 +25,6 @@ import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
-import io.phial.node.config.Secret;
 import io.phial.node.config.StartException;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.sockets.ServerSocketSetup;
@@ -33,11 +32,8 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.ToIntFunction;
@@ -91,9 +87,11 @@ final class Ingresses {
     StatusFeed status = clients.status();
     sockets = ServerSocketSetup.of(vertx, protocols.sockets(), meters);
     tcp = new TcpIngress(vertx, tcpOptions(), sockets, config.tcp().tlsPort(), beats, meters);
-    udp = new UdpIngress(udpOptions(), secrets(), beats, meters);
     ValueSeal seal =
         HttpIngress.seal(config.cluster().name(), cluster.keys(), authenticator.isOpen());
+    SessionIssuer sessions =
+        new SessionIssuer(clients.secrets(), authenticator.isOpen(), config.clients().max(), beats);
+    udp = new UdpIngress(udpOptions(), sessions, beats, meters);
     http =
         new HttpIngress(
             vertx, sessionless, payloadBytesMax(), config.http().forwardsMax(), seal, meters);
@@ -132,6 +130,7 @@ final class Ingresses {
   void attachTo(HttpApi api) {
     api.sockets(sockets);
     api.beats(http);
+    api.sessions(udp);
   }
 
   /**
@@ -310,20 +309,5 @@ final class Ingresses {
         m.messageBytesMax(),
         payloadBytesMax(),
         BEAT_GAP_NANOS);
-  }
-
-  private SessionMasterSecret secrets() {
-    return secret(config.clients().secret())
-        .beside(config.clients().secretsAccepted().stream().map(Ingresses::secret).toList());
-  }
-
-  // A configured secret may have any length, but the MAC key has a fixed length.
-  private static SessionMasterSecret secret(Secret configured) {
-    try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(configured.bytes());
-      return SessionMasterSecret.of(Arrays.copyOf(digest, SessionMasterSecret.BYTES));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
   }
 }

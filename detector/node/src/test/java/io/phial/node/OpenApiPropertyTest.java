@@ -254,6 +254,9 @@ class OpenApiPropertyTest {
                 uri.add(name + "=" + encode(value));
               }
             });
+    if (places.get("id") == Location.QUERY && !call.parameters().containsKey("id")) {
+      uri.add("id=" + id);
+    }
     byte[] body = new byte[operation.getRequestBody() == null ? 0 : call.bodyBytes()];
     return request
         .uri(URI.create(uri.toString()))

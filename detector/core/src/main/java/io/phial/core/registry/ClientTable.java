@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.SessionMasterSecret;
 
 /** Stores a shard's clients and indexes them by id and by session. */
 final class ClientTable {
@@ -227,6 +228,10 @@ final class ClientTable {
 
   boolean idStartsWith(int row, byte[] start) {
     return ids.startsWith(records.idReference(row), start);
+  }
+
+  boolean hasTicket(int row, int session, long ticket, SessionMasterSecret secret) {
+    return ids.hasTicket(records.idReference(row), session, ticket, secret);
   }
 
   long incarnation(int row) {

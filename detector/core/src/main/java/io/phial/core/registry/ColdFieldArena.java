@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.core.wire.SessionMasterSecret;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -196,6 +197,11 @@ final class ColdFieldArena {
     int at = offset(reference) + HEADER;
     return length(reference) >= start.length
         && Arrays.equals(page(reference).array(), at, at + start.length, start, 0, start.length);
+  }
+
+  boolean hasTicket(int reference, int session, long ticket, SessionMasterSecret secret) {
+    return secret.isTicket(
+        ticket, session, page(reference).array(), offset(reference) + HEADER, length(reference));
   }
 
   String id(int reference) {

@@ -1,6 +1,8 @@
 package io.phial.core.registry;
 
 import io.phial.core.placement.Slots;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.core.wire.Tickets;
 import java.util.random.RandomGenerator;
 
 /**
@@ -92,6 +94,23 @@ public final class SessionAllocator {
       }
     }
     return row;
+  }
+
+  /**
+   * True if {@link #rowOf} would return another client than the one that got this ticket. Sessions
+   * are reused, so an authentic datagram may come from an earlier holder. Changes and allocates
+   * nothing.
+   *
+   * @param ticket {@link Tickets#NONE} if an open node received the datagram
+   */
+  public static boolean isForeign(
+      Shard shard, int session, long ticket, SessionMasterSecret secret) {
+    if (ticket == Tickets.NONE) {
+      return false;
+    }
+    int row = shard.rowOfSession(session);
+    row = row == Shard.NONE ? shard.rowOfSession(Slots.sessionBefore(session)) : row;
+    return row != Shard.NONE && !shard.table().hasTicket(row, session, ticket, secret);
   }
 
   /** Returns whether this beat should trigger a session renewal. Staggered across clients. */

@@ -315,11 +315,7 @@ public final class Shard {
     return reader.phi(row, nowNanos);
   }
 
-  /**
-   * Returns when a client's phi will reach a threshold if no beat arrives. Does not allocate.
-   *
-   * @param threshold phi, above 0
-   */
+  /** Returns when a silent client's phi will reach a threshold above 0. Does not allocate. */
   public long deadlineNanos(int row, double threshold, long nowNanos) {
     return reader.deadlineNanos(row, threshold, nowNanos);
   }
@@ -327,6 +323,10 @@ public final class Shard {
   /** Returns a client's current state. */
   public ClientSnapshot snapshot(int row, long nowNanos) {
     return reader.snapshot(row, nowNanos);
+  }
+
+  ClientTable table() {
+    return clients;
   }
 
   /** Returns the clients that declared a grace. */

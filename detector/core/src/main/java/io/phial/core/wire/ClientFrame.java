@@ -8,6 +8,7 @@ public sealed interface ClientFrame extends Frame
         ForwardedBeats,
         ForwardedBeatWithPayload,
         ForwardedSilenceAnnouncement,
+        TicketedFrame,
         UnknownSessions,
         NewIntervals {
   /** The id of the node that created the frame. */

@@ -43,6 +43,7 @@ final class FrameBodyCodec {
   private static final int BROKER_ACK = 18;
   static final int ENVELOPE = 19;
   private static final int RECEIPT = 20;
+  private static final int TICKETED = 21;
 
   // A short beat packs its flags and health into the low bits of the type.
   private static final int SHORT_BEAT = 0x80;
@@ -113,6 +114,8 @@ final class FrameBodyCodec {
       out.put((byte) FORWARDED_SILENCE);
       WirePrimitives.writeId(silence.sender(), out);
       out.putInt(silence.session()).putChar(silence.sequence()).putInt(silence.silenceMillis());
+    } else if (frame instanceof TicketedFrame ticketed) {
+      ticketed.write(out.put((byte) TICKETED));
     } else if (frame instanceof UnknownSessions unknown) {
       writeUnknown(unknown, out);
     } else if (frame instanceof NewIntervals told) {
@@ -148,6 +151,7 @@ final class FrameBodyCodec {
       case FORWARDED_WORD -> readWord(in);
       case NEW_INTERVALS -> readIntervals(in);
       case FORWARDED_SILENCE -> readSilence(in);
+      case TICKETED -> TicketedFrame.read(readTicketedContent(in), in);
       case BROKER_REPORT -> BrokerReport.read(in);
       case BROKER_ACK -> BrokerReport.Ack.read(in);
       case ENVELOPE -> Envelope.read(in);
@@ -155,6 +159,15 @@ final class FrameBodyCodec {
       case CALL -> new Call(readSpeaker(in), readByte(in) != 0);
       case DIGEST -> readDigest(in);
       default -> throw new MalformedFrameException(Kind.UNKNOWN, "unknown frame type");
+    };
+  }
+
+  private static ClientFrame readTicketedContent(ByteBuffer in) throws MalformedFrameException {
+    return switch (readByte(in)) {
+      case FORWARDED_BEATS -> readForwarded(in);
+      case FORWARDED_WORD -> readWord(in);
+      case FORWARDED_SILENCE -> readSilence(in);
+      default -> throw new MalformedFrameException("only forwarded datagrams have tickets");
     };
   }
 

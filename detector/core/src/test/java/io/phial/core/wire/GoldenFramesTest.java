@@ -192,6 +192,8 @@ final class GoldenFramesTest {
     frames.put("broker-ack", new BrokerReport.Ack("n1", 5, 7));
     frames.put("envelope", new Envelope("n2", 9, true, new BrokerReport.Ack("n1", 5, 7)));
     frames.put("receipt", new Envelope.Receipt("n2", 9));
+    frames.put(
+        "ticketed", new TicketedFrame((ClientFrame) frames.get("forwarded-word"), new long[] {-2}));
     return frames;
   }
 }

@@ -49,6 +49,21 @@ class ProtocolDocumentTest {
   }
 
   @Test
+  void shouldShowASessionUnderAccessControl() {
+    SessionKey own = secret.keyOfId("sensor-1");
+    long ticket = secret.ticket("sensor-1", SESSION);
+    var hello = new RegistrationMessage.Hello(0x0102030405060708L, 0, 7, 1_000, "sensor-1");
+    var welcome = new RegistrationMessage.Welcome(hello.nonce(), SESSION, own, 1_000, -1, ticket);
+    byte[] beat = BeatCodec.beat(own, SESSION, 7);
+    assertThat(document).contains(SessionRequest.target(hello), SessionRequest.json(welcome));
+    assertShown("beat", beat);
+    assertShown("request", Tickets.request(beat));
+    assertShown("resent", Tickets.attach(ticket, beat));
+    assertShown("HELLO", SignedRegistration.encode(hello, own));
+    assertShown("WELCOME", SignedRegistration.encode(welcome, own));
+  }
+
+  @Test
   void shouldShowAcks() {
     assertShown("ack", BeatCodec.ack(key, SESSION, 7, 0, 5_000));
     assertShown("ack", BeatCodec.ack(key, SESSION, 7, BeatCodec.REGISTER_AGAIN, 0));

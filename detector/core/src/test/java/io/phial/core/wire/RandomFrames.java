@@ -17,7 +17,7 @@ final class RandomFrames {
   }
 
   Frame next() {
-    return switch (random.nextInt(21)) {
+    return switch (random.nextInt(22)) {
       case 0 -> beat();
       case 1 ->
           new Frame.Echo(speaker(), number(), hold(), random.nextInt(16), list(4, this::rumour));
@@ -60,6 +60,7 @@ final class RandomFrames {
       case 17 -> new BrokerReport.Ack(id(), random.nextLong(), number());
       case 18 -> new Envelope(id(), random.nextInt(), random.nextBoolean(), intervals());
       case 19 -> new Envelope.Receipt(id(), random.nextInt());
+      case 20 -> new TicketedFrame(word(), new long[] {random.nextLong()});
       default -> new UnknownSessions(id(), random.ints(random.nextInt(301)).toArray());
     };
   }

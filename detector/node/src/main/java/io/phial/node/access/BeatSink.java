@@ -181,7 +181,10 @@ public interface BeatSink {
     return register(spec, address);
   }
 
-  /** Batches the beats and goodbyes of one event loop. Not thread-safe. */
+  /**
+   * Batches the beats and goodbyes of one event loop. Each comes with the ticket that authenticated
+   * it, which is 0 on an open node. Not thread-safe.
+   */
   interface Datagrams {
     /**
      * Returns false while this node does not know who judges the session. Its datagrams must then
@@ -194,15 +197,15 @@ public interface BeatSink {
      *
      * @return false if the session is definitely unknown, so the client should register again
      */
-    boolean beat(int session, int sequence);
+    boolean beat(int session, long ticket, int sequence);
 
     /**
      * Records an authenticated beat with a payload.
      *
      * @param payload 1 to 64 bytes; must not be modified afterwards
      */
-    default boolean beat(int session, int sequence, byte[] payload) {
-      return beat(session, sequence);
+    default boolean beat(int session, long ticket, int sequence, byte[] payload) {
+      return beat(session, ticket, sequence);
     }
 
     /**
@@ -210,10 +213,10 @@ public interface BeatSink {
      *
      * @param millis 0 to {@value io.phial.core.wire.BeatCodec#SILENCE_MILLIS_MAX}
      */
-    boolean silent(int session, int sequence, int millis);
+    boolean silent(int session, long ticket, int sequence, int millis);
 
     /** Records an authenticated goodbye. It is batched like a beat. */
-    void goodbye(int session, int sequence);
+    void goodbye(int session, long ticket, int sequence);
 
     /** Delivers the current batch. */
     void flush();

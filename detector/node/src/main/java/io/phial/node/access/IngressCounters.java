@@ -42,8 +42,14 @@ public final class IngressCounters {
   /** Datagrams or lines that are too long. */
   public final Counter oversized;
 
-  /** Datagrams with an invalid MAC. They never get a reply. */
+  /** Datagrams with an invalid MAC. They are never acknowledged. */
   public final Counter badMac;
+
+  /** Datagrams that no cached ticket verified. The node asked for the ticket. */
+  public final Counter ticketRequests;
+
+  /** Beats under a key that is not from the first secret. */
+  public final Counter oldKey;
 
   /** Authenticated beats for unknown sessions. */
   public final Counter unknownSession;
@@ -88,6 +94,8 @@ public final class IngressCounters {
     malformed = counter(meters, "malformed", transport);
     oversized = counter(meters, "oversized", transport);
     badMac = counter(meters, "bad_mac", transport);
+    ticketRequests = counter(meters, "ticket_requests", transport);
+    oldKey = counter(meters, "old_key", transport);
     unknownSession = counter(meters, "unknown_session", transport);
     unsent = counter(meters, "unsent", transport);
     unroutable = counter(meters, "unroutable", transport);

@@ -3,6 +3,7 @@ package io.phial.node.api;
 import io.phial.core.registry.Verdict;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.access.http.HttpIngress;
+import io.phial.node.access.udp.UdpIngress;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
@@ -117,6 +118,11 @@ public final class HttpApi {
   /** Serves the endpoints for administrators too. Call before starting. */
   public void admin(AdminApi admin) {
     admin.addTo(routes, answers);
+  }
+
+  /** Registers datagram clients too. Call before starting. */
+  public void sessions(UdpIngress udp) {
+    routes.add("openSession", new SessionEndpoint(udp.issuer(), udp.counters(), answers)::take);
   }
 
   /** Sets the socket configuration, which TLS requires. Call before starting. */

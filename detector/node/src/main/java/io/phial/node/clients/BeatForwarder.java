@@ -2,12 +2,15 @@ package io.phial.node.clients;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.wire.ClientFrame;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.ForwardedBeatWithPayload;
 import io.phial.core.wire.ForwardedBeats;
 import io.phial.core.wire.ForwardedSilenceAnnouncement;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.TicketedFrame;
+import io.phial.core.wire.Tickets;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -56,13 +59,13 @@ final class BeatForwarder {
     reachable = Set.copyOf(nodes);
   }
 
-  void add(NodeInfo owner, int session, int sequence, boolean goodbye) {
+  void add(NodeInfo owner, int session, long ticket, int sequence, boolean goodbye) {
     if (!reachable.contains(owner.id())) {
       unreachable.increment();
       return;
     }
     Batch batch = batches.computeIfAbsent(owner.gossip(), to -> new Batch());
-    ForwardedBeats full = batch.add(session, sequence, goodbye);
+    Frame full = batch.add(session, ticket, sequence, goodbye);
     forwarded.increment();
     if (full != null) {
       send.accept(owner.gossip(), full);
@@ -92,35 +95,38 @@ final class BeatForwarder {
   }
 
   /** Forwards a beat with a payload immediately. */
-  void word(NodeInfo owner, int session, int sequence, byte[] payload) {
-    alone(owner, new ForwardedBeatWithPayload(sender, session, (char) sequence, payload));
+  void word(NodeInfo owner, int session, long ticket, int sequence, byte[] payload) {
+    alone(owner, ticket, new ForwardedBeatWithPayload(sender, session, (char) sequence, payload));
   }
 
   /** Forwards a silence announcement immediately. */
-  void silence(NodeInfo owner, int session, int sequence, int millis) {
-    alone(owner, new ForwardedSilenceAnnouncement(sender, session, (char) sequence, millis));
+  void silence(NodeInfo owner, int session, long ticket, int sequence, int millis) {
+    alone(
+        owner, ticket, new ForwardedSilenceAnnouncement(sender, session, (char) sequence, millis));
   }
 
   // Send the pending batch first. If this frame overtook earlier beats, they would count as lost.
-  private void alone(NodeInfo owner, Frame frame) {
+  private void alone(NodeInfo owner, long ticket, ClientFrame frame) {
     if (!reachable.contains(owner.id())) {
       unreachable.increment();
       return;
     }
     forwarded.increment();
     Batch batch = batches.get(owner.gossip());
-    ForwardedBeats before = batch == null ? null : batch.take();
+    Frame before = batch == null ? null : batch.take();
     if (before != null) {
       send.accept(owner.gossip(), before);
     }
-    send.accept(owner.gossip(), frame);
+    send.accept(
+        owner.gossip(),
+        ticket == Tickets.NONE ? frame : new TicketedFrame(frame, new long[] {ticket}));
   }
 
   /** Sends the pending batches and removes those of idle nodes. */
   void flush() {
     batches.forEach(
         (to, batch) -> {
-          ForwardedBeats frame = batch.take();
+          Frame frame = batch.take();
           if (frame != null) {
             send.accept(to, frame);
           } else if (batch.isStale()) {
@@ -136,18 +142,21 @@ final class BeatForwarder {
     private final int[] sessions = new int[ForwardedBeats.BEATS_MAX];
     private final char[] sequences = new char[ForwardedBeats.BEATS_MAX];
     private final boolean[] goodbyes = new boolean[ForwardedBeats.BEATS_MAX];
+    private final long[] tickets = new long[ForwardedBeats.BEATS_MAX];
     private int count;
     private int emptyFlushes;
 
-    synchronized @Nullable ForwardedBeats add(int session, int sequence, boolean goodbye) {
+    synchronized @Nullable Frame add(int session, long ticket, int sequence, boolean goodbye) {
       sessions[count] = session;
       sequences[count] = (char) sequence;
       goodbyes[count] = goodbye;
+      tickets[count] = ticket;
       count++;
-      return count == sessions.length ? take() : null;
+      int max = ticket == Tickets.NONE ? ForwardedBeats.BEATS_MAX : TicketedFrame.BEATS_MAX;
+      return count >= max ? take() : null;
     }
 
-    synchronized @Nullable ForwardedBeats take() {
+    synchronized @Nullable Frame take() {
       if (count == 0) {
         emptyFlushes++;
         return null;
@@ -160,7 +169,10 @@ final class BeatForwarder {
               Arrays.copyOf(goodbyes, count));
       count = 0;
       emptyFlushes = 0;
-      return frame;
+      // At one node, either all datagrams have a ticket or none has.
+      return tickets[0] == Tickets.NONE
+          ? frame
+          : new TicketedFrame(frame, Arrays.copyOf(tickets, frame.count()));
     }
 
     synchronized boolean isStale() {

@@ -9,6 +9,7 @@ import io.phial.core.wire.Frame;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.access.broker.BrokerConnector;
+import io.phial.node.access.udp.ClientSecrets;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.ClusterStore;
 import io.phial.node.cluster.NodeBus;
@@ -46,6 +47,7 @@ public final class ClientMonitor {
   private final Vertx vertx;
   private final NodeConfig config;
   private final NodeBus bus;
+  private final MeterRegistry meters;
   private final EventLogService events;
   private final VerdictPublisher publisher;
   private final ClientShards shards;
@@ -74,6 +76,7 @@ public final class ClientMonitor {
     this.config = config;
     this.bus = cluster.bus();
     this.events = events;
+    this.meters = meters;
     String id = slots.selfId();
     ClusterStore store = cluster.store();
     Takeover.Later later = (millis, task) -> vertx.setTimer(millis, timer -> task.run());
@@ -128,6 +131,11 @@ public final class ClientMonitor {
     return sessionless;
   }
 
+  /** Returns the secrets from which the keys of datagram clients are derived. */
+  public ClientSecrets secrets() {
+    return clientRouter.secrets();
+  }
+
   /** Answers the HTTP API. */
   public ClusterQueries queries() {
     return queries;
@@ -172,6 +180,7 @@ public final class ClientMonitor {
       bus.publish(RESTORED, Buffer.buffer(config.node().id()));
     }
     vertx.setPeriodic(SWEEP_MILLIS, timer -> clientRouter.sweep(System.nanoTime()));
+    secrets().watch(vertx, config.gossip().keysReload(), meters);
     checkpoint.start(vertx, config.cluster().checkpoint());
     warm.start(config.cluster().checkpoint().toMillis());
     if (broker != null) {

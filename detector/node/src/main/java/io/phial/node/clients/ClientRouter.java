@@ -14,6 +14,7 @@ import io.phial.node.access.BeatSink;
 import io.phial.node.access.BeatSink.Connected;
 import io.phial.node.access.BeatSink.Listener;
 import io.phial.node.access.BeatSink.Registration;
+import io.phial.node.access.udp.ClientSecrets;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.NodeConfig;
@@ -39,6 +40,7 @@ final class ClientRouter implements BeatSink {
   private final BeatForwarder forwarder;
   private final PendingReregistrations unknown;
   private final SessionAllocator sessions;
+  private final ClientSecrets secrets;
   private final PhaseSpreader phases = new PhaseSpreader();
   private final ConnectionOwnership claims;
   private final RemoteRegistrations remote;
@@ -68,6 +70,7 @@ final class ClientRouter implements BeatSink {
     this.forwarder = forwarder;
     this.unknown = unknown;
     this.sessions = new SessionAllocator(random);
+    this.secrets = new ClientSecrets(limits);
   }
 
   void meter(MeterRegistry meters) {
@@ -84,6 +87,10 @@ final class ClientRouter implements BeatSink {
     bus.serve(
         RemoteRegistrations.REGISTER,
         request -> RemoteRegistrations.answer(request, this::registerForOther));
+  }
+
+  ClientSecrets secrets() {
+    return secrets;
   }
 
   ConnectionOwnership claims() {
@@ -215,8 +222,9 @@ final class ClientRouter implements BeatSink {
   DatagramDispatcher.Taker taker() {
     return new DatagramDispatcher.Taker() {
       @Override
-      public void take(ClientShard to, int session, int sequence, boolean bye, long now) {
-        answerNext(session, sequence, takeDatagram(to, session, sequence, bye, now), now);
+      public void take(
+          ClientShard to, int session, long ticket, int sequence, boolean bye, long now) {
+        answerNext(session, sequence, takeDatagram(to, session, ticket, sequence, bye, now), now);
       }
 
       @Override
@@ -225,13 +233,16 @@ final class ClientRouter implements BeatSink {
       }
 
       @Override
-      public void word(ClientShard to, int session, int sequence, byte[] payload, long now) {
-        answerNext(session, sequence, takePayload(to, session, sequence, payload, now), now);
+      public void word(
+          ClientShard to, int session, long ticket, int sequence, byte[] payload, long now) {
+        answerNext(
+            session, sequence, takePayload(to, session, ticket, sequence, payload, now), now);
       }
 
       @Override
-      public void silent(ClientShard to, int session, int sequence, int millis, long now) {
-        answerNext(session, sequence, takeSilence(to, session, sequence, millis, now), now);
+      public void silent(
+          ClientShard to, int session, long ticket, int sequence, int millis, long now) {
+        answerNext(session, sequence, takeSilence(to, session, ticket, sequence, millis, now), now);
       }
     };
   }
@@ -251,10 +262,11 @@ final class ClientRouter implements BeatSink {
    *
    * @return as {@link #takeDatagram}
    */
-  int takePayload(ClientShard shard, int session, int sequence, byte[] payload, long nowNanos) {
-    int row = SessionAllocator.rowOf(shard.shard(), session);
+  int takePayload(
+      ClientShard shard, int session, long ticket, int sequence, byte[] payload, long nowNanos) {
+    int row = rowOf(shard, session, ticket);
     if (row == Shard.NONE) {
-      return takeDatagram(shard, session, sequence, false, nowNanos);
+      return takeDatagram(shard, session, ticket, sequence, false, nowNanos);
     }
     if (shard.shard().onBeat(row, sequence, nowNanos)) {
       shard.words().put(shard.shard().spec(row).id(), payload, nowNanos);
@@ -267,10 +279,11 @@ final class ClientRouter implements BeatSink {
    *
    * @return 0, or {@link #UNKNOWN} when the session is not known here
    */
-  int takeSilence(ClientShard shard, int session, int sequence, int millis, long nowNanos) {
-    int row = SessionAllocator.rowOf(shard.shard(), session);
+  int takeSilence(
+      ClientShard shard, int session, long ticket, int sequence, int millis, long nowNanos) {
+    int row = rowOf(shard, session, ticket);
     if (row == Shard.NONE) {
-      return takeDatagram(shard, session, sequence, false, nowNanos);
+      return takeDatagram(shard, session, ticket, sequence, false, nowNanos);
     }
     long untilNanos = nowNanos + millis * 1_000_000L;
     if (shard.shard().onQuiet(row, sequence, untilNanos, nowNanos)) {
@@ -286,12 +299,13 @@ final class ClientRouter implements BeatSink {
    * @return the interval for the client's next ack in milliseconds, 0 for none, or {@link #UNKNOWN}
    *     if the client must register again
    */
-  int takeDatagram(ClientShard shard, int session, int sequence, boolean goodbye, long nowNanos) {
-    int row = SessionAllocator.rowOf(shard.shard(), session);
+  int takeDatagram(
+      ClientShard shard, int session, long ticket, int sequence, boolean goodbye, long nowNanos) {
+    int row = rowOf(shard, session, ticket);
     if (row == Shard.NONE) {
       boolean loading = shard.isLoading(slotOwners.view());
       if (loading && !goodbye) {
-        shard.earlyBeats().put(session, sequence);
+        shard.earlyBeats().put(session, sequence, ticket, secrets.get());
       }
       if (loading || slotOwners.isOutdated()) {
         return 0;
@@ -304,6 +318,13 @@ final class ClientRouter implements BeatSink {
     }
     shard.shard().onBeat(row, sequence, nowNanos);
     return answer(shard, row, session, sequence, nowNanos);
+  }
+
+  /** A session that now belongs to another client counts as unknown. */
+  private int rowOf(ClientShard shard, int session, long ticket) {
+    return SessionAllocator.isForeign(shard.shard(), session, ticket, secrets.get())
+        ? Shard.NONE
+        : SessionAllocator.rowOf(shard.shard(), session);
   }
 
   /** Returns the result of {@link #takeDatagram} for a known client. */

@@ -2,6 +2,7 @@ package io.phial.node.clients;
 
 import io.phial.core.placement.Slots;
 import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.Tickets;
 import io.phial.node.access.BeatSink;
 import io.phial.node.view.SlotOwners;
 import java.util.Arrays;
@@ -20,16 +21,19 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
   /** Handles one datagram on its shard's thread. */
   interface Taker {
     /** Handles a beat or goodbye. */
-    void take(ClientShard shard, int session, int sequence, boolean goodbye, long nowNanos);
+    void take(
+        ClientShard shard, int session, long ticket, int sequence, boolean goodbye, long nowNanos);
 
     /** Called after the shard has processed a beat. */
     void taken(ClientShard shard, int session, int sequence, int row, long nowNanos);
 
     /** Handles a beat with a payload. */
-    void word(ClientShard shard, int session, int sequence, byte[] payload, long nowNanos);
+    void word(
+        ClientShard shard, int session, long ticket, int sequence, byte[] payload, long nowNanos);
 
     /** Handles a silence announcement. */
-    void silent(ClientShard shard, int session, int sequence, int millis, long nowNanos);
+    void silent(
+        ClientShard shard, int session, long ticket, int sequence, int millis, long nowNanos);
   }
 
   private final ClientShards clients;
@@ -39,6 +43,7 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
   private final Taker taker;
   private final @Nullable ClientShard own;
   private final long[][] batches;
+  private final long[][] tickets;
   private final int[] counts;
 
   DatagramDispatcher(
@@ -55,6 +60,7 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
     this.taker = taker;
     this.own = own;
     this.batches = new long[clients.all().size()][BATCH_MAX];
+    this.tickets = new long[batches.length][BATCH_MAX];
     this.counts = new int[batches.length];
   }
 
@@ -67,25 +73,25 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
   }
 
   @Override
-  public boolean beat(int session, int sequence) {
-    add(session, sequence, false);
+  public boolean beat(int session, long ticket, int sequence) {
+    add(session, ticket, sequence, false);
     return !reregistrations.tell(session);
   }
 
   @Override
-  public boolean beat(int session, int sequence, byte[] payload) {
+  public boolean beat(int session, long ticket, int sequence, byte[] payload) {
     return alone(
         session,
-        owner -> forwarder.word(owner, session, sequence, payload),
-        (shard, now) -> taker.word(shard, session, sequence, payload, now));
+        owner -> forwarder.word(owner, session, ticket, sequence, payload),
+        (shard, now) -> taker.word(shard, session, ticket, sequence, payload, now));
   }
 
   @Override
-  public boolean silent(int session, int sequence, int millis) {
+  public boolean silent(int session, long ticket, int sequence, int millis) {
     return alone(
         session,
-        owner -> forwarder.silence(owner, session, sequence, millis),
-        (shard, now) -> taker.silent(shard, session, sequence, millis, now));
+        owner -> forwarder.silence(owner, session, ticket, sequence, millis),
+        (shard, now) -> taker.silent(shard, session, ticket, sequence, millis, now));
   }
 
   // These messages are rare and not batched. Flush first so that they do not overtake earlier
@@ -111,21 +117,22 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
   }
 
   @Override
-  public void goodbye(int session, int sequence) {
-    add(session, sequence, true);
+  public void goodbye(int session, long ticket, int sequence) {
+    add(session, ticket, sequence, true);
   }
 
-  private void add(int session, int sequence, boolean goodbye) {
+  private void add(int session, long ticket, int sequence, boolean goodbye) {
     int slot = Slots.slotOfSession(session);
     NodeInfo owner = slotOwners.ownerOf(slot);
     if (owner == null) {
       return;
     }
     if (!owner.id().equals(slotOwners.selfId())) {
-      forwarder.add(owner, session, sequence, goodbye);
+      forwarder.add(owner, session, ticket, sequence, goodbye);
       return;
     }
     int shard = clients.indexOfSlot(slot);
+    tickets[shard][counts[shard]] = ticket;
     batches[shard][counts[shard]++] =
         (long) session << 32 | (sequence & 0xFFFFL) << 1 | (goodbye ? 1 : 0);
     if (counts[shard] == BATCH_MAX) {
@@ -147,12 +154,33 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
     ClientShard shard = shards.get(index);
     int count = counts[index];
     counts[index] = 0;
-    if (shard == own) {
+    // At one node, either all datagrams have a ticket or none has.
+    if (tickets[index][0] != Tickets.NONE) {
+      flushTicketed(shard, batches[index], tickets[index], count);
+    } else if (shard == own) {
       shard.now((asked, now) -> take(asked, batches[index], count, now));
     } else {
       long[] batch = Arrays.copyOf(batches[index], count);
       // A full queue drops and counts the batch. Its clients each lose a beat.
       shard.offer((asked, now) -> take(asked, batch, count, now));
+    }
+  }
+
+  private void flushTicketed(ClientShard shard, long[] beats, long[] theirTickets, int count) {
+    long[] batch = shard == own ? beats : Arrays.copyOf(beats, count);
+    long[] shown = shard == own ? theirTickets : Arrays.copyOf(theirTickets, count);
+    ClientShard.Task task =
+        (asked, now) -> {
+          for (int i = 0; i < count; i++) {
+            int session = (int) (batch[i] >>> 32);
+            int sequence = (int) (batch[i] >>> 1) & 0xFFFF;
+            taker.take(asked, session, shown[i], sequence, (batch[i] & 1) != 0, now);
+          }
+        };
+    if (shard == own) {
+      shard.now(task);
+    } else {
+      shard.offer(task);
     }
   }
 
@@ -169,7 +197,7 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
         take(shard, beats, nowNanos);
       }
       if (goodbye) {
-        taker.take(shard, session, sequence, true, nowNanos);
+        taker.take(shard, session, Tickets.NONE, sequence, true, nowNanos);
       }
     }
     take(shard, beats, nowNanos);
@@ -181,7 +209,7 @@ final class DatagramDispatcher implements BeatSink.Datagrams {
       taker.taken(shard, beats.knownSession(i), beats.knownSequence(i), beats.row(i), nowNanos);
     }
     for (int i = 0; i < unknown; i++) {
-      taker.take(shard, beats.session(i), beats.sequence(i), false, nowNanos);
+      taker.take(shard, beats.session(i), Tickets.NONE, beats.sequence(i), false, nowNanos);
     }
   }
 }

@@ -2,6 +2,9 @@ package io.phial.node.clients;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.registry.SessionAllocator;
+import io.phial.core.registry.Shard;
+import io.phial.core.wire.SessionMasterSecret;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -13,28 +16,32 @@ import java.util.Map;
 final class EarlyBeats {
   private static final int SESSIONS_MAX = 1 << 17;
 
-  private final Map<Integer, Integer> sequences = new HashMap<>();
+  private record Beat(int sequence, long ticket, SessionMasterSecret secret) {}
+
+  private final Map<Integer, Beat> beats = new HashMap<>();
   private final Counter full;
 
   EarlyBeats(MeterRegistry meters) {
     this.full = meters.counter(PendingReregistrations.FULL, "table", "early_beats");
   }
 
-  void put(int session, int sequence) {
-    if (sequences.size() < SESSIONS_MAX || sequences.containsKey(session)) {
-      sequences.put(session, sequence);
+  void put(int session, int sequence, long ticket, SessionMasterSecret secret) {
+    if (beats.size() < SESSIONS_MAX || beats.containsKey(session)) {
+      beats.put(session, new Beat(sequence, ticket, secret));
     } else {
       full.increment();
     }
   }
 
-  /** Removes and returns a session's latest sequence number, or -1 if there is none. */
-  int take(int session) {
-    Integer sequence = sequences.remove(session);
-    return sequence == null ? -1 : sequence;
+  /** Removes and returns a session's latest sequence number, or -1 if its client sent none. */
+  int take(Shard shard, int session) {
+    Beat beat = beats.remove(session);
+    return beat == null || SessionAllocator.isForeign(shard, session, beat.ticket(), beat.secret())
+        ? -1
+        : beat.sequence();
   }
 
   void clear() {
-    sequences.clear();
+    beats.clear();
   }
 }

@@ -10,6 +10,7 @@ import io.phial.core.wire.ForwardedSilenceAnnouncement;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.IntervalCode;
 import io.phial.core.wire.NewIntervals;
+import io.phial.core.wire.TicketedFrame;
 import io.phial.core.wire.UnknownSessions;
 import io.phial.node.view.SlotOwners;
 import java.util.Arrays;
@@ -18,6 +19,9 @@ import java.util.function.BiFunction;
 
 /** Passes forwarded beats to their shards and reports unknown sessions to the sender. */
 final class ForwardedBeatReceiver {
+  /** Stands for the tickets of a frame from an open node. */
+  private static final long[] NO_TICKETS = new long[ForwardedBeats.BEATS_MAX];
+
   private final ClientShards clients;
   private final SlotOwners slotOwners;
   private final ClientRouter clientRouter;
@@ -42,9 +46,17 @@ final class ForwardedBeatReceiver {
 
   /** Handles a frame from another node. Thread-safe. */
   void onFrame(Endpoint from, Frame frame) {
+    if (frame instanceof TicketedFrame ticketed) {
+      onFrame(from, ticketed.content(), ticketed.tickets());
+    } else {
+      onFrame(from, frame, NO_TICKETS);
+    }
+  }
+
+  private void onFrame(Endpoint from, Frame frame, long[] tickets) {
     if (frame instanceof ForwardedBeats beats) {
       for (ClientShard shard : clients.all()) {
-        shard.offer((asked, now) -> take(asked, from, beats, now));
+        shard.offer((asked, now) -> take(asked, from, beats, tickets, now));
       }
     } else if (frame instanceof ForwardedBeatWithPayload word) {
       int session = word.session();
@@ -54,7 +66,8 @@ final class ForwardedBeatReceiver {
           from,
           session,
           sequence,
-          (shard, now) -> clientRouter.takePayload(shard, session, sequence, payload, now));
+          (shard, now) ->
+              clientRouter.takePayload(shard, session, tickets[0], sequence, payload, now));
     } else if (frame instanceof ForwardedSilenceAnnouncement silence) {
       int session = silence.session();
       char sequence = silence.sequence();
@@ -63,7 +76,8 @@ final class ForwardedBeatReceiver {
           from,
           session,
           sequence,
-          (shard, now) -> clientRouter.takeSilence(shard, session, sequence, millis, now));
+          (shard, now) ->
+              clientRouter.takeSilence(shard, session, tickets[0], sequence, millis, now));
     } else if (frame instanceof UnknownSessions unknown) {
       long now = System.nanoTime();
       for (int session : unknown.sessions()) {
@@ -95,7 +109,8 @@ final class ForwardedBeatReceiver {
             });
   }
 
-  private void take(ClientShard shard, Endpoint from, ForwardedBeats beats, long nowNanos) {
+  private void take(
+      ClientShard shard, Endpoint from, ForwardedBeats beats, long[] tickets, long nowNanos) {
     Answer answer = new Answer(beats.count());
     for (int i = 0; i < beats.count(); i++) {
       int session = beats.sessions()[i];
@@ -108,7 +123,8 @@ final class ForwardedBeatReceiver {
       } else {
         int sequence = beats.sequences()[i];
         int taken =
-            clientRouter.takeDatagram(shard, session, sequence, beats.goodbyes()[i], nowNanos);
+            clientRouter.takeDatagram(
+                shard, session, tickets[i], sequence, beats.goodbyes()[i], nowNanos);
         answer.add(session, sequence, taken);
       }
     }

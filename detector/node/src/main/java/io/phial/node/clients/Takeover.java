@@ -319,9 +319,9 @@ final class Takeover {
 
   // A buffered beat shows that the client is alive, but not when the next beat is due.
   private static void countEarlyBeat(ClientShard shard, ClientSpec spec, long nowNanos) {
-    int heard = shard.earlyBeats().take(spec.session());
+    int heard = shard.earlyBeats().take(shard.shard(), spec.session());
     int next = Slots.sessionAfter(spec.session());
-    int heardInNext = shard.earlyBeats().take(next);
+    int heardInNext = shard.earlyBeats().take(shard.shard(), next);
     int row = shard.shard().rowOf(spec.id());
     if (heardInNext >= 0 && SessionAllocator.rowOf(shard.shard(), next) == row) {
       heard = heardInNext;

@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks constraints between settings and builds the {@link NodeConfig}. */
 final class ConfigRules {
-  private static final int SECRET_FILE_BYTES_MAX = 4096;
-  private static final int CLIENT_SECRETS_MAX = 4;
 
   private final Map<String, Object> values;
   private final List<String> problems;
@@ -391,6 +389,7 @@ final class ConfigRules {
         DerivedLimits.admissionsPerSecond(of(Settings.CLIENTS_REGISTRATIONS_MAX)),
         secrets.get(0),
         secrets.subList(1, secrets.size()),
+        of(Settings.CLIENTS_SECRET_FILE),
         profiles());
   }
 
@@ -406,7 +405,7 @@ final class ConfigRules {
       return List.of(new Secret(given));
     }
     if (!file.isEmpty()) {
-      return fromFile(Settings.CLIENTS_SECRET_FILE, file, CLIENT_SECRETS_MAX);
+      return fromFile(Settings.CLIENTS_SECRET_FILE, file, Secret.CLIENT_SECRETS_MAX);
     }
     warnings.add(
         "no clients.secret is configured: the heartbeat key is derived from the cluster"
@@ -418,24 +417,11 @@ final class ConfigRules {
 
   /** Reads one secret per line. */
   private List<Secret> fromFile(Setting<String> option, String file, int max) {
-    try {
-      if (Files.size(Path.of(file)) <= SECRET_FILE_BYTES_MAX) {
-        String text = Files.readString(Path.of(file), StandardCharsets.US_ASCII);
-        List<Secret> found = new ArrayList<>();
-        for (String line : text.split("\n", -1)) {
-          if (!line.isBlank()) {
-            found.add(new Secret(Settings.CLIENTS_SECRET.kind().parse(line.strip())));
-          }
-        }
-        if (!found.isEmpty() && found.size() <= max) {
-          return found;
-        }
-      }
-      refuseSecretFile(option, file);
-    } catch (IOException | IllegalArgumentException e) {
-      // The cause may quote the content, which is the secret.
-      refuseSecretFile(option, file);
+    List<Secret> found = Secret.read(file, max);
+    if (!found.isEmpty()) {
+      return found;
     }
+    refuseSecretFile(option, file);
     return List.of(new Secret(new byte[0]));
   }
 

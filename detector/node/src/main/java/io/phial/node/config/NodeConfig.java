@@ -242,6 +242,7 @@ public record NodeConfig(
    * @param connectsPerSecondMax the same limit for named connections
    * @param secret key that authenticates client messages
    * @param secretsAccepted additional secrets accepted during rotation
+   * @param secretFile the file to reload the secrets from; empty for none
    * @param profiles client profiles, numbered from 1
    */
   public record Clients(
@@ -261,6 +262,7 @@ public record NodeConfig(
       int connectsPerSecondMax,
       Secret secret,
       List<Secret> secretsAccepted,
+      String secretFile,
       List<Profile> profiles) {
     /** Registrations or connections per second of one tenant. */
     public int tenantPerSecondMax() {

@@ -128,7 +128,8 @@ paths:
           pattern: &duration '^([0-9]{1,10}(\.[0-9]{1,3})?(ms|s|m|h|d)){1,5}$'
           examples: [5s, 2h30m, 1d]
           x-must-be: 10ms to 31d (such as 500ms or 2h30m)
-      - name: grace
+      - &grace
+        name: grace
         in: query
         description: Makes the client a job, which is DEAD when a beat is this late. 10ms to 31d.
         schema: *jobTime
@@ -140,7 +141,8 @@ paths:
           pattern: *duration
           examples: [30m]
           x-must-be: 10ms to 24h (such as 500ms or 2h30m)
-      - name: incarnation
+      - &incarnation
+        name: incarnation
         in: query
         description: A number that grows with each restart of the client, such as its start time.
         schema:
@@ -148,7 +150,8 @@ paths:
           pattern: '^[0-9]{1,18}$'
           examples: ['1795417000000']
           x-must-be: 1 to 18 digits
-      - name: profile
+      - &profile
+        name: profile
         in: query
         description: The profile to judge by. The client must follow `intervalMs` in each reply.
         schema:
@@ -156,11 +159,13 @@ paths:
           pattern: '^[a-z0-9-]{1,16}$'
           examples: [service]
           x-must-be: 1 to 16 of a-z 0-9 -
-      - name: mode
+      - &mode
+        name: mode
         in: query
         description: Send `background` to save battery.
         schema: {type: string, enum: [foreground, background]}
-      - name: nat
+      - &nat
+        name: nat
         in: query
         description: The idle timeout of the network path, in whole seconds from 0s to 18h.
         schema:
@@ -168,7 +173,8 @@ paths:
           pattern: *duration
           examples: [90s]
           x-must-be: 0s to 18h in whole seconds (such as 90s)
-      - name: zone
+      - &zone
+        name: zone
         in: query
         description: The client's failure domain.
         schema:
@@ -218,6 +224,35 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/UnknownClient'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/sessions:
+    post:
+      operationId: openSession
+      security: [{token: [beat]}, {certificate: [beat]}]
+      tags: [beats]
+      summary: Register a datagram client and get its key
+      description: Counts as a beat. Under access control, use TLS unless you call from loopback.
+      parameters:
+        - name: id
+          in: query
+          required: true
+          description: The client's id, in the ASCII characters `!` to `~`.
+          schema: {type: string, examples: [shop/sensor-1]}
+        - {name: interval, in: query, description: At most 24h., schema: *jobTime}
+        - *grace
+        - *incarnation
+        - *profile
+        - *mode
+        - *nat
+        - *zone
+      responses:
+        '200':
+          description: The client is registered.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Session'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/summary:

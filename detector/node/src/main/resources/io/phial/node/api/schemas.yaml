@@ -154,6 +154,17 @@ BeatReply:
       format: int64
       description: The interval that the node chose or this beat declared, otherwise null.
 
+Session:
+  description: What a client needs to send datagrams. Bytes are hexadecimal.
+  type: object
+  required: [session, key, intervalMs]
+  properties:
+    session: {type: string, description: The 4 bytes that start each beat.}
+    key: {type: string, description: The 16 bytes that authenticate datagrams. Keep them secret.}
+    ticket: {type: string, description: 8 bytes that bind the session to the id. Absent if open.}
+    intervalMs: {type: integer, description: The time between beats.}
+    firstBeatMs: {type: integer, description: 'The delay of the first beat, if the node chose one.'}
+
 GoodbyeReply:
   description: Confirms a goodbye.
   type: object

@@ -154,19 +154,19 @@ public final class RecordingSink implements BeatSink {
       }
 
       @Override
-      public boolean beat(int session, int sequence) {
+      public boolean beat(int session, long ticket, int sequence) {
         beats.incrementAndGet();
         return !forgetful;
       }
 
       @Override
-      public boolean silent(int session, int sequence, int millis) {
+      public boolean silent(int session, long ticket, int sequence, int millis) {
         calls.add("silent " + (session >>> 12) + " " + millis);
         return !forgetful;
       }
 
       @Override
-      public void goodbye(int session, int sequence) {
+      public void goodbye(int session, long ticket, int sequence) {
         calls.add("goodbye " + (session >>> 12));
       }
 

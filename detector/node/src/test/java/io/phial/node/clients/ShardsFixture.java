@@ -13,6 +13,7 @@ import io.phial.core.registry.Verdict;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.Tickets;
 import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.RecordingBus;
@@ -162,7 +163,7 @@ public final class ShardsFixture {
   /** Delivers a UDP beat. Returns false if the client should register again. */
   boolean datagramBeat(int session, int sequence) {
     DatagramDispatcher batches = datagrams();
-    boolean known = batches.beat(session, sequence);
+    boolean known = batches.beat(session, Tickets.NONE, sequence);
     batches.flush();
     return known;
   }
@@ -170,18 +171,18 @@ public final class ShardsFixture {
   /** Delivers a UDP beat with a payload. */
   void datagramWord(int session, int sequence, String payload) {
     byte[] bytes = payload.getBytes(java.nio.charset.StandardCharsets.UTF_8);
-    datagrams().beat(session, sequence, bytes);
+    datagrams().beat(session, Tickets.NONE, sequence, bytes);
   }
 
   /** Delivers a UDP quiet announcement. */
   void datagramSilence(int session, int sequence, int millis) {
-    datagrams().silent(session, sequence, millis);
+    datagrams().silent(session, Tickets.NONE, sequence, millis);
   }
 
   /** Delivers a UDP goodbye. */
   void datagramGoodbye(int session, int sequence) {
     DatagramDispatcher batches = datagrams();
-    batches.goodbye(session, sequence);
+    batches.goodbye(session, Tickets.NONE, sequence);
     batches.flush();
   }
 

@@ -1,9 +1,10 @@
 package io.phial.node.access.udp;
 
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.SessionMasterSecret;
+import io.phial.core.wire.SignedRegistration;
+import io.phial.core.wire.Tickets;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.datagram.DatagramPort;
@@ -22,7 +23,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
   private static final int NOTHING = -3;
   private static final int RENEW_MASK = 15;
 
-  private final SessionMasterSecret secret;
+  private final SessionIssuer issuer;
   private final BeatSink sink;
   private final BeatSink.Datagrams datagrams;
   private final IngressCounters counters;
@@ -34,16 +35,18 @@ final class DatagramHandler implements DatagramPort.Receiver {
   DatagramHandler(
       Context loop,
       UdpIngressOptions options,
-      SessionMasterSecret secret,
+      SessionIssuer issuer,
+      SingleUseCookies cookies,
       BeatSink sink,
       IngressCounters counters,
       BooleanSupplier draining) {
-    this.secret = secret;
+    this.issuer = issuer;
     this.sink = sink;
     this.datagrams = sink.datagrams(loop);
     this.counters = counters;
     this.draining = draining;
-    this.registrations = new UdpRegistrations(loop, options, secret, sink, counters, this::answer);
+    this.registrations =
+        new UdpRegistrations(loop, options, issuer, cookies, counters, this::answer);
   }
 
   void bound(DatagramPort opened) {
@@ -64,14 +67,14 @@ final class DatagramHandler implements DatagramPort.Receiver {
   @Override
   public void onDatagram(DatagramPort from, byte[] data, int length) {
     try {
-      if (length > RegistrationMessage.HELLO_BYTES_MAX) {
+      if (length > SignedRegistration.BYTES_MAX) {
         counters.oversized.increment();
         return;
       }
       BeatCodec.Kind kind = BeatCodec.kindOf(data, length);
       switch (kind) {
         case BEAT, PAYLOAD_BEAT, GOODBYE -> onSession(from, kind, data, length);
-        case REGISTRATION -> registrations.onDatagram(data, length, from.sender());
+        case REGISTRATION -> onHeader(from, data, length);
         case MALFORMED -> counters.malformed.increment();
       }
     } catch (RuntimeException e) {
@@ -95,55 +98,107 @@ final class DatagramHandler implements DatagramPort.Receiver {
     return silenceMillis < 0 ? NOTHING : silenceMillis;
   }
 
+  /** Handles a hello, or a datagram that comes with its ticket. */
+  private void onHeader(DatagramPort from, byte[] data, int length) {
+    long ticket = issuer.isOpen() ? Tickets.NONE : Tickets.read(data, length);
+    if (ticket == Tickets.NONE) {
+      registrations.onDatagram(data, length, from.sender());
+      return;
+    }
+    byte[] inner = Arrays.copyOfRange(data, Tickets.HEADER_BYTES, length);
+    if (accept(from, BeatCodec.kindOf(inner, inner.length), inner, inner.length, ticket)) {
+      issuer.tickets().put(BeatCodec.session(inner), ticket);
+    } else {
+      counters.badMac.increment();
+    }
+  }
+
   private void onSession(DatagramPort from, BeatCodec.Kind kind, byte[] data, int length) {
+    if (issuer.isOpen()) {
+      if (!accept(from, kind, data, length, Tickets.NONE)) {
+        counters.badMac.increment();
+      }
+      return;
+    }
     int session = BeatCodec.session(data);
-    int counter = BeatCodec.counter(data);
-    SessionKey key = secret.keyOf(session);
+    for (int way = 0; way < TicketCache.WAYS; way++) {
+      long ticket = issuer.tickets().get(session, way);
+      if (ticket != Tickets.NONE && accept(from, kind, data, length, ticket)) {
+        return;
+      }
+    }
+    counters.ticketRequests.increment();
+    from.answer(Tickets.request(data));
+  }
+
+  /** Handles the datagram if it is authentic under any secret. Otherwise returns false. */
+  private boolean accept(
+      DatagramPort from, BeatCodec.Kind kind, byte[] data, int length, long ticket) {
+    int session = BeatCodec.session(data);
+    SessionMasterSecret first = issuer.secret();
+    SessionKey key = key(first, session, ticket);
     int said = said(kind, key, data, length);
-    boolean isOfEarlierKey = said == NOTHING;
-    for (int i = 0; said == NOTHING && i < secret.others().size(); i++) {
-      key = secret.others().get(i).keyOf(session);
+    boolean isOldKey = said == NOTHING;
+    for (int i = 0; said == NOTHING && i < first.others().size(); i++) {
+      key = key(first.others().get(i), session, ticket);
       said = said(kind, key, data, length);
     }
     if (said == NOTHING) {
-      counters.badMac.increment();
-      return;
+      return false;
     }
     if (!datagrams.canRoute(session)) {
       counters.unroutable.increment();
-      return;
+      return true;
     }
-    boolean quiet = said == QUIET;
-    int silenceMillis = Math.max(-1, said);
+    int counter = BeatCodec.counter(data);
     int flags = draining.getAsBoolean() ? BeatCodec.GO_ELSEWHERE : 0;
-    // Stagger key renewal across clients with equal sequence numbers. Skip quiet announcements,
-    // because registering would end the quiet period.
-    if (isOfEarlierKey && silenceMillis < 0 && (counter - (session >>> 12) & RENEW_MASK) == 0) {
-      flags |= kind == BeatCodec.Kind.GOODBYE ? 0 : BeatCodec.REGISTER_AGAIN;
+    // Skip announcements, because registering would end the silence.
+    if (isOldKey && said < 0 && kind != BeatCodec.Kind.GOODBYE) {
+      counters.oldKey.increment();
+      flags |= renewal(session, counter);
     }
-    if (kind == BeatCodec.Kind.GOODBYE) {
-      counters.goodbyes.increment();
-      datagrams.goodbye(session, counter);
-    } else {
-      beats++;
-      boolean known;
-      if (silenceMillis >= 0) {
-        known = datagrams.silent(session, counter, silenceMillis);
-      } else if (kind == BeatCodec.Kind.BEAT) {
-        known = datagrams.beat(session, counter);
-      } else {
-        byte[] payload = Arrays.copyOfRange(data, BeatCodec.GOODBYE_BYTES, length);
-        known = datagrams.beat(session, counter, payload);
-      }
-      if (!known) {
-        counters.unknownSession.increment();
-        flags |= BeatCodec.REGISTER_AGAIN;
-      }
+    if (!deliver(kind, data, length, ticket, said)) {
+      counters.unknownSession.increment();
+      flags |= BeatCodec.REGISTER_AGAIN;
     }
     int intervalMillis = sink.ackIntervalMillis(session, counter);
-    if (!quiet || flags != 0 || intervalMillis != 0) {
+    if (said != QUIET || flags != 0 || intervalMillis != 0) {
       from.answer(BeatCodec.ack(key, session, counter, flags, intervalMillis));
     }
+    return true;
+  }
+
+  private SessionKey key(SessionMasterSecret secret, int session, long ticket) {
+    return issuer.isOpen() ? secret.keyOf(session) : secret.keyOfTicket(session, ticket);
+  }
+
+  /** Returns the flag that makes a client replace its old key. */
+  private int renewal(int session, int counter) {
+    if (!issuer.isOpen()) {
+      return BeatCodec.RENEW_KEY;
+    }
+    // Stagger key renewal across clients with equal sequence numbers.
+    return (counter - (session >>> 12) & RENEW_MASK) == 0 ? BeatCodec.REGISTER_AGAIN : 0;
+  }
+
+  /** Passes an authentic datagram on. Returns false if its client must register again. */
+  private boolean deliver(BeatCodec.Kind kind, byte[] data, int length, long ticket, int said) {
+    int session = BeatCodec.session(data);
+    int counter = BeatCodec.counter(data);
+    if (kind == BeatCodec.Kind.GOODBYE) {
+      counters.goodbyes.increment();
+      datagrams.goodbye(session, ticket, counter);
+      return true;
+    }
+    beats++;
+    if (said >= 0) {
+      return datagrams.silent(session, ticket, counter, said);
+    }
+    if (kind == BeatCodec.Kind.BEAT) {
+      return datagrams.beat(session, ticket, counter);
+    }
+    byte[] payload = Arrays.copyOfRange(data, BeatCodec.GOODBYE_BYTES, length);
+    return datagrams.beat(session, ticket, counter, payload);
   }
 
   @Override

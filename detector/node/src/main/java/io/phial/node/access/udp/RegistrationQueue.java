@@ -23,7 +23,7 @@ final class RegistrationQueue {
   /** The batch size while the sink is busy. A hung owner must not block other owners' clients. */
   static final int BUSY_TURN = 4;
 
-  private record Waiting(Hello hello, InetSocketAddress sender) {}
+  private record Waiting(long nonce, Runnable registration) {}
 
   /** Receives dequeued hellos. */
   interface Sink {
@@ -74,15 +74,20 @@ final class RegistrationQueue {
 
   /** Queues a hello unless it is already queued. Drops it if the queue is full. */
   void add(Hello hello, InetSocketAddress sender) {
-    if (nonces.contains(hello.nonce())) {
+    add(hello.nonce(), () -> sink.onHello(hello, sender));
+  }
+
+  /** Queues a hello that has its own handler, under the same rules. */
+  void add(long nonce, Runnable registration) {
+    if (nonces.contains(nonce)) {
       return;
     }
     if (waiting.size() >= hellosMax) {
       sink.onDropped();
       return;
     }
-    waiting.add(new Waiting(hello, sender));
-    nonces.add(hello.nonce());
+    waiting.add(new Waiting(nonce, registration));
+    nonces.add(nonce);
     if (!working) {
       working = true;
       turns.run(1, this::work);
@@ -93,8 +98,8 @@ final class RegistrationQueue {
     long begunNanos = clock.getAsLong();
     int whileBusy = 0;
     for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
-      nonces.remove(next.hello().nonce());
-      sink.onHello(next.hello(), next.sender());
+      nonces.remove(next.nonce());
+      next.registration().run();
       if (sink.isBusy() && ++whileBusy == BUSY_TURN) {
         turns.run(PAUSE_NANOS, this::work);
         return;

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
 import io.phial.core.wire.SessionMasterSecret;
+import io.phial.core.wire.SignedRegistration;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.datagram.DatagramPort;
@@ -23,26 +24,34 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * event loop has its own socket if the platform lets sockets share a port. Otherwise there is one
  * socket.
  *
- * <p>The ingress keeps no per-client state: keys and cookies are derived from the secret. Malformed
- * datagrams and invalid MACs get no reply, and no reply is longer than its request.
+ * <p>Keys are derived from the secret. The only per-client state is a cache of tickets under access
+ * control. Malformed datagrams and invalid MACs get no ack, and no reply is longer than its
+ * request.
  */
 public final class UdpIngress {
   /** Larger than any valid datagram, so that oversized ones can be detected. */
-  private static final int DATAGRAM_BYTES_MAX = 256;
+  private static final int DATAGRAM_BYTES_MAX = SignedRegistration.BYTES_MAX + 2;
 
   private final UdpIngressOptions options;
-  private final SessionMasterSecret secret;
+  private final SessionIssuer issuer;
+  private final SingleUseCookies cookies = new SingleUseCookies();
   private final BeatSink sink;
   private final IngressCounters counters;
   private final List<DatagramHandler> sockets = new CopyOnWriteArrayList<>();
   private volatile int port;
   private volatile boolean draining;
 
+  /** Creates an ingress without access control, and does not open the port. */
+  public UdpIngress(
+      UdpIngressOptions options, SessionMasterSecret fixed, BeatSink sink, MeterRegistry meters) {
+    this(options, new SessionIssuer(() -> fixed, true, 0, sink), sink, meters);
+  }
+
   /** Creates the ingress without opening the port. */
   public UdpIngress(
-      UdpIngressOptions options, SessionMasterSecret secret, BeatSink sink, MeterRegistry meters) {
+      UdpIngressOptions options, SessionIssuer issuer, BeatSink sink, MeterRegistry meters) {
     this.options = options;
-    this.secret = secret;
+    this.issuer = issuer;
     this.sink = sink;
     this.counters = new IngressCounters(meters, "udp");
     FunctionCounter.builder("phial_ingress_unread", this, UdpIngress::unread)
@@ -96,7 +105,8 @@ public final class UdpIngress {
 
   private Future<Void> open(Context loop, InetSocketAddress address, boolean shared, int count) {
     DatagramHandler socket =
-        new DatagramHandler(loop, options.share(count), secret, sink, counters, () -> draining);
+        new DatagramHandler(
+            loop, options.share(count), issuer, cookies, sink, counters, () -> draining);
     PortOptions wanted =
         new PortOptions(
             address,
@@ -122,6 +132,16 @@ public final class UdpIngress {
   /** The bound port, 0 before the start. */
   public int port() {
     return port;
+  }
+
+  /** Registers the clients of this ingress, also those that ask over HTTP. */
+  public SessionIssuer issuer() {
+    return issuer;
+  }
+
+  /** The counters of this ingress. */
+  public IngressCounters counters() {
+    return counters;
   }
 
   /** Sockets in use. */

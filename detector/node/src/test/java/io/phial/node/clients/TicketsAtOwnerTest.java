@@ -1,0 +1,106 @@
+package io.phial.node.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.Verdict;
+import io.phial.core.wire.TicketedFrame;
+import io.phial.node.cluster.RecordingStore;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** An attacker has valid tickets of its own for the sessions that now belong to the victim. */
+class TicketsAtOwnerTest {
+  private static final String ATTACKER = "shop/attacker";
+  private static final View VIEW = ShardsFixture.view("n1", "n2");
+  private static final String VICTIM = ShardsFixture.idOf(VIEW, "n1", 0);
+
+  private final RecordingStore store = new RecordingStore();
+  private final ShardsFixture owner = new ShardsFixture("n1", store);
+  private final ShardsFixture other = new ShardsFixture("n2", store);
+  private int session;
+
+  @BeforeEach
+  void register() {
+    owner.adopt(VIEW);
+    other.adopt(VIEW);
+    session = owner.register(ShardsFixture.udp(VICTIM));
+  }
+
+  @Test
+  void shouldChangeNothingForAnEarlierHolderOfTheSession() {
+    attack(owner);
+    attack(other);
+    owner.pass(Duration.ofMinutes(1));
+    attack(owner);
+    attack(other);
+    assertThat(owner.told(VICTIM))
+        .containsExactly("UNKNOWN ALIVE", "ALIVE SUSPECT", "SUSPECT DEAD");
+    assertThat(owner.reregistrations.contains(session)).as("the sender is told").isTrue();
+
+    beat(owner, 1);
+    assertThat(owner.verdict(VICTIM)).isEqualTo(Verdict.ALIVE);
+    other.datagrams().goodbye(session, ticket(VICTIM, session), 2);
+    deliver();
+    assertThat(owner.verdict(VICTIM)).isEqualTo(Verdict.LEFT);
+  }
+
+  @Test
+  void shouldCountOnlyTheClientsOwnEarlyBeats() {
+    for (Verdict expected : List.of(Verdict.UNKNOWN, Verdict.ALIVE)) {
+      ShardsFixture heir = new ShardsFixture("n3", store);
+      store.holding = true;
+      heir.adopt(ShardsFixture.view("n3"));
+      attack(heir);
+      if (expected == Verdict.ALIVE) {
+        beat(heir, 1);
+      }
+      heir.turn();
+      store.answer();
+      heir.turn();
+      assertThat(heir.verdict(VICTIM)).isEqualTo(expected);
+    }
+  }
+
+  @Test
+  void shouldForwardFewerBeatsPerFrameWithTickets() {
+    for (int i = 1; i <= TicketedFrame.BEATS_MAX; i++) {
+      other.datagrams().beat(session, ticket(VICTIM, session), i);
+    }
+    assertThat(other.frames).hasSize(1);
+  }
+
+  private void attack(ShardsFixture node) {
+    for (int held : List.of(session, Slots.sessionAfter(session))) {
+      DatagramDispatcher datagrams = node.datagrams();
+      long ticket = ticket(ATTACKER, held);
+      datagrams.beat(held, ticket, 10);
+      datagrams.beat(held, ticket, 11, new byte[] {'x'});
+      datagrams.silent(held, ticket, 12, 3_600_000);
+      datagrams.goodbye(held, ticket, 13);
+      datagrams.flush();
+    }
+    deliver();
+  }
+
+  private void beat(ShardsFixture node, int counter) {
+    DatagramDispatcher datagrams = node.datagrams();
+    datagrams.beat(session, ticket(VICTIM, session), counter);
+    datagrams.flush();
+    deliver();
+  }
+
+  private void deliver() {
+    other.forwarder.flush();
+    other.frames.forEach(sent -> owner.relay.onFrame(sent.to(), sent.frame()));
+    other.frames.clear();
+    owner.turn();
+  }
+
+  private long ticket(String id, int held) {
+    return owner.clientRouter.secrets().get().ticket(id, held);
+  }
+}
