@@ -6,6 +6,7 @@ import io.phial.core.wire.NodeInfo;
 import io.phial.node.api.AdminApi;
 import io.phial.node.api.HealthApi;
 import io.phial.node.api.HttpApi;
+import io.phial.node.auth.AccessControl;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.clients.ClientMonitor;
 import io.phial.node.cluster.ClusterBackend;
@@ -54,7 +55,10 @@ public final class PhialNode implements NodeHandle {
     metrics = new Metrics(version, config.node().id());
     MeterRegistry meters = metrics.registry();
     vertx = NodeVertx.open(config);
-    authenticator = Authenticator.OPEN;
+    authenticator =
+        config.auth().isEnabled()
+            ? new AccessControl(vertx, config.auth(), meters)
+            : Authenticator.OPEN;
     gossip = new GossipService(vertx, config, meters);
     cluster = ClusterBackend.of(config, gossip::incarnation, gossip::isKnown, vertx, meters);
     view = new ViewLifecycle(vertx, config.node().id(), cluster.store(), gossip);
@@ -79,8 +83,10 @@ public final class PhialNode implements NodeHandle {
   @Override
   public Future<Void> start() {
     events.start(clients.status());
+    Future<Void> keys = authenticator.start();
     return clients
         .start()
+        .compose(started -> keys)
         .compose(started -> openPorts())
         .compose(this::openGossip)
         // A node that cannot gossip with the others must not share their store.
@@ -106,6 +112,7 @@ public final class PhialNode implements NodeHandle {
         .eventually(api::stop)
         .eventually(health::stop)
         .eventually(cluster.store()::stop)
+        .andThen(stopped -> authenticator.stop())
         .eventually(vertx::close)
         .onComplete(done -> metrics.close());
   }

@@ -7,6 +7,8 @@ import static io.phial.node.NodeFixture.get;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.node.auth.AccessControl;
+import io.phial.node.config.AuthSettings;
 import io.phial.node.metrics.Metrics;
 import io.phial.testkit.ReferencePage;
 import java.io.InputStream;
@@ -65,10 +67,12 @@ class MetricsReferenceTest {
     return Pattern.compile(regex, Pattern.MULTILINE).matcher(text).results();
   }
 
-  /** Returns the meters that a node registers only after a failure. */
+  /** Returns the meters that a node registers only after a failure or with access control. */
   private static String scrapeFailureMeters() {
     try (Metrics metrics = new Metrics("test", "n1")) {
       metrics.registry().counter("phial_cluster_frames_dropped", "reason", "any").increment();
+      var keys = new AuthSettings(List.of("jwks.json"), List.of(), "", false);
+      new AccessControl(null, keys, metrics.registry()).stop();
       return metrics.scrape();
     }
   }

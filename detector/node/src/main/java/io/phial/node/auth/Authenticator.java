@@ -25,6 +25,14 @@ public interface Authenticator {
    */
   Future<Rights> authenticate(@Nullable String token, @Nullable SSLSession tls, String host);
 
+  /** Loads the keys. Fails if a key file is unusable. */
+  default Future<Void> start() {
+    return Future.succeededFuture();
+  }
+
+  /** Ends its threads. */
+  default void stop() {}
+
   /** True if this node checks nothing. */
   default boolean isOpen() {
     return equals(OPEN);

@@ -5,14 +5,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -21,11 +19,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Generates a key that encrypts traffic between nodes. */
+/** Generates gossip keys, signing keys and the clients' secret. */
 @Command(
     name = "keygen",
     description = {
-      "Generate a random key for gossip.keys or gossip.keys-file.",
+      "Generate a gossip key, a key that signs tokens, or the clients' secret.",
+      "Without --tokens or --secret, generate a key for gossip.keys or its file.",
       "The first key comes with a cluster id, which stays the same when keys change.",
       "Without --file, print both as YAML. With --file, append the key to the file.",
       "The first key in the file encrypts; all keys decrypt. Nodes reload the file.",
@@ -53,6 +52,24 @@ final class KeygenCommand implements Callable<Integer> {
       description = "Key file to append to. A new file is readable only by its owner.")
   private @Nullable Path file;
 
+  @Option(
+      names = "--tokens",
+      paramLabel = "DIR",
+      description = "Write token-key.pem for 'phial token' and jwks.json for auth.jwks.")
+  private @Nullable Path tokens;
+
+  @Option(names = "--rotate", description = "With --tokens: add a signing key and keep the others.")
+  private boolean rotate;
+
+  @Option(names = "--retire", description = "With --tokens: keep only the newest key in jwks.json.")
+  private boolean retire;
+
+  @Option(
+      names = "--secret",
+      paramLabel = "FILE",
+      description = "Append a secret to this file, for clients.secret-file.")
+  private @Nullable Path secret;
+
   @Mixin private OutputOptions output = new OutputOptions();
   @Spec private CommandSpec spec;
 
@@ -64,13 +81,54 @@ final class KeygenCommand implements Callable<Integer> {
     if (id != null && (id < 1 || id > KeyRing.ID_MAX)) {
       throw misuse("--key-id must be 1 to 255, was " + id);
     }
-    if (file == null) {
+    if ((rotate && retire) || ((rotate || retire) && tokens == null)) {
+      throw misuse("--rotate and --retire need --tokens and exclude each other");
+    }
+    if (tokens != null || secret != null) {
+      writeClientKeys();
+    } else if (file == null) {
       String keys = first().text().strip().replace(": ", ":").replace("\n", ",");
       print("Secret, and the same on all nodes of the cluster.", "keys", keys);
     } else {
       add(file);
     }
     return Main.OK;
+  }
+
+  private void writeClientKeys() throws IOException {
+    if (Stream.of("--file", "--bits", "--key-id")
+        .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption)) {
+      throw misuse("--file, --bits and --key-id are for gossip keys; generate those separately");
+    }
+    Fields settings = Fields.empty();
+    StringBuilder text = new StringBuilder();
+    if (tokens != null) {
+      String note =
+          retire
+              ? "Keys removed: "
+                  + KeyFiles.retireSigningKeys(tokens)
+                  + ". Nodes will refuse their tokens."
+              : "Sign tokens with "
+                  + KeyFiles.addSigningKey(tokens, rotate)
+                  + ". Keep it secret; nodes do not need it.";
+      String path = tokens.resolve(KeyFiles.JWKS).toAbsolutePath().toString();
+      settings = settings.with("auth", Map.of("jwks", path));
+      text.append(yaml(note, "auth", "jwks", path));
+    }
+    if (secret != null) {
+      String note =
+          "Secrets in the file: "
+              + KeyFiles.addClientSecret(secret, bytes(32))
+              + "; nodes use the first and accept all.";
+      String path = secret.toAbsolutePath().toString();
+      settings = settings.with("clients", Map.of("secret-file", path));
+      text.append(yaml(note, "clients", "secret-file", path));
+    }
+    output.print(settings, terminal -> text.toString());
+  }
+
+  private static String yaml(String comment, String group, String setting, String value) {
+    return "# " + comment + "\n" + group + ":\n  " + setting + ": \"" + value + "\"\n";
   }
 
   private byte[] bytes(int count) {
@@ -104,7 +162,7 @@ final class KeygenCommand implements Callable<Integer> {
   private void print(String comment, String setting, String value) {
     output.print(
         Fields.empty().with("gossip", Map.of(setting, value)),
-        terminal -> "# " + comment + "\ngossip:\n  " + setting + ": \"" + value + "\"\n");
+        terminal -> yaml(comment, "gossip", setting, value));
   }
 
   private void add(Path target) throws IOException {
@@ -121,13 +179,16 @@ final class KeygenCommand implements Callable<Integer> {
       // The first line is the cluster id, and the last line is the new key.
       List<String> lines = ring.text().lines().toList();
       String added = lines.get(complete ? lines.size() - 1 : 0) + "\n";
-      replace(target, before + (before.isEmpty() || before.endsWith("\n") ? "" : "\n") + added);
+      KeyFiles.replace(
+          target,
+          before + (before.isEmpty() || before.endsWith("\n") ? "" : "\n") + added,
+          KeyFiles.PRIVATE);
       if (!complete) {
         note = "Added the missing cluster id. No key was added.\n# ";
       }
     } else {
       ring = first();
-      replace(target, ring.text());
+      KeyFiles.replace(target, ring.text(), KeyFiles.PRIVATE);
     }
     print(
         note + "Keys in the file: " + ring.ids() + "; the first key encrypts, all keys decrypt.",
@@ -140,27 +201,6 @@ final class KeygenCommand implements Callable<Integer> {
       return KeyRing.parse(text);
     } catch (IllegalArgumentException e) {
       throw new IOException(target + " is not a valid key file: " + e.getMessage());
-    }
-  }
-
-  // Replace the file atomically because a node may read it at any time.
-  private static void replace(Path target, String text) throws IOException {
-    Path whole = target.toAbsolutePath();
-    FileAttribute<?>[] owner =
-        whole.getFileSystem().supportedFileAttributeViews().contains("posix")
-            ? new FileAttribute<?>[] {
-              PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
-            }
-            : new FileAttribute<?>[0];
-    Path next = Files.createTempFile(whole.getParent(), ".phial-keys", ".tmp", owner);
-    try {
-      Files.writeString(next, text, StandardCharsets.US_ASCII);
-      if (Files.exists(whole) && owner.length > 0) {
-        Files.setPosixFilePermissions(next, Files.getPosixFilePermissions(whole));
-      }
-      Files.move(next, whole, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    } finally {
-      Files.deleteIfExists(next);
     }
   }
 }

@@ -102,6 +102,7 @@ public final class Main {
     commands.put("run", () -> new RunCommand(environment, StopSignals.ofProcess()));
     commands.put("config", () -> new ConfigCommand(environment));
     commands.put("keygen", KeygenCommand::new);
+    commands.put("token", TokenCommand::new);
     commands.put("plan", PlanCommand::new);
     commands.put(
         "completion", () -> new CompletionCommand(() -> commandLine(environment, factory)));

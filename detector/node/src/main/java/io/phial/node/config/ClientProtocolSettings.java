@@ -43,9 +43,10 @@ public record ClientProtocolSettings(
    *
    * @param tlsCert PEM file of the certificates; empty for none
    * @param tlsKey PEM file of the key; empty for none
+   * @param clientCa PEM file of the CAs that sign client certificates; empty for none
    * @param tlsReload how often to check the files for changes
    */
-  public record Sockets(String tlsCert, String tlsKey, Duration tlsReload) {}
+  public record Sockets(String tlsCert, String tlsKey, String clientCa, Duration tlsReload) {}
 
   /**
    * WebSocket settings.

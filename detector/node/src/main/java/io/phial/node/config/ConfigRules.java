@@ -213,6 +213,7 @@ final class ConfigRules {
             DerivedLimits.admissionsPerSecond(of(Settings.CLIENTS_REGISTRATIONS_MAX))),
         http(),
         new NodeConfig.Health(of(Settings.HEALTH_PORT)),
+        AuthSettings.read(this),
         protocols(),
         members(),
         clients(),
@@ -350,7 +351,10 @@ final class ConfigRules {
                 .mapToInt(Profile::payloadBytesMax)
                 .reduce(DerivedLimits.PAYLOAD_BYTES, Math::max)),
         new ClientProtocolSettings.Sockets(
-            of(Settings.TLS_CERT), of(Settings.TLS_KEY), DerivedLimits.TLS_RELOAD),
+            of(Settings.TLS_CERT),
+            of(Settings.TLS_KEY),
+            of(Settings.TLS_CLIENT_CA),
+            DerivedLimits.TLS_RELOAD),
         new ClientProtocolSettings.WebSocket(
             of(Settings.WEBSOCKET_PORT), of(Settings.WEBSOCKET_TLS_PORT)),
         new ClientProtocolSettings.Mqtt(of(Settings.MQTT_PORT), of(Settings.MQTT_TLS_PORT)),

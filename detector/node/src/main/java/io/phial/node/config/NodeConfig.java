@@ -21,6 +21,7 @@ public record NodeConfig(
     Udp udp,
     Http http,
     Health health,
+    AuthSettings auth,
     ClientProtocolSettings protocols,
     Members members,
     Clients clients,

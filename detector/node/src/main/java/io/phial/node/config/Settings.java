@@ -201,6 +201,33 @@ public final class Settings {
   static final Setting<String> TLS_KEY =
       option("tls.key", ValueTypes.path(), "").help("PEM file with the private key (PKCS #8).");
 
+  static final Setting<String> TLS_CLIENT_CA =
+      option("tls.client-ca", ValueTypes.path(), "")
+          .help(
+              "PEM file with the CAs whose client certificates may replace a token. It turns"
+                  + " access control on and is reloaded every 10 s.");
+
+  static final Setting<List<String>> AUTH_JWKS =
+      option("auth.jwks", ValueTypes.keyLocations(8), "")
+          .help(
+              "Public keys that verify tokens, as JWKS or PEM. They turn access control on."
+                  + " Files are reloaded every 5 s, URLs every minute.");
+  static final Setting<List<String>> AUTH_ISSUERS =
+      option("auth.issuers", ValueTypes.issuers(16), "")
+          .help(
+              "Accepted `iss` claims for `auth.jwks`. Empty: any. Set it if your provider signs"
+                  + " for other customers with the same keys. `phial token` writes `phial`.");
+  static final Setting<String> AUTH_KUBERNETES_JWKS =
+      option("auth.kubernetes-jwks", ValueTypes.keyLocation(), "")
+          .help(
+              "Public keys of service account tokens, which may beat and read under"
+                  + " `<namespace>/`. Usually `https://kubernetes.default.svc/openid/v1/jwks`.");
+  static final Setting<Boolean> AUTH_OPEN =
+      option("auth.open", ValueTypes.truth(), "false")
+          .help(
+              "Allow an address other than loopback without access control. Anyone who reaches"
+                  + " the node can then read and change every verdict.");
+
   static final Setting<List<ProbeTarget>> PROBE_TARGETS =
       option("probe.targets", ValueTypes.targets(TARGETS_MAX), "")
           .help(

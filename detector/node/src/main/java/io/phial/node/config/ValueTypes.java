@@ -221,6 +221,28 @@ final class ValueTypes {
         all -> String.join(",", all));
   }
 
+  /** A place to read public keys from. Over plain HTTP, others could replace them. */
+  static ValueType<String> keyLocation() {
+    return text("a file or https URL (http only on loopback)", ValueTypes::isKeyLocation);
+  }
+
+  static ValueType<List<String>> keyLocations(int max) {
+    return list(
+        max,
+        "files or https URLs (http only on loopback), separated by commas",
+        all -> all.stream().allMatch(ValueTypes::isKeyLocation));
+  }
+
+  private static boolean isKeyLocation(String text) {
+    return !path().parse(text).contains("://")
+        || httpUrl(text).startsWith("https:")
+        || isLoopback(endpoint(Url.parse(text).host() + ":1", 1).host());
+  }
+
+  static ValueType<List<String>> issuers(int max) {
+    return list(max, "issuers, separated by commas", all -> true);
+  }
+
   /** Web origins, converted to the spelling that browsers send. */
   static ValueType<List<String>> origins(int max) {
     return checked(
@@ -318,6 +340,11 @@ final class ValueTypes {
           return text.strip();
         },
         value -> value);
+  }
+
+  /** Takes an address in its canonical spelling. */
+  static boolean isLoopback(String address) {
+    return address.equals("::1") || (address.startsWith("127.") && isNumeric(address));
   }
 
   static boolean isWildcard(String address) {

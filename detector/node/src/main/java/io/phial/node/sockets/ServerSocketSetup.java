@@ -82,7 +82,8 @@ public final class ServerSocketSetup {
    * @throws IllegalStateException when no certificate is configured
    */
   public <T extends NetServerOptions> T secure(T options) {
-    plain(options).setSsl(true).setUseAlpn(false).setKeyCertOptions(requireTls().paths());
+    plain(options).setSsl(true).setUseAlpn(false);
+    requireTls().configure(options);
     options.setSslHandshakeTimeoutUnit(TimeUnit.MILLISECONDS);
     options.setSslHandshakeTimeout(HANDSHAKE_MILLIS);
     return options;

@@ -6,7 +6,10 @@ import io.phial.node.config.ClientProtocolSettings;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.ClientAuth;
+import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.PemKeyCertOptions;
+import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -15,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate and key for this node's TLS ports. The files are reloaded periodically, and a
- * renewed certificate applies to new connections only. Invalid files are ignored, logged once and
- * counted. Thread-safe.
+ * The certificate, key and client CA for this node's TLS ports. The files are reloaded
+ * periodically, and a renewed certificate applies to new connections only. Invalid files are
+ * ignored, logged once and counted. Thread-safe.
  */
 final class TlsFiles {
   private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
@@ -31,11 +34,11 @@ final class TlsFiles {
   private final Counter failed;
 
   // Only reloads access the fields below, and reloads never overlap.
-  private Pair used = new Pair(Buffer.buffer(), Buffer.buffer());
+  private Contents used = new Contents(Buffer.buffer(), Buffer.buffer(), Buffer.buffer());
   private String trouble = "";
 
-  /** The contents of both files. */
-  private record Pair(Buffer cert, Buffer key) {}
+  /** The contents of the files. */
+  private record Contents(Buffer cert, Buffer key, Buffer clientCa) {}
 
   TlsFiles(Vertx vertx, ClientProtocolSettings.Sockets config, MeterRegistry meters) {
     this.vertx = vertx;
@@ -48,9 +51,14 @@ final class TlsFiles {
     return Counter.builder("phial.tls.reloads").tag("result", result).register(meters);
   }
 
-  /** Returns the certificate and key paths for a new server. */
-  PemKeyCertOptions paths() {
-    return new PemKeyCertOptions().setCertPath(config.tlsCert()).setKeyPath(config.tlsKey());
+  /** Gives a new server the files. A peer may still connect without a certificate. */
+  void configure(NetServerOptions server) {
+    server.setKeyCertOptions(
+        new PemKeyCertOptions().setCertPath(config.tlsCert()).setKeyPath(config.tlsKey()));
+    if (!config.clientCa().isEmpty()) {
+      server.setClientAuth(ClientAuth.REQUEST);
+      server.setTrustOptions(new PemTrustOptions().addCertPath(config.clientCa()));
+    }
   }
 
   /** Subscribes a server to renewals. The first subscription starts the reload timer. */
@@ -68,9 +76,15 @@ final class TlsFiles {
         id -> read().compose(this::take).onFailure(this::keep).onComplete(done -> later()));
   }
 
-  private Future<Pair> read() {
-    return read(config.tlsCert())
-        .compose(cert -> read(config.tlsKey()).map(key -> new Pair(cert, key)));
+  private Future<Contents> read() {
+    Future<Buffer> cert = read(config.tlsCert());
+    Future<Buffer> key = read(config.tlsKey());
+    Future<Buffer> clientCa =
+        config.clientCa().isEmpty()
+            ? Future.succeededFuture(Buffer.buffer())
+            : read(config.clientCa());
+    return Future.all(cert, key, clientCa)
+        .map(all -> new Contents(cert.result(), key.result(), clientCa.result()));
   }
 
   private Future<Buffer> read(String path) {
@@ -84,7 +98,7 @@ final class TlsFiles {
                     : vertx.fileSystem().readFile(path));
   }
 
-  private Future<Void> take(Pair next) {
+  private Future<Void> take(Contents next) {
     if (next.equals(used)) {
       return Future.succeededFuture();
     }
@@ -92,12 +106,16 @@ final class TlsFiles {
         new ServerSSLOptions()
             .setKeyCertOptions(
                 new PemKeyCertOptions().setCertValue(next.cert()).setKeyValue(next.key()));
+    if (!config.clientCa().isEmpty()) {
+      renewed.setClientAuth(ClientAuth.REQUEST);
+      renewed.setTrustOptions(new PemTrustOptions().addCertValue(next.clientCa()));
+    }
     List<Future<Boolean>> updates =
         servers.stream().map(server -> server.apply(renewed.copy())).toList();
     return Future.join(updates).map(done -> remember(next));
   }
 
-  private Void remember(Pair next) {
+  private Void remember(Contents next) {
     boolean renewal = used.cert().length() > 0;
     used = next;
     trouble = "";

@@ -1,0 +1,155 @@
+package io.phial.node.auth;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.vertx.core.json.JsonObject;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Verifies tokens and caches the valid ones. Thread-safe and non-blocking. */
+final class TokenVerifier {
+  private static final Pattern SIGNED_JWT = Pattern.compile("([\\w-]++)\\.([\\w-]++)\\.[\\w-]++");
+  private static final String MALFORMED = "the token must be a signed JWT";
+  private static final String UNTRUSTED = "the token is not signed by a trusted key";
+  private static final int AWAITING_KEYS_MAX = 256;
+  private static final int RETRY_MILLIS = 2_000;
+
+  private record Verified(Rights rights, KeySource source, VerificationKey key) {}
+
+  private final List<KeySource> sources;
+  private final Counter checks;
+  private final SignatureQueue queue = new SignatureQueue();
+  private final Semaphore awaitingKeys = new Semaphore(AWAITING_KEYS_MAX);
+
+  // Separate from the cache, so that forged tokens evict nothing.
+  private final Map<String, CompletableFuture<Rights>> pending = new ConcurrentHashMap<>();
+  private final Cache<String, Verified> cache =
+      Caffeine.newBuilder()
+          .maximumWeight(Runtime.getRuntime().maxMemory() / 32)
+          .weigher(TokenVerifier::estimateBytes)
+          .executor(Runnable::run)
+          .build();
+
+  /** If several sources hold a key, the first one decides the rights. */
+  TokenVerifier(List<KeySource> sources, MeterRegistry meters) {
+    this.sources = sources;
+    checks = meters.counter("phial.auth.token.checks");
+  }
+
+  private static int estimateBytes(String token, Verified verified) {
+    int prefixes = verified.rights().beat().size() + verified.rights().read().size();
+    return 300 + token.length() + 100 * prefixes;
+  }
+
+  CompletableFuture<Void> start() {
+    queue.start();
+    return CompletableFuture.allOf(
+        sources.stream().map(KeySource::start).toArray(CompletableFuture<?>[]::new));
+  }
+
+  void stop() {
+    queue.stop();
+    sources.forEach(KeySource::stop);
+  }
+
+  /** Returns the rights, which may have expired, if a key that is still trusted verified them. */
+  @Nullable Rights cached(String token) {
+    Verified known = cache.getIfPresent(token);
+    return known != null && known.source().keys().contains(known.key()) ? known.rights() : null;
+  }
+
+  /** Checks a token. Concurrent callers with the same token share one check. */
+  CompletableFuture<Rights> verify(String token, String host) {
+    CompletableFuture<Rights> result = new CompletableFuture<>();
+    CompletableFuture<Rights> running = pending.putIfAbsent(token, result);
+    if (running != null) {
+      return running;
+    }
+    var unused =
+        queue
+            .submit(host, () -> check(token))
+            .exceptionallyCompose(
+                failure ->
+                    UNTRUSTED.equals(failure.getMessage())
+                        ? checkWithNewKeys(token, host)
+                        : CompletableFuture.failedFuture(failure))
+            .whenComplete(
+                (rights, failure) -> {
+                  pending.remove(token);
+                  if (failure == null) {
+                    result.complete(rights);
+                  } else {
+                    result.completeExceptionally(explain(failure));
+                  }
+                });
+    return result;
+  }
+
+  /** An issuer may sign with a key that it has only just published. */
+  private CompletableFuture<Rights> checkWithNewKeys(String token, String host) {
+    var reloads =
+        sources.stream()
+            .flatMap(source -> source.reloadEarly().stream())
+            .toArray(CompletableFuture<?>[]::new);
+    if (reloads.length == 0) {
+      return CompletableFuture.failedFuture(new AuthenticationException(UNTRUSTED));
+    }
+    if (!awaitingKeys.tryAcquire()) {
+      return CompletableFuture.failedFuture(SignatureQueue.busy());
+    }
+    return CompletableFuture.allOf(reloads)
+        .completeOnTimeout(null, KeyLocation.TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+        .whenComplete((done, failure) -> awaitingKeys.release())
+        .thenCompose(done -> queue.submit(host, () -> check(token)));
+  }
+
+  private AuthenticationException explain(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    if (!(cause instanceof AuthenticationException refusal)) {
+      // A parser's message would quote the token.
+      return new AuthenticationException(MALFORMED);
+    }
+    return UNTRUSTED.equals(refusal.getMessage()) && !sources.stream().allMatch(KeySource::isLoaded)
+        ? new AuthenticationException("the node has not loaded all signing keys yet", RETRY_MILLIS)
+        : refusal;
+  }
+
+  private Rights check(String token) {
+    checks.increment();
+    Matcher parts = SIGNED_JWT.matcher(token);
+    if (!parts.matches()) {
+      throw new AuthenticationException(MALFORMED);
+    }
+    JsonObject header = decode(parts.group(1));
+    if (header.containsKey("crit")) {
+      throw new AuthenticationException("the token must have no critical extensions");
+    }
+    for (KeySource source : sources) {
+      for (VerificationKey key : source.keys()) {
+        if (key.matches(header) && key.hasSigned(token)) {
+          Rights rights = source.rightsOf(decode(parts.group(2)));
+          cache.put(token, new Verified(rights, source, key));
+          return rights;
+        }
+      }
+    }
+    throw new AuthenticationException(UNTRUSTED);
+  }
+
+  private static JsonObject decode(String part) {
+    return new JsonObject(new String(Base64.getUrlDecoder().decode(part), UTF_8));
+  }
+}

@@ -1,0 +1,85 @@
+package io.phial.node.config;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Whose tokens and certificates a node accepts.
+ *
+ * @param jwks files and URLs with the keys of tokens that declare their rights
+ * @param issuers the accepted issuers of those tokens; empty for any
+ * @param kubernetesJwks file or URL with the keys of service account tokens; empty for none
+ * @param acceptsCertificates whether a client CA is configured
+ */
+public record AuthSettings(
+    List<String> jwks, List<String> issuers, String kubernetesJwks, boolean acceptsCertificates) {
+  /** True if callers need credentials. */
+  public boolean isEnabled() {
+    return !jwks.isEmpty() || !kubernetesJwks.isEmpty() || acceptsCertificates;
+  }
+
+  static AuthSettings read(ConfigRules rules) {
+    return new AuthSettings(
+        rules.of(Settings.AUTH_JWKS),
+        rules.of(Settings.AUTH_ISSUERS),
+        rules.of(Settings.AUTH_KUBERNETES_JWKS),
+        !rules.of(Settings.TLS_CLIENT_CA).isEmpty());
+  }
+
+  /** Refuses a node that other hosts can reach without credentials, unless that is intended. */
+  void check(ConfigRules rules, List<String> problems, List<String> warnings) {
+    if (acceptsCertificates && rules.of(Settings.TLS_CERT).isEmpty()) {
+      rules.violated(Settings.TLS_CLIENT_CA, "used together with tls.cert and tls.key");
+    }
+    if (!issuers.isEmpty() && jwks.isEmpty()) {
+      rules.violated(Settings.AUTH_ISSUERS, "used together with auth.jwks");
+    }
+    boolean mayBeOpen = rules.of(Settings.AUTH_OPEN);
+    if (mayBeOpen && isEnabled()) {
+      warnings.add("auth.open is ignored because signing keys or a client CA are configured");
+    }
+    String exposed =
+        Stream.of(Settings.NODE_BIND, Settings.NODE_ADVERTISE)
+            .filter(
+                address ->
+                    !rules.of(address).isEmpty() && !ValueTypes.isLoopback(rules.of(address)))
+            .map(address -> address.name() + " is " + rules.of(address))
+            .findFirst()
+            .orElse("");
+    if (exposed.isEmpty()) {
+      return;
+    }
+    boolean hasSecret =
+        rules.of(Settings.CLIENTS_SECRET).length > 0
+            || !rules.of(Settings.CLIENTS_SECRET_FILE).isEmpty();
+    if (mayBeOpen && !isEnabled()) {
+      warnings.add(
+          "auth.open is true and "
+              + exposed
+              + ": anyone who reaches this node can read and change every verdict");
+    } else if (!isEnabled() || !hasSecret) {
+      problems.add(refusal(exposed, !isEnabled(), !hasSecret));
+    }
+  }
+
+  private static String refusal(String exposed, boolean needsKeys, boolean needsSecret) {
+    String missing =
+        needsKeys && needsSecret
+            ? "auth.jwks and clients.secret"
+            : needsKeys ? "auth.jwks" : "clients.secret";
+    return missing
+        + " must be set because "
+        + exposed
+        + ", which other hosts can reach."
+        + "\nCreate the keys once, then add these options on every node:"
+        + "\n  phial keygen"
+        + (needsKeys ? " --tokens keys" : "")
+        + (needsSecret ? " --secret keys/clients-secret" : "")
+        + "\n  phial node ..."
+        + (needsKeys ? " --auth-jwks keys/jwks.json" : "")
+        + (needsSecret ? " --clients-secret-file keys/clients-secret" : "")
+        + (needsKeys
+            ? "\nTo run without access control on a trusted network, add --auth-open."
+            : "");
+  }
+}
