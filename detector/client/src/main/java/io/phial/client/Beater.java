@@ -28,10 +28,14 @@ sealed interface Beater permits UdpBeater, TcpBeater {
    *
    * @param payload the new payload; empty to keep the previous one
    */
-  void beat(String payload, long nowNanos);
+  default void beat(String payload, long nowNanos) {
+    throw new IllegalStateException("manual beats require TCP");
+  }
 
   /** Tries to report that the program is gone. {@link #isDone} soon becomes true. */
-  void gone(String how, long nowNanos);
+  default void gone(String how, long nowNanos) {
+    throw new IllegalStateException("gone() requires TCP");
+  }
 
   /** Like {@link #goodbye}, with a reason if the transport can carry one. */
   default void left(String how, long nowNanos) {
@@ -42,7 +46,9 @@ sealed interface Beater permits UdpBeater, TcpBeater {
    * Tries to announce that the program is alive but beats will pause for up to {@code millis}.
    * {@link #isDone} soon becomes true.
    */
-  void handOver(int millis, long nowNanos);
+  default void handOver(int millis, long nowNanos) {
+    throw new IllegalStateException("handOver() requires TCP");
+  }
 
   /** Tries to send a goodbye. {@link #isDone} becomes true within a bounded time. */
   void goodbye(long nowNanos);

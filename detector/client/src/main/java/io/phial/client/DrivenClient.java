@@ -40,12 +40,25 @@ public final class DrivenClient {
      * client.
      *
      * @param node the zero-based index in the client's node list
-     * @param datagram up to 200 bytes; the network takes ownership of the array
+     * @param datagram up to 262 bytes; the network takes ownership of the array
      */
     void send(int node, byte[] datagram);
 
     /** A new attempt with this node begins. If its name has several addresses, use the next. */
     default void refresh(int node) {}
+
+    /** Return true for nodes with access control, and implement {@link #requestSession}. */
+    default boolean requestsSessions() {
+      return false;
+    }
+
+    /**
+     * Starts a POST with your token to any node's HTTPS port. Later, report its result exactly once
+     * with {@link DrivenClient#onSessionResponse} or {@link DrivenClient#onSessionFailure}.
+     *
+     * @param target the path and query
+     */
+    default void requestSession(String target) {}
   }
 
   DrivenClient(
@@ -72,6 +85,16 @@ public final class DrivenClient {
     public void refresh(int node) {
       network.refresh(node);
     }
+
+    @Override
+    public boolean requestsSessions() {
+      return network.requestsSessions();
+    }
+
+    @Override
+    public void requestSession(String target) {
+      network.requestSession(target);
+    }
   }
 
   /** Starts registration. Call once, before any other method. */
@@ -87,6 +110,20 @@ public final class DrivenClient {
    */
   public void receive(int node, byte[] data, int length, long nowNanos) {
     beater.onDatagram(node, data, length, nowNanos);
+  }
+
+  /** Handles the body of a successful {@link Network#requestSession}. */
+  public void onSessionResponse(String json, long nowNanos) {
+    beater.onSessionResponse(json, nowNanos);
+  }
+
+  /**
+   * Handles a failed {@link Network#requestSession}. The client retries with backoff.
+   *
+   * @param retryAfterNanos the least delay if a node refused, or 0 if none answered
+   */
+  public void onSessionFailure(String reason, long retryAfterNanos, long nowNanos) {
+    beater.onSessionFailure(reason, retryAfterNanos, nowNanos);
   }
 
   /** Sends any beats, retries and registrations that are due. Early calls are harmless. */

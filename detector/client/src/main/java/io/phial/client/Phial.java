@@ -258,6 +258,7 @@ public final class Phial implements AutoCloseable {
   public static final class Builder extends CredentialsBuilder<Builder> {
     private String id = "";
     private NodeList nodes = NodeList.EMPTY;
+    private NodeList sessionApis = NodeList.EMPTY;
     private @Nullable Transport transport;
     private @Nullable Duration interval;
     private @Nullable Long incarnation;
@@ -294,7 +295,16 @@ public final class Phial implements AutoCloseable {
       return this;
     }
 
-    /** Sets the transport. The default is UDP, or TCP with TLS or a token. */
+    /**
+     * Sets the nodes' APIs, as {@code https://host:port}, where a UDP client trades its token for a
+     * key. It asks in the background, at its start and when the nodes replace their secret.
+     */
+    public Builder sessionUrls(List<String> value) {
+      sessionApis = NodeList.ofApis(value);
+      return this;
+    }
+
+    /** Sets the transport. The default is UDP, but TCP for TLS or a token without session URLs. */
     public Builder transport(Transport value) {
       transport = value;
       return this;
@@ -415,7 +425,7 @@ public final class Phial implements AutoCloseable {
       BeatLoop loop = BeatLoop.shared();
       ClientChannel channel =
           switch (options.transport()) {
-            case UDP -> new UdpChannel(loop, options, guarded, random);
+            case UDP -> new UdpChannel(loop, options, guarded, random, security().sessions());
             case TCP -> new TcpChannel(loop, options, guarded, random, security());
           };
       loop.execute(() -> channel.start(System.nanoTime()));
@@ -447,14 +457,12 @@ public final class Phial implements AutoCloseable {
           options().saying(payload), new GuardedListener(listener), random, network);
     }
 
-    private TcpChannel.Security security() {
-      return new TcpChannel.Security(credentials(), nodes.tls());
+    private ClientSecurity security() {
+      return new ClientSecurity(credentials(), nodes.tls(), sessionApis);
     }
 
     private BeaterOptions options() {
-      Transport usual = security().needsHandshake() ? Transport.TCP : Transport.UDP;
-      Transport used = transport == null ? usual : transport;
-      check(used == usual || used == Transport.TCP, "transport", "TCP with TLS or a token", used);
+      Transport used = security().transport(transport);
       ClientTraits usage =
           new ClientTraits(
               profile, ClientTraits.Mode.UNSAID, ClientTraits.UNSAID, zone, graceMillis);

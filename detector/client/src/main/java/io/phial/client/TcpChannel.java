@@ -1,7 +1,6 @@
 package io.phial.client;
 
 import io.phial.client.access.AccessProblems;
-import io.phial.client.access.Credentials;
 import io.phial.core.wire.Endpoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -23,7 +22,7 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
   private final NodeAddresses addresses;
   private final ByteBuffer input = ByteBuffer.allocate(512);
   private final List<Endpoint> nodes;
-  private final Security security;
+  private final ClientSecurity security;
   private ByteBuffer unsent = ByteBuffer.allocate(UNSENT_BYTES_MAX);
   private @Nullable SocketChannel socket;
   private int wanted = -1;
@@ -32,19 +31,12 @@ final class TcpChannel extends ClientChannel implements TcpBeaterActions {
   // The name that the certificate of the redirect target must have.
   private String redirectHost = "";
 
-  /** How all connections of a client are protected, including those after a redirect. */
-  record Security(Credentials credentials, boolean tls) {
-    boolean needsHandshake() {
-      return tls || credentials.hasToken();
-    }
-  }
-
   TcpChannel(
       BeatLoop loop,
       BeaterOptions options,
       ConnectionStatusListener listener,
       RandomGenerator random,
-      Security security) {
+      ClientSecurity security) {
     super(
         loop,
         new ConnectionStatusTracker(options.nodes(), listener).status(options.intervalNanos()));

@@ -36,6 +36,7 @@ final class UdpBeater implements Beater {
   private final BeaterOptions options;
   private final RandomGenerator random;
   private final UdpBeaterActions out;
+  private final TicketSender tickets;
   private final ConnectionStatusTracker tally;
   private final UdpRegistration registration;
   private final BeatSchedule schedule;
@@ -84,6 +85,7 @@ final class UdpBeater implements Beater {
     this.options = options;
     this.random = random;
     this.out = out;
+    this.tickets = new TicketSender(out);
     this.tally = new ConnectionStatusTracker(options.nodes(), listener);
     this.schedule = new BeatSchedule(options.intervalNanos());
     this.registration = new UdpRegistration(options, tally, schedule, random, out);
@@ -117,18 +119,15 @@ final class UdpBeater implements Beater {
    * @param node the index of the node whose address it came from, or -1
    */
   void onDatagram(int node, byte[] data, int length, long nowNanos) {
+    tickets.onDatagram(data, length);
     if (done || length < BeatCodec.ACK_BYTES) {
       return;
     }
     if (BeatCodec.session(data) == 0) {
-      RegistrationMessage answer = RegistrationMessage.decode(data, length);
+      RegistrationMessage answer = registration.decode(data, length);
       if (answer instanceof RegistrationMessage.Welcome welcome
           && registration.isAwaited(welcome)) {
-        if (closing) {
-          onLateWelcome(welcome, nowNanos);
-        } else {
-          onWelcome(node, welcome, nowNanos);
-        }
+        onWelcome(node, welcome, nowNanos);
       } else if (answer != null && !closing) {
         registration.onAnswer(node, answer, nowNanos);
       }
@@ -137,10 +136,26 @@ final class UdpBeater implements Beater {
     }
   }
 
+  void onSessionResponse(String json, long nowNanos) {
+    RegistrationMessage.Welcome welcome = registration.onSessionResponse(json, nowNanos);
+    if (welcome != null && !done) {
+      onWelcome(tally.node(), welcome, nowNanos);
+    }
+  }
+
+  void onSessionFailure(String reason, long retryAfterNanos, long nowNanos) {
+    registration.onSessionFailure(reason, retryAfterNanos, nowNanos);
+  }
+
   private void onWelcome(int node, RegistrationMessage.Welcome welcome, long nowNanos) {
+    registration.succeed(welcome, nowNanos);
+    if (closing) {
+      onLateWelcome(welcome, nowNanos);
+      return;
+    }
     int from = node < 0 ? registration.node() : node;
-    registration.succeed();
     key = welcome.key();
+    tickets.use(welcome.ticket());
     if (session != welcome.session()) {
       // Reset the counter only for a new session, or beats would look like duplicates.
       session = welcome.session();
@@ -166,10 +181,10 @@ final class UdpBeater implements Beater {
 
   /** Handles a registration that completes while the client is closing. */
   private void onLateWelcome(RegistrationMessage.Welcome welcome, long nowNanos) {
-    registration.succeed();
     if (session != welcome.session()) {
       session = welcome.session();
       key = welcome.key();
+      tickets.use(welcome.ticket());
       counter = 0;
       goodbyes = 0;
       Arrays.fill(awaited, false);
@@ -207,6 +222,7 @@ final class UdpBeater implements Beater {
     if (pending && !repeated && from == tally.node()) {
       ackDueNanos = sentNanos[asked & (SENT - 1)] + ackTimeoutNanos();
     }
+    tickets.onAck(from);
     tally.acknowledged(from, nowNanos - sentNanos[slot]);
     follow(ack, nowNanos);
     if (isAnnouncement(sentCounter[slot]) && !ack.registerAgain()) {
@@ -278,6 +294,9 @@ final class UdpBeater implements Beater {
       schedule.interval(IntervalCode.decode(code) * MILLI, nowNanos);
       startSomewhere(nowNanos);
     }
+    if (ack.renewKey()) {
+      registration.renewKey(nowNanos);
+    }
     if (ack.goElsewhere()) {
       tally.redirect(tally.after(tally.node()));
     }
@@ -303,7 +322,7 @@ final class UdpBeater implements Beater {
       }
       return;
     }
-    registration.onWake(nowNanos);
+    registration.onWake(silence != null && session != 0, nowNanos);
     if (pending && nowNanos - ackDueNanos >= 0) {
       onUnacknowledged(nowNanos);
     }
@@ -332,7 +351,7 @@ final class UdpBeater implements Beater {
     pendingNode = next;
     asked = counter;
     ackDueNanos = nowNanos + ackTimeoutNanos();
-    out.datagram(next, latest());
+    tickets.sendWithTicket(next, latest());
   }
 
   private void beat(long nowNanos) {
@@ -345,7 +364,7 @@ final class UdpBeater implements Beater {
     tally.beat();
     beatsSinceWelcome++;
     remember(nowNanos);
-    if (silence != null && !registration.isRunning()) {
+    if (silence != null && !registration.isRunning() && !registration.isProven()) {
       announcements |= 1 << (counter & (SENT - 1));
     }
     boolean waits = pending && !repeated;
@@ -353,14 +372,18 @@ final class UdpBeater implements Beater {
     pendingNode = tally.node();
     pending = waits || asksForAnswer();
     if (!asksForAnswer()) {
-      out.datagram(pendingNode, BeatCodec.quietBeat(key, session, counter));
+      tickets.send(pendingNode, BeatCodec.quietBeat(key, session, counter));
       return;
     }
     asked = counter;
     if (!waits) {
       ackDueNanos = nowNanos + ackTimeoutNanos();
     }
-    out.datagram(pendingNode, latest());
+    if (silence == null) {
+      tickets.send(pendingNode, latest());
+    } else {
+      tickets.sendWithTicket(pendingNode, latest());
+    }
   }
 
   /** Encodes the latest beat, as an announcement if one is pending. */
@@ -393,21 +416,6 @@ final class UdpBeater implements Beater {
   private long ackTimeoutNanos() {
     long usualNanos = Math.min(schedule.intervalNanos() / 2, ACK_TIMEOUT_NANOS_MAX);
     return Math.max(usualNanos, roundTrip.patienceNanos());
-  }
-
-  @Override
-  public void beat(String payload, long nowNanos) {
-    throw new IllegalStateException("manual beats require TCP");
-  }
-
-  @Override
-  public void gone(String how, long nowNanos) {
-    throw new IllegalStateException("gone() requires TCP");
-  }
-
-  @Override
-  public void handOver(int millis, long nowNanos) {
-    throw new IllegalStateException("handOver() requires TCP");
   }
 
   @Override
@@ -466,7 +474,7 @@ final class UdpBeater implements Beater {
     int node = (tally.node() + goodbyes) % tally.size();
     goodbyes++;
     goodbyeDueNanos = nowNanos + GOODBYE_TIMEOUT_NANOS_MAX;
-    out.datagram(node, BeatCodec.goodbye(key, session, counter));
+    tickets.sendWithTicket(node, BeatCodec.goodbye(key, session, counter));
   }
 
   @Override
@@ -475,7 +483,7 @@ final class UdpBeater implements Beater {
       return goodbyeDueNanos;
     }
     // Use times relative to the last ack, so comparisons survive clock wraparound.
-    long in = registration.isRunning() ? registration.dueNanos() - answeredNanos : NEVER;
+    long in = registration.dueNanos(answeredNanos + NEVER) - answeredNanos;
     if (session != 0) {
       in = Math.min(in, schedule.nextNanos() - answeredNanos);
     }

@@ -10,4 +10,12 @@ interface UdpBeaterActions {
 
   /** A new attempt with this node begins: its name may be looked up again. */
   void refresh(int node);
+
+  /** True if the client gets its key over HTTP. */
+  default boolean requestsSessions() {
+    return false;
+  }
+
+  /** Starts a POST; {@code onSessionResponse} or {@code onSessionFailure} follows later. */
+  default void requestSession(String target) {}
 }

@@ -1,5 +1,6 @@
 package io.phial.client;
 
+import io.phial.client.access.AccessProblems;
 import io.phial.core.wire.RegistrationMessage;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -7,6 +8,7 @@ import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.SelectionKey;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,7 @@ final class UdpChannel extends ClientChannel implements UdpBeaterActions {
   }
 
   private final Source source;
+  private final SessionApi sessions;
   private final UdpBeater beater;
   private final NodeAddresses addresses;
   // The newest datagram for each node whose DNS lookup is pending.
@@ -32,8 +35,9 @@ final class UdpChannel extends ClientChannel implements UdpBeaterActions {
       BeatLoop loop,
       BeaterOptions options,
       ConnectionStatusListener listener,
-      RandomGenerator random) {
-    this(loop, options, listener, random, DatagramChannel::open);
+      RandomGenerator random,
+      SessionApi sessions) {
+    this(loop, options, listener, random, sessions, DatagramChannel::open);
   }
 
   /** Uses the given socket factory. */
@@ -42,11 +46,13 @@ final class UdpChannel extends ClientChannel implements UdpBeaterActions {
       BeaterOptions options,
       ConnectionStatusListener listener,
       RandomGenerator random,
+      SessionApi sessions,
       Source source) {
     super(
         loop,
         new ConnectionStatusTracker(options.nodes(), listener).status(options.intervalNanos()));
     this.source = source;
+    this.sessions = sessions;
     this.beater = new UdpBeater(options, listener, random, this);
     this.waiting = new byte[options.nodes().size()][];
     this.addresses = new NodeAddresses(loop, options.nodes(), this::onLookedUp);
@@ -130,6 +136,40 @@ final class UdpChannel extends ClientChannel implements UdpBeaterActions {
     if (data != null && to != null && !isClosed()) {
       send(to, data);
     }
+  }
+
+  @Override
+  public boolean requestsSessions() {
+    return sessions.isSet();
+  }
+
+  @Override
+  public void requestSession(String target) {
+    try {
+      Workers.SESSIONS.execute(() -> postOnWorker(target));
+    } catch (RejectedExecutionException | OutOfMemoryError e) {
+      failSession("too many clients of this process are requesting a session", 0);
+    }
+  }
+
+  private void postOnWorker(String target) {
+    try {
+      if (!isClosed()) {
+        String json = sessions.post(target);
+        submit(() -> beater.onSessionResponse(json, System.nanoTime()));
+      }
+    } catch (IOException e) {
+      long askedNanos =
+          e instanceof SessionApi.RefusedException refused ? refused.retryAfterNanos : 0;
+      failSession(AccessProblems.describe(e), askedNanos);
+    } catch (RuntimeException | Error e) {
+      // Without a result, the client would never ask again.
+      failSession(e.toString(), 0);
+    }
+  }
+
+  private void failSession(String why, long retryAfterNanos) {
+    submit(() -> beater.onSessionFailure(why, retryAfterNanos, System.nanoTime()));
   }
 
   @Override

@@ -5,11 +5,21 @@ import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.RegistrationMessage.Hello;
+import io.phial.core.wire.RegistrationMessage.Refused;
+import io.phial.core.wire.RegistrationMessage.Welcome;
+import io.phial.core.wire.SessionKey;
+import io.phial.core.wire.SessionRequest;
+import io.phial.core.wire.SignedRegistration;
+import io.phial.core.wire.Tickets;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Obtains a session for a UDP client. Tries the nodes in turn and backs off after each round. All
  * attempts of a registration share one nonce, so a late reply still counts.
+ *
+ * <p>Under access control, the first session and the key come over HTTP. Later registrations are
+ * signed with that key, and need HTTP again only when the nodes replace their secret.
  */
 final class UdpRegistration {
   /**
@@ -20,6 +30,8 @@ final class UdpRegistration {
 
   private static final int ROUND_TRIPS = 4;
   private static final long PATIENCE_NANOS_MIN = 200_000_000L;
+  private static final int RENEWAL_INTERVALS = 16;
+  private static final long RENEWAL_NANOS_MAX = 60_000_000_000L;
 
   private final BeaterOptions options;
   private final ConnectionStatusTracker tally;
@@ -27,6 +39,13 @@ final class UdpRegistration {
   private final UdpBeaterActions out;
   private final Backoff backoff;
   private final BeatSchedule schedule;
+  // Null if the client does not use HTTP.
+  private final @Nullable SessionRequestSchedule requests;
+
+  // Null with open nodes.
+  private @Nullable SessionKey signingKey;
+  private boolean welcomed;
+  private Hello requested;
 
   private ClientTraits usage;
   private boolean running;
@@ -56,6 +75,8 @@ final class UdpRegistration {
     this.backoff = new Backoff(random);
     this.usage = options.usage();
     this.hello = newHello();
+    this.requested = hello;
+    this.requests = out.requestsSessions() ? new SessionRequestSchedule(random) : null;
   }
 
   private Hello newHello() {
@@ -74,17 +95,21 @@ final class UdpRegistration {
     return running;
   }
 
-  /** True if the cookie was sent but not answered, so a node may have registered the client. */
+  /**
+   * True if the cookie or an HTTP request is unanswered, so a node may have registered the client.
+   */
   boolean isProven() {
-    return running && proven;
+    return (running && proven) || (requests != null && requests.isSent());
   }
 
   int node() {
     return node;
   }
 
-  long dueNanos() {
-    return dueNanos;
+  long dueNanos(long otherwiseNanos) {
+    long nanos = running ? dueNanos : otherwiseNanos;
+    boolean isSooner = requests != null && requests.isWaiting() && requests.dueNanos() - nanos < 0;
+    return isSooner ? requests.dueNanos() : nanos;
   }
 
   /** Starts with the current node, unless a registration is in progress. */
@@ -92,13 +117,21 @@ final class UdpRegistration {
     if (running) {
       return;
     }
+    if (requests != null && !welcomed) {
+      requests.plan(nowNanos);
+    } else {
+      prepare();
+      attempt(nowNanos);
+    }
+  }
+
+  private void prepare() {
     running = true;
     proven = false;
     there = false;
     hello = newHello();
     node = tally.node();
     attempts = 0;
-    attempt(nowNanos);
   }
 
   private void attempt(long nowNanos) {
@@ -107,17 +140,81 @@ final class UdpRegistration {
     sentNanos = nowNanos;
     dueNanos = nowNanos + ACK_TIMEOUT_NANOS_MAX;
     out.refresh(node);
-    out.datagram(node, hello.encode());
+    out.datagram(node, encodedHello());
   }
 
-  void onWake(long nowNanos) {
+  private byte[] encodedHello() {
+    return signingKey == null ? hello.encode() : SignedRegistration.encode(hello, signingKey);
+  }
+
+  /** Reads a reply. With a key, the only unsigned one that counts is the hint to use the token. */
+  @Nullable RegistrationMessage decode(byte[] data, int length) {
+    RegistrationMessage plain = RegistrationMessage.decode(data, length);
+    return signingKey == null || isTokenRequired(plain)
+        ? plain
+        : SignedRegistration.decode(data, length, signingKey);
+  }
+
+  private static boolean isTokenRequired(@Nullable RegistrationMessage answer) {
+    return answer instanceof Refused refused && refused.reason().equals(Refused.TOKEN_REQUIRED);
+  }
+
+  /** Plans the request for a new key. The delay is random, because all clients are told at once. */
+  void renewKey(long nowNanos) {
+    if (requests != null && !requests.isWaiting()) {
+      long spreadNanos = Math.min(RENEWAL_INTERVALS * schedule.intervalNanos(), RENEWAL_NANOS_MAX);
+      requests.plan(nowNanos + random.nextLong(spreadNanos));
+    }
+  }
+
+  /** Returns the session in the response, or null if it has none. */
+  @Nullable Welcome onSessionResponse(String json, long nowNanos) {
+    Welcome welcome = SessionRequest.welcome(requested.nonce(), json);
+    if (welcome == null || requests == null || !requests.isSent()) {
+      onSessionFailure("the session URL is not the HTTP API of a Phial node", 0, nowNanos);
+      return null;
+    }
+    requests.onSuccess();
+    hello = requested;
+    return welcome;
+  }
+
+  void onSessionFailure(String reason, long askedNanos, long nowNanos) {
+    if (requests == null || !requests.isSent()) {
+      return;
+    }
+    long retryNanos = Math.min(askedNanos, BeaterOptions.RETRY_AFTER_NANOS_MAX);
+    requests.onFailure(retryNanos, schedule.intervalNanos(), nowNanos);
+    if (retryNanos > 0) {
+      tally.refused(tally.node(), reason, retryNanos);
+    } else {
+      tally.unreachable(tally.node(), 1, reason);
+    }
+  }
+
+  private void requestIfDue(boolean isSilent, long nowNanos) {
+    if (requests == null || !requests.isWaiting() || nowNanos - requests.dueNanos() < 0) {
+      return;
+    }
+    if (isSilent && !running) {
+      // The request would end the announced silence. The next ack asks for a new key again.
+      requests.cancel();
+    } else {
+      requests.onSent();
+      requested = newHello();
+      out.requestSession(SessionRequest.target(requested));
+    }
+  }
+
+  void onWake(boolean isSilent, long nowNanos) {
+    requestIfDue(isSilent, nowNanos);
     if (!running || nowNanos - dueNanos < 0) {
       return;
     }
     if (!pausing && cookiesLeft > 0) {
       cookiesLeft--;
       dueNanos = nowNanos + cookieNanos;
-      out.datagram(node, hello.encode());
+      out.datagram(node, encodedHello());
       return;
     }
     if (!pausing) {
@@ -161,19 +258,37 @@ final class UdpRegistration {
       }
       // The cookie is also valid at other nodes that see the same address.
       hello = hello.withCookie(challenge.cookie());
-      out.datagram(answerer, hello.encode());
-    } else if (answer instanceof RegistrationMessage.Refused refused && !pausing) {
+      out.datagram(answerer, encodedHello());
+    } else if (requests != null && isTokenRequired(answer)) {
+      // This may be forged, so keep the key, ignore the delay and go on with the next node.
+      requests.plan(nowNanos);
+      if (!pausing) {
+        node = tally.after(node);
+        pause(backoff.nextNanos(0, schedule.intervalNanos()), nowNanos);
+      }
+    } else if (answer instanceof Refused refused && !pausing) {
       proven = false;
       long retryNanos =
           Math.min(refused.retryAfterMillis() * 1_000_000L, BeaterOptions.RETRY_AFTER_NANOS_MAX);
-      tally.refused(answerer, refused.reason(), retryNanos);
+      String reason = isTokenRequired(refused) ? "unauthorized: token required" : refused.reason();
+      tally.refused(answerer, reason, retryNanos);
       node = tally.after(node);
       pause(backoff.nextNanos(retryNanos, schedule.intervalNanos()), nowNanos);
     }
   }
 
-  void succeed() {
+  void succeed(Welcome welcome, long nowNanos) {
     running = false;
     backoff.reset();
+    welcomed = true;
+    signingKey = welcome.ticket() == Tickets.NONE ? null : welcome.key();
+    if (requests != null) {
+      requests.cancel();
+    }
+    if (!hello.usage().equals(usage)) {
+      // The traits changed during the HTTP request.
+      prepare();
+      pause(0, nowNanos);
+    }
   }
 }

@@ -15,6 +15,7 @@ final class Workers {
 
   static final Executor LOOKUPS = pool("phial-lookups");
   static final Executor HANDSHAKES = pool("phial-handshakes");
+  static final Executor SESSIONS = pool("phial-sessions");
 
   private Workers() {}
 

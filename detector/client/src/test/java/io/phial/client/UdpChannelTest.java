@@ -56,6 +56,7 @@ class UdpChannelTest {
             BeaterOptions.of("late", nodes(), Transport.UDP, 1_000_000_000L, 5),
             new Recorder(),
             new SplittableRandom(1),
+            SessionApi.NONE,
             () -> {
               if (wanted.getAndIncrement() < 2) {
                 throw new IOException("too many open files");

@@ -9,6 +9,7 @@ import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -38,6 +39,13 @@ final class BeatCommand implements Callable<Integer> {
       paramLabel = "udp|tcp",
       description = "Transport for heartbeats (default: udp, or tcp with --once, TLS or a token).")
   private @Nullable String transport;
+
+  @Option(
+      names = "--session-urls",
+      paramLabel = "URL,…",
+      split = ",",
+      description = "The nodes' HTTPS APIs. With these, a client that has a token uses udp.")
+  private List<String> sessionUrls = List.of();
 
   @Option(
       names = "--interval",
@@ -106,6 +114,11 @@ final class BeatCommand implements Callable<Integer> {
 
   private Phial connect(Duration every) {
     Phial.Builder builder = Phial.builder().id(id);
+    options.read(
+        "--session-urls",
+        "https://host:port",
+        String.join(",", sessionUrls),
+        text -> builder.sessionUrls(sessionUrls));
     if (transport != null) {
       builder.transport(
           options.read(
@@ -113,7 +126,7 @@ final class BeatCommand implements Callable<Integer> {
               "udp or tcp",
               transport,
               text -> Transport.valueOf(text.toUpperCase(Locale.ROOT))));
-    } else if (isOnce) {
+    } else if (isOnce && sessionUrls.isEmpty()) {
       builder.transport(Transport.TCP);
     }
     // Cron mails all output, so a single beat prints only failures.

@@ -1,0 +1,61 @@
+package io.phial.client;
+
+import io.phial.core.wire.BeatCodec;
+import io.phial.core.wire.Tickets;
+import org.jspecify.annotations.Nullable;
+
+/** Sends a session's datagrams, with its ticket wherever a node may lack it. Not thread-safe. */
+final class TicketSender {
+  private final UdpBeaterActions out;
+  private long ticket = Tickets.NONE;
+  // One bit for each node that has acknowledged a beat of this session.
+  private long informed;
+  // The newest datagram, if it went without the ticket.
+  private byte @Nullable [] bare;
+  private int bareNode;
+
+  TicketSender(UdpBeaterActions out) {
+    this.out = out;
+  }
+
+  /** Starts a session. Those of open nodes have {@link Tickets#NONE}. */
+  void use(long newTicket) {
+    ticket = newTicket;
+    informed = 0;
+    bare = null;
+  }
+
+  /** Sends an ordinary beat. */
+  void send(int node, byte[] datagram) {
+    if (ticket == Tickets.NONE || (informed >>> node & 1) == 0) {
+      sendWithTicket(node, datagram);
+    } else {
+      bare = datagram.clone();
+      bareNode = node;
+      out.datagram(node, datagram);
+    }
+  }
+
+  /** Sends a datagram that must count at the first attempt. */
+  void sendWithTicket(int node, byte[] datagram) {
+    bare = null;
+    out.datagram(node, Tickets.attach(ticket, datagram));
+  }
+
+  void onAck(int node) {
+    informed |= 1L << node;
+  }
+
+  /** Answers a node's request for the ticket. Requests can be forged, so once per beat at most. */
+  void onDatagram(byte[] data, int length) {
+    if (bare == null || length != Tickets.REQUEST_BYTES) {
+      return;
+    }
+    if (Tickets.isRequest(data, length, BeatCodec.session(bare), BeatCodec.counter(bare))) {
+      sendWithTicket(bareNode, bare);
+    } else if (BeatCodec.session(data) == BeatCodec.session(bare)) {
+      // The round trip is longer than the interval, so the request is for an earlier beat.
+      informed = 0;
+    }
+  }
+}

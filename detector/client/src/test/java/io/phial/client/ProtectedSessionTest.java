@@ -1,0 +1,177 @@
+package io.phial.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.registry.Transport;
+import io.phial.core.wire.BeatCodec;
+import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.RegistrationMessage.Hello;
+import io.phial.core.wire.RegistrationMessage.Refused;
+import io.phial.core.wire.RegistrationMessage.Welcome;
+import io.phial.core.wire.SessionKey;
+import io.phial.core.wire.SessionRequest;
+import io.phial.core.wire.SignedRegistration;
+import io.phial.core.wire.Tickets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A UDP client under access control, on a simulated clock. */
+class ProtectedSessionTest implements UdpBeaterActions {
+  private static final long SECOND = 1_000_000_000L;
+  private static final int SESSION = 77;
+  private static final SessionKey KEY = new SessionKey(1, 2);
+
+  private final List<String> requests = new ArrayList<>();
+  private final List<byte[]> sent = new ArrayList<>();
+  private final UdpBeater beater =
+      new UdpBeater(
+          BeaterOptions.of("a", List.of(new Endpoint("h", 1)), Transport.UDP, SECOND, 5),
+          new Recorder(),
+          new SplittableRandom(1),
+          this);
+  private long now;
+
+  @Override
+  public void datagram(int node, byte[] data) {
+    sent.add(data);
+  }
+
+  @Override
+  public boolean isKnown(int node) {
+    return true;
+  }
+
+  @Override
+  public void refresh(int node) {}
+
+  @Override
+  public boolean requestsSessions() {
+    return true;
+  }
+
+  @Override
+  public void requestSession(String target) {
+    requests.add(target);
+  }
+
+  @BeforeEach
+  void start() {
+    beater.start(now);
+    wake();
+  }
+
+  @Test
+  void shouldBackOffAndSendNoDatagramWhileTheTokenIsRefused() {
+    while (now < 300 * SECOND) {
+      beater.onSessionFailure("unauthorized: expired", Backoff.REFUSED_NANOS, now);
+      wake();
+    }
+    assertThat(requests).hasSizeBetween(10, 40);
+    assertThat(sent).isEmpty();
+    assertThat(beater.status().problem()).contains("unauthorized: expired");
+  }
+
+  @Test
+  void shouldSendTheTicketUntilAnAckAndOnceOnRequest() {
+    grant(KEY, 9);
+    wake();
+    assertThat(last()).isEqualTo(Tickets.attach(9, BeatCodec.beat(KEY, SESSION, 1)));
+    acknowledge(false);
+    wake();
+    byte[] bare = last();
+    assertThat(bare).hasSize(10);
+    receive(Tickets.request(bare));
+    receive(Tickets.request(bare));
+    assertThat(sent).hasSize(3);
+    assertThat(last()).isEqualTo(Tickets.attach(9, bare));
+  }
+
+  @Test
+  void shouldKeepItsKeyDespiteForgedReplies() {
+    grant(KEY, 9);
+    beater.rejoin(0, now);
+    long nonce = hello().nonce();
+    receive(new Welcome(nonce, 5, new SessionKey(6, 6), 1000).encode());
+    receive(new Refused(nonce, 3_600_000, "busy").encode());
+    receive(new Refused(nonce, 3_600_000, Refused.TOKEN_REQUIRED).encode());
+    assertThat(beater.status().registered()).isFalse();
+    wake();
+    assertThat(requests).hasSize(2);
+    wake();
+    assertThat(sent).hasSize(2);
+    receive(SignedRegistration.encode(new Welcome(hello().nonce(), 5, KEY, 1000, -1, 4), KEY));
+    assertThat(beater.status().registered()).isTrue();
+  }
+
+  @Test
+  void shouldKeepBeatingWhileItRenewsItsKey() {
+    grant(KEY, 9);
+    while (beater.status().beats() < 30) {
+      wake();
+      acknowledge(true);
+    }
+    assertThat(requests).hasSize(2);
+    assertThat(now).isLessThan(31 * SECOND);
+    SessionKey next = new SessionKey(3, 4);
+    grant(next, 8);
+    wake();
+    assertThat(last()).isEqualTo(Tickets.attach(8, BeatCodec.beat(next, SESSION, 31)));
+  }
+
+  @Test
+  void shouldNotRenewItsKeyDuringASilence() {
+    grant(KEY, 9);
+    beater.quiet(new AnnouncedSilence(100_000, () -> now / 1_000_000, () -> {}), now);
+    while (now < 90 * SECOND) {
+      wake();
+      acknowledge(true);
+    }
+    assertThat(requests).hasSize(1);
+  }
+
+  @Test
+  void shouldDeclareAModeThatChangedDuringTheRequest() {
+    beater.background(true, now);
+    grant(KEY, 9);
+    wake();
+    assertThat(hello().usage().mode()).isEqualTo(ClientTraits.Mode.BACKGROUND);
+  }
+
+  @Test
+  void shouldSayGoodbyeWhenClosedDuringTheRequest() {
+    beater.goodbye(now);
+    grant(KEY, 9);
+    assertThat(last()).isEqualTo(Tickets.attach(9, BeatCodec.goodbye(KEY, SESSION, 1)));
+  }
+
+  private void grant(SessionKey key, long ticket) {
+    beater.onSessionResponse(
+        SessionRequest.json(new Welcome(0, SESSION, key, 1000, 900, ticket)), now);
+  }
+
+  private void acknowledge(boolean renew) {
+    int counter = (int) beater.status().beats();
+    receive(BeatCodec.ack(KEY, SESSION, counter, renew ? BeatCodec.RENEW_KEY : 0, 0));
+  }
+
+  private void receive(byte[] data) {
+    beater.onDatagram(0, data, data.length, now);
+  }
+
+  private void wake() {
+    now = Math.max(now, beater.wakeAtNanos());
+    beater.onWake(now);
+  }
+
+  private byte[] last() {
+    return sent.get(sent.size() - 1);
+  }
+
+  private Hello hello() {
+    return (Hello) SignedRegistration.decode(last(), last().length, KEY);
+  }
+}
