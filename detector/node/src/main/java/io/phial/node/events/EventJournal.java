@@ -201,10 +201,7 @@ public final class EventJournal {
   /** Whether the journal has a change of the same node that the log does not have yet. */
   private boolean isBehindSight(VerdictEvent event) {
     return event.kind() == VerdictEvent.Kind.NODE
-        && awaited.values().stream()
-            .map(kept -> kept.event)
-            .anyMatch(
-                told -> told != null && originOf(told).isSight() && told.id().equals(event.id()));
+        && awaited.values().stream().anyMatch(kept -> kept.isSightOf(event.id()));
   }
 
   /** Compares times, because the client may have moved to a node with other sequence numbers. */
@@ -240,10 +237,7 @@ public final class EventJournal {
   private @Nullable JournalItem sightOf(VerdictEvent event) {
     for (Map.Entry<EventOrigin, JournalItem> entry : awaited.entrySet()) {
       VerdictEvent told = entry.getValue().event;
-      if (entry.getKey().isSight()
-          && told != null
-          && told.id().equals(event.id())
-          && told.to().equals(event.to())) {
+      if (told != null && entry.getValue().isSightOf(event.id()) && told.to().equals(event.to())) {
         return awaited.remove(entry.getKey());
       }
     }
@@ -447,12 +441,7 @@ public final class EventJournal {
     return from;
   }
 
-  /**
-   * Reads items in order.
-   *
-   * @param from a position
-   * @param max the maximum number of items
-   */
+  /** Reads at most {@code max} items in order, starting at a position. */
   public synchronized Page read(long from, int max) {
     if (!loaded) {
       return new Page(0, List.of(), from);
@@ -465,17 +454,10 @@ public final class EventJournal {
     long missed = kept(at).position - begin;
     List<Item> items = new ArrayList<>();
     while (at < count && items.size() < max) {
-      items.add(item(kept(at)));
+      items.add(kept(at).toItem(life));
       at++;
     }
     return new Page(missed, items, at == count ? position : kept(at).position);
-  }
-
-  private Item item(JournalItem kept) {
-    if (kept.event == null) {
-      return new Item("", null, kept.missed, false);
-    }
-    return new Item(kept.seen.id(life, kept.position), kept.event, 0, kept.late);
   }
 
   private long firstAtOrAfter(long wanted) {

@@ -1,5 +1,6 @@
 package io.phial.node.events;
 
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** An event or a gap in the {@link EventJournal}. The journal's lock guards it. */
@@ -20,5 +21,18 @@ final class JournalItem {
     this.event = event;
     this.missed = missed;
     this.late = late;
+  }
+
+  /** True if this is the node's own observation of the given node. */
+  boolean isSightOf(String nodeId) {
+    return event != null
+        && Objects.requireNonNull(event.origin()).isSight()
+        && event.id().equals(nodeId);
+  }
+
+  EventJournal.Item toItem(String journalId) {
+    return event == null
+        ? new EventJournal.Item("", null, missed, false)
+        : new EventJournal.Item(seen.id(journalId, position), event, 0, late);
   }
 }
