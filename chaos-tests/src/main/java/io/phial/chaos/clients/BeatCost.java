@@ -70,7 +70,10 @@ final class BeatCost {
             .withSeed(seed)
             .withJvmArgs("-Xmx512m", "-XX:TieredStopAtLevel=4")
             .withSettings(
-                List.of("events.print=false", "clients.registrations-per-second-max=1000000"));
+                List.of(
+                    "events.print=false",
+                    "clients.max=1000000",
+                    "clients.registrations-per-second-max=1000000"));
     try (DemoCluster cluster = new DemoCluster(spec)) {
       cluster.start();
       Path directory = cluster.logs();

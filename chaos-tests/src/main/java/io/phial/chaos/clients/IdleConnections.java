@@ -55,7 +55,11 @@ final class IdleConnections {
 
   /** A single node with a minimal event log, so that events do not count as connection memory. */
   private static final List<String> SETTINGS =
-      List.of("cluster.view=embedded", "events.print=false", "events.capacity=16");
+      List.of(
+          "cluster.view=embedded",
+          "events.print=false",
+          "events.capacity=16",
+          "clients.connections-max=100000");
 
   static final Claim TCP = againstVertx("TCP");
   static final Claim MQTT = againstVertx("MQTT");

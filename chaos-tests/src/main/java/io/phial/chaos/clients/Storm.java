@@ -54,7 +54,10 @@ final class Storm {
 
   Storm(long seed) {
     this.spec =
-        ClusterSpec.defaults().withSeed(seed).withJvmArgs("-Xmx512m").withSettings(List.of(QUIET));
+        ClusterSpec.defaults()
+            .withSeed(seed)
+            .withJvmArgs("-Xmx512m")
+            .withSettings(List.of(QUIET, "clients.max=1000000"));
   }
 
   /** A fleet and its latest status. */

@@ -23,7 +23,7 @@ public final class ViewArea implements Area {
 
   /** Settings for reading the event stream repeatedly. The log keeps its default size. */
   private static final List<String> SETTINGS =
-      List.of("http.query-timeout=10s", "http.event-keep-alive=1s");
+      List.of("http.query-timeout=10s", "http.event-keep-alive=1s", "clients.max=1000000");
 
   @Override
   public String name() {

@@ -78,7 +78,11 @@ class PageIT {
   @BeforeAll
   static void start() throws Exception {
     browser = new Browser();
-    cluster = new DemoCluster(ClusterSpec.defaults().withJvmArgs("-Xms256m", "-Xmx512m"));
+    cluster =
+        new DemoCluster(
+            ClusterSpec.defaults()
+                .withJvmArgs("-Xms256m", "-Xmx512m")
+                .withSettings(List.of("clients.max=1000000")));
     cluster.verdicts().keepOnly(sighting -> sighting.event().kind().equals(VerdictEvent.NODE));
     cluster.start();
     shop = startClients("shop/web-", "--clients=12", "--interval=500ms", "--jitter=50ms");

@@ -35,7 +35,20 @@ class ScheduledJobsTest {
 
   @BeforeEach
   void start() throws Exception {
-    node = new PhialNode(config("n1", Map.of("node.data-dir", directory.toString())), "test");
+    node =
+        new PhialNode(
+            config(
+                "n1",
+                Map.of(
+                    "node.data-dir",
+                    directory.toString(),
+                    "profiles.custom",
+                    "monthly",
+                    "profiles.monthly.ids",
+                    "m,t,u",
+                    "profiles.monthly.silence-max",
+                    "62d")),
+            "test");
     await(node.start());
   }
 
@@ -74,8 +87,10 @@ class ScheduledJobsTest {
     put("a", "?interval=24h&grace=1h");
     put("a", "");
     assertDeadAfterHours("a", 25);
-    put("a", "?interval=31d&grace=31d&profile=game");
-    assertDeadAfterHours("a", 62 * 24);
+    assertThat(put("a", "?interval=7d&profile=monthly")).isEqualTo(400);
+    assertDeadAfterHours("a", 25);
+    put("m", "?interval=31d&grace=31d&profile=game");
+    assertDeadAfterHours("m", 62 * 24);
     assertThat(put("a", "?interval=32d")).isEqualTo(400);
     assertThat(put("a", "?grace=soon")).isEqualTo(400);
   }

@@ -23,7 +23,7 @@ final class ClientJudge {
   private final Profiles profiles;
   private final CohortModels cohorts;
   private final ProbeFailures probes;
-  private final CommonCauseDetector commonCause;
+  private final CommonCauseDelays commonCause;
   private final PartitionVisibility sight = new PartitionVisibility();
   private final BrokerVisibility broker;
   private final ClientTraces traces;
@@ -45,7 +45,8 @@ final class ClientJudge {
     this.profiles = options.allProfiles();
     this.cohorts = new CohortModels(profiles);
     this.probes = new ProbeFailures(clients, this::lastArrivalNanos);
-    this.commonCause = new CommonCauseDetector(profiles);
+    this.commonCause =
+        new CommonCauseDelays(profiles, clients, CROWD_GRACES * options.reconnectGraceNanos());
     this.broker = new BrokerVisibility(CROWD_GRACES * options.reconnectGraceNanos());
     this.traces = new ClientTraces(clock, clients, this);
   }
@@ -71,7 +72,7 @@ final class ClientJudge {
   }
 
   CommonCauseDetector commonCause() {
-    return commonCause;
+    return commonCause.detector();
   }
 
   PartitionVisibility sight() {
@@ -140,12 +141,8 @@ final class ClientJudge {
   }
 
   private void count(int row, int change) {
-    int flags = records.flags(row);
-    Verdict verdict = RowFlags.verdict(flags);
-    counts[EnumCodes.of(verdict)] += change;
-    if (!isJob(row)) {
-      commonCause.count(RowFlags.cohort(flags), clients.zone(row), verdict, change);
-    }
+    counts[EnumCodes.of(verdict(row))] += change;
+    commonCause.count(row, change);
   }
 
   private void become(int row, Verdict verdict, Evidence evidence) {
@@ -225,7 +222,9 @@ final class ClientJudge {
       }
     }
     long held = impaired ? HELD_TICKS * options.tickNanos() : unsettledNanos(row, localNanos);
-    held = held > 0 ? held : commonCauseNanos(row, verdict);
+    if (held <= 0 && verdict == Verdict.SUSPECT) {
+      held = commonCause.delayNanos(row, intervalNanos(row), lastArrivalNanos(row), localNanos);
+    }
     if (held > 0) {
       records.deadline(row, localNanos + held);
       wheel.schedule(row);
@@ -242,31 +241,6 @@ final class ClientJudge {
     long last = lastArrivalNanos(row);
     boolean unseen = clients.is(row, RowFlags.UNHEARD) || sight.isUnseen(last);
     return unseen && !isJob(row) ? sight.countsFrom(localNanos) - localNanos : 0;
-  }
-
-  /** How long DEAD has to wait because many others are silent too. */
-  private long commonCauseNanos(int row, Verdict verdict) {
-    if (verdict != Verdict.SUSPECT || isJob(row)) {
-      return 0;
-    }
-    int flags = records.flags(row);
-    double interval = intervalNanos(row);
-    Profile profile = profiles.of(RowFlags.profile(flags));
-    double intervals = Math.max(profile.missedBeatsMin(), profile.silenceNanosMin() / interval);
-    boolean closed = clients.is(row, RowFlags.CLOSED);
-    return commonCause.delayNanos(
-        RowFlags.cohort(flags),
-        clients.zone(row),
-        Math.max(1, intervals),
-        closed ? CROWD_GRACES * options.reconnectGraceNanos() : 0,
-        clock.localNanos());
-  }
-
-  private String commonCauseReason(int row) {
-    int zone = clients.zone(row);
-    return isJob(row)
-        ? ""
-        : commonCause.reason(RowFlags.cohort(records.flags(row)), zone, clients.zones().name(zone));
   }
 
   /** True if a partition or takeover could explain the client's silence. */
@@ -295,7 +269,7 @@ final class ClientJudge {
     String reason = closed ? ClientReasonText.notBack(numbers) : ClientReasonText.silence(numbers);
     reason = probes.explain(row, reason) + sightReason(row);
     if (verdict == Verdict.SUSPECT) {
-      reason += commonCauseReason(row);
+      reason += commonCause.reason(row);
     }
     traces.onWorseVerdict(row);
     Verdict to = verdict == Verdict.SUSPECT ? Verdict.DEAD : Verdict.SUSPECT;
@@ -350,7 +324,7 @@ final class ClientJudge {
   private long usualDueNanos(int row, Verdict verdict) {
     Job job = clients.jobs().of(row);
     if (job != null) {
-      return job.dueNanos(verdict, intervalNanos(row)) - clock.stalledNanos();
+      return job.dueNanos(verdict, intervalNanos(row), silenceNanosMax(row)) - clock.stalledNanos();
     }
     long[] page = records.page(row);
     int at = records.at(row);
@@ -368,12 +342,21 @@ final class ClientJudge {
       grace += options.reconnectGraceNanos();
       last = sight.countsFrom(last);
     }
+    long due;
     if (verdict == Verdict.SUSPECT) {
       long extra = unseen ? options.reconnectGraceNanos() : 0;
-      return later(model.deadlineNanos(page, at, profile.deadPhi()) + lost, last + grace + extra);
+      due = later(model.deadlineNanos(page, at, profile.deadPhi()) + lost, last + grace + extra);
+    } else {
+      long suspect = model.deadlineNanos(page, at, profile.suspectPhi()) + lost;
+      due = unheard ? later(suspect, last + grace) : suspect;
     }
-    long suspect = model.deadlineNanos(page, at, profile.suspectPhi()) + lost;
-    return unheard ? later(suspect, last + grace) : suspect;
+    return last + Math.min(due - last, silenceNanosMax(row));
+  }
+
+  /** The operator declares the schedules of the broker's topics, so they need no ceiling. */
+  private long silenceNanosMax(int row) {
+    boolean exempt = isBehindBroker(row) && (isJob(row) || clients.is(row, RowFlags.DECLARED));
+    return exempt ? Long.MAX_VALUE : profile(row).silenceNanosMax();
   }
 
   /**
@@ -481,7 +464,7 @@ final class ClientJudge {
       case SUSPECT ->
           probes.explain(row, sinceSuspected(flags, numbers))
               + sightReason(row)
-              + commonCauseReason(row);
+              + commonCause.reason(row);
       case DEAD ->
           isReported(row)
               ? ClientReasonText.gone("")

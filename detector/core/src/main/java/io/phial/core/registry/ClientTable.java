@@ -30,7 +30,7 @@ final class ClientTable {
   /** Creates a table that shares its capacity with other tables. */
   ClientTable(int clientsMax, SharedCapacity capacity, int seed) {
     this.capacity = capacity;
-    this.records = new RowStorage(clientsMax);
+    this.records = new RowStorage(capacity.rowsMax(clientsMax));
     this.seed = RowIndex.mix(seed);
     this.byId = new RowIndex(new ById());
     this.bySession = new RowIndex(new BySession());
@@ -112,6 +112,7 @@ final class ClientTable {
     } else {
       records.identity(row, 0, ids.add(spec.id(), spec.incarnation()));
       byId.add(hash(spec.id()), row);
+      capacity.onAdded(row, spec.id());
       declare(row, spec);
     }
     return row;
@@ -157,6 +158,7 @@ final class ClientTable {
 
   /** Removes a client. Remove it from the timing wheel and the {@link DeadRowQueue} first. */
   void remove(int row) {
+    capacity.onRemoved(row, id(row));
     changeSession(row, 0);
     jobs.remove(row);
     traces.remove(row);
@@ -174,6 +176,7 @@ final class ClientTable {
     records.copy(from, to);
     jobs.moved(from, to);
     traces.moved(from, to);
+    capacity.onMoved(from, to);
     byId.moved(ids.hash(records.idReference(from), seed), from, to);
     int session = records.session(from);
     if (session != 0) {

@@ -106,7 +106,7 @@ final class CommonCauseDetector {
   }
 
   /** Returns the client's zone if that is large enough, otherwise its cohort. */
-  private int group(int cohort, int zone) {
+  int group(int cohort, int zone) {
     return zone != 0 && living[ofZone(zone)] > SILENT_MIN ? ofZone(zone) : cohort;
   }
 

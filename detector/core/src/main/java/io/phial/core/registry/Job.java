@@ -49,8 +49,9 @@ final class Job {
   }
 
   /** Returns when the verdict after the given one is due. */
-  long dueNanos(Verdict verdict, long interval) {
-    long due = lastNanos + interval + (verdict == Verdict.SUSPECT ? graceNanos : graceNanos / 2);
+  long dueNanos(Verdict verdict, long interval, long silenceNanosMax) {
+    long allowed = interval + (verdict == Verdict.SUSPECT ? graceNanos : graceNanos / 2);
+    long due = lastNanos + Math.min(allowed, silenceNanosMax);
     return due + Math.max(0, heldUntilNanos - due);
   }
 

@@ -22,7 +22,9 @@ import java.util.List;
  * @param payloadBytesMax maximum payload size
  * @param loadPriority highest overload level that leaves intervals unchanged, 0 to {@value
  *     IntervalRule#LOAD_STEPS_MAX}
- * @param idPrefixes id prefixes that select this profile for clients that name none
+ * @param idPrefixes id prefixes that select this profile
+ * @param silenceNanosMax longest silence before DEAD, whatever the client declares or phi says
+ * @param reserved true if clients with other ids cannot name this profile
  */
 public record Profile(
     String name,
@@ -36,10 +38,15 @@ public record Profile(
     long backgroundNanos,
     int payloadBytesMax,
     int loadPriority,
-    List<String> idPrefixes) {
+    List<String> idPrefixes,
+    long silenceNanosMax,
+    boolean reserved) {
 
   /** The name of the default profile. */
   public static final String DEFAULT_NAME = "default";
+
+  /** A ceiling that allows the longest interval together with the longest grace. */
+  static final long SILENCE_NANOS_MAX = 2 * ClientSpec.JOB_NANOS_MAX;
 
   private static final double PHI_MAX = 16;
   private static final long INTERVAL_NANOS_MAX = ArrivalModel.INTERVAL_NANOS_MAX;
@@ -68,12 +75,44 @@ public record Profile(
         "backgroundNanos",
         "0 to " + INTERVAL_NANOS_MAX,
         backgroundNanos);
+    check(silenceNanosMax > 0, "silenceNanosMax", "above 0", silenceNanosMax);
     check(payloadBytesMax >= 0, "payloadBytesMax", "0 or more", payloadBytesMax);
     check(
         loadPriority >= 0 && loadPriority <= IntervalRule.LOAD_STEPS_MAX,
         "loadPriority",
         "0 to 7",
         loadPriority);
+  }
+
+  /** Creates a profile that any client may name and that allows every schedule. */
+  public Profile(
+      String name,
+      long intervalNanosMin,
+      long intervalNanosMax,
+      long detectionNanos,
+      double suspectPhi,
+      double deadPhi,
+      double missedBeatsMin,
+      long silenceNanosMin,
+      long backgroundNanos,
+      int payloadBytesMax,
+      int loadPriority,
+      List<String> idPrefixes) {
+    this(
+        name,
+        intervalNanosMin,
+        intervalNanosMax,
+        detectionNanos,
+        suspectPhi,
+        deadPhi,
+        missedBeatsMin,
+        silenceNanosMin,
+        backgroundNanos,
+        payloadBytesMax,
+        loadPriority,
+        idPrefixes,
+        SILENCE_NANOS_MAX,
+        false);
   }
 
   /** Returns whether the text is a valid profile name. */
@@ -100,7 +139,9 @@ public record Profile(
         backgroundNanos == 0 ? 0 : between(nanosMin, backgroundNanos, nanosMax),
         payloadBytesMax,
         loadPriority,
-        idPrefixes);
+        idPrefixes,
+        silenceNanosMax,
+        reserved);
   }
 
   private static long between(long min, long value, long max) {

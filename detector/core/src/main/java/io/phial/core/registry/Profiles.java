@@ -51,13 +51,21 @@ public final class Profiles {
   }
 
   /**
-   * Chooses a client's profile.
+   * Chooses a client's profile. The longest matching id prefix decides. Other clients may name a
+   * profile, unless it is reserved or allows a longer silence than the default.
    *
-   * @param name the requested profile; if null or empty, the longest matching id prefix decides
-   * @return the profile number; 0 if the name is unknown
+   * @param name the requested profile; null or empty for none
+   * @return the profile number; 0 if none applies
    */
   public int choose(@Nullable String name, String id) {
-    return name == null || name.isEmpty() ? ofId(id) : Math.max(0, number(name));
+    int assigned = ofId(id);
+    if (assigned != 0 || name == null) {
+      return assigned;
+    }
+    int named = Math.max(0, number(name));
+    return of(named).reserved() || of(named).silenceNanosMax() > of(0).silenceNanosMax()
+        ? 0
+        : named;
   }
 
   private int ofId(String id) {

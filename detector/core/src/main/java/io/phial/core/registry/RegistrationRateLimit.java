@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.core.wire.ClientIds;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -78,7 +79,7 @@ public final class RegistrationRateLimit {
   }
 
   private Tenant tenant(String id, long nowNanos) {
-    String name = id.substring(0, Math.max(0, id.indexOf('/')));
+    String name = ClientIds.tenant(id);
     Tenant known = tenants.get(name);
     if (known != null) {
       return known;

@@ -21,6 +21,7 @@ import java.util.List;
  *     learned
  * @param deadRetentionNanos how long a DEAD or LEFT client stays listed
  * @param profiles up to 15 profiles besides the default, numbered from 1
+ * @param silenceNanosMax longest silence before DEAD in the default profile
  */
 public record ShardOptions(
     int clientsMax,
@@ -33,7 +34,8 @@ public record ShardOptions(
     long reconnectGraceNanos,
     long learnIntervalNanosMax,
     long deadRetentionNanos,
-    List<Profile> profiles) {
+    List<Profile> profiles,
+    long silenceNanosMax) {
   private static final long SECOND = 1_000_000_000L;
   private static final int CLIENTS_MAX = 50_000_000;
   private static final double PHI_MAX = 16;
@@ -80,7 +82,8 @@ public record ShardOptions(
         reconnectGraceNanos,
         learnIntervalNanosMax,
         deadRetentionNanos,
-        List.of());
+        List.of(),
+        Profile.SILENCE_NANOS_MAX);
   }
 
   /** Returns a copy with the given profiles. */
@@ -96,7 +99,8 @@ public record ShardOptions(
         reconnectGraceNanos,
         learnIntervalNanosMax,
         deadRetentionNanos,
-        value);
+        value,
+        silenceNanosMax);
   }
 
   /** Returns all profiles, starting with a default profile built from these thresholds. */
@@ -114,7 +118,9 @@ public record ShardOptions(
             0,
             Integer.MAX_VALUE,
             0,
-            List.of());
+            List.of(),
+            silenceNanosMax,
+            false);
     return new Profiles(first, profiles);
   }
 

@@ -22,4 +22,18 @@ public interface SharedCapacity {
 
   /** Releases a permit. */
   void giveBack();
+
+  /** Returns how many clients one shard may hold, given {@link ShardOptions#clientsMax}. */
+  default int rowsMax(int clientsMax) {
+    return clientsMax;
+  }
+
+  /** Reports the client that got the last permit. */
+  default void onAdded(int row, String id) {}
+
+  /** Reports that a client has another row now. */
+  default void onMoved(int from, int to) {}
+
+  /** Reports the client whose permit is released next. */
+  default void onRemoved(int row, String id) {}
 }

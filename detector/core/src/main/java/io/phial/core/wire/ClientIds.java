@@ -105,4 +105,9 @@ public final class ClientIds {
   public static boolean isJobTime(long millis) {
     return millis >= INTERVAL_MILLIS_MIN && millis <= JOB_MILLIS_MAX;
   }
+
+  /** Returns the part of an id before its first slash, or an empty string if it has none. */
+  public static String tenant(String id) {
+    return id.substring(0, Math.max(0, id.indexOf('/')));
+  }
 }

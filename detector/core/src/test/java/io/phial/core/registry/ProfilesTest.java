@@ -57,16 +57,17 @@ class ProfilesTest {
   }
 
   @Test
-  void shouldChooseByNameThenByTheLongestBeginningOfTheId() {
+  void shouldChooseByTheLongestBeginningOfTheIdThenByName() {
     Profiles profiles =
         ShardFixture.OPTIONS
             .withProfiles(
                 List.of(profile("a", 3, List.of("dev-")), profile("b", 3, List.of("dev-b*", "x"))))
             .allProfiles();
-    assertThat(profiles.choose("b", "dev-1")).isEqualTo(2);
+    assertThat(profiles.choose("b", "dev-1")).isEqualTo(1);
+    assertThat(profiles.choose("b", "other")).isEqualTo(2);
     assertThat(profiles.choose(null, "dev-1")).isEqualTo(1);
     assertThat(profiles.choose("", "dev-b7")).isEqualTo(2);
-    assertThat(profiles.choose("nobody", "dev-1")).isZero();
+    assertThat(profiles.choose("nobody", "dev-1")).isEqualTo(1);
     assertThat(profiles.choose("", "other")).isZero();
     assertThat(profiles.choose("", "x/1")).isEqualTo(2);
     assertThat(profiles.choose("", "xy/1")).isZero();

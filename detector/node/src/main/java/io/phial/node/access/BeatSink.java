@@ -60,6 +60,9 @@ public interface BeatSink {
      */
     void silent(int millis);
 
+    /** Throws if the client's profile forbids this quiet period. Call it before {@link #silent}. */
+    default void checkQuiet(int millis) throws BeatUrlParameters.Unreadable {}
+
     /**
      * Reports that the client is seen to use a shorter interval than it registered with. Counts as
      * a beat.
@@ -234,8 +237,8 @@ public interface BeatSink {
   @Nullable String elsewhere(String id);
 
   /**
-   * Applies the client's zone and profile. The profile is the one the client names, or else the one
-   * whose prefix matches its id. An unknown profile name is counted and ignored.
+   * Applies the client's zone and profile. The profile is the one whose prefix matches its id, or
+   * else the one it names. A name that does not apply is counted and ignored.
    *
    * @param mayChoose true if the node may override the declared interval
    * @return the client with its profile number and effective interval
@@ -247,6 +250,11 @@ public interface BeatSink {
    */
   default long longestIntervalNanos(ClientSpec spec) {
     return 0;
+  }
+
+  /** Returns why the client's profile forbids its schedule or this quiet time, or null. */
+  default @Nullable String ceilingProblem(ClientSpec spec, int quietMillis) {
+    return null;
   }
 
   /** Returns the client's payload size limit. The node-wide limit also applies. */

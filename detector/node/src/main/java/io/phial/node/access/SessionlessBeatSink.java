@@ -4,6 +4,7 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.Endpoint;
 import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives beats from clients that have neither a connection nor a session. Each beat carries the
@@ -30,6 +31,11 @@ public interface SessionlessBeatSink {
   /** Like {@link BeatSink#profiled}. Call it on the node that owns the client. */
   default ClientSpec profiled(ClientSpec spec, ClientTraits usage, boolean mayChoose) {
     return spec;
+  }
+
+  /** As {@link BeatSink#ceilingProblem}. */
+  default @Nullable String ceilingProblem(ClientSpec spec, int quietMillis) {
+    return null;
   }
 
   /** As {@link BeatSink#payloadBytesMax}. */

@@ -14,6 +14,7 @@ import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
+import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.access.broker.BrokerConnector;
 import io.phial.node.view.SlotOwners;
@@ -167,7 +168,9 @@ final class BrokerReportReceiver {
               .profiled(plain, ClientTraits.NONE, false)
               .withTerms(IntervalPreferences.BROKER)
               .withGrace(item.graceMillis() * MILLI);
-      if (owner.shard().register(spec, now) == Shard.NONE) {
+      Refused full = owner.quotas().register(owner.shard(), spec, Caller.UNKNOWN, false, now);
+      if (full != null) {
+        owner.quotas().report(full, item.id(), Caller.UNKNOWN, now);
         counters.refused.increment();
       } else {
         counters.registrations.increment();

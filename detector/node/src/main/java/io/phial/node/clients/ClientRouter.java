@@ -101,6 +101,11 @@ final class ClientRouter implements BeatSink {
   public Connected connect(ClientSpec spec, Listener listener) {
     ClientShard shard = clients.ofId(spec.id());
     ConnectedClient connection = new ConnectedClient(spec, listener, shard, claims, profiles);
+    Registration.Refused tooLong = profiles.ceilings().refuseConnection(spec);
+    if (tooLong != null) {
+      connection.refuse(tooLong);
+      return connection;
+    }
     boolean admitted = spec.anonymous() || listener.isKnown();
     Registration.Refused later = admitted ? null : gate.refuseConnection(spec.id());
     if (later != null) {
@@ -126,7 +131,14 @@ final class ClientRouter implements BeatSink {
 
   @Override
   public Future<Registration> register(ClientSpec spec, String address) {
-    Registration.Refused later = refuseNewcomer(spec.id());
+    return register(spec, address, "");
+  }
+
+  @Override
+  public Future<Registration> register(ClientSpec spec, String address, String subject) {
+    Caller caller = Caller.of(address, subject);
+    Registration.Refused tooLong = profiles.ceilings().refuseDatagrams(spec);
+    Registration.Refused later = tooLong != null ? tooLong : refuseNewcomer(spec.id());
     if (later != null) {
       return Future.succeededFuture(later);
     }
@@ -136,8 +148,8 @@ final class ClientRouter implements BeatSink {
     }
     Future<Registration> answer =
         owner.id().equals(slotOwners.selfId())
-            ? registerHere(spec, address)
-            : remote.register(owner.id(), spec, address);
+            ? registerHere(spec, caller)
+            : remote.register(owner.id(), spec, caller);
     return answer
         .onSuccess(
             registration -> {
@@ -149,15 +161,15 @@ final class ClientRouter implements BeatSink {
         .otherwise(new Registration.Refused("overloaded", RETRY_MILLIS));
   }
 
-  private Future<Registration> registerForOther(ClientSpec spec, String address) {
+  private Future<Registration> registerForOther(ClientSpec spec, Caller caller) {
     if (!slotOwners.isMine(Slots.slotOf(spec.id())) || slotOwners.isOutdated()) {
       return Future.succeededFuture(new Registration.Refused("owner changing", RETRY_MILLIS));
     }
-    return registerHere(spec, address);
+    return registerHere(spec, caller);
   }
 
-  private Future<Registration> registerHere(ClientSpec spec, String address) {
-    return clients.ofId(spec.id()).ask((shard, now) -> registerOn(shard, spec, address, now));
+  private Future<Registration> registerHere(ClientSpec spec, Caller caller) {
+    return clients.ofId(spec.id()).ask((shard, now) -> registerOn(shard, spec, caller, now));
   }
 
   @Override
@@ -185,7 +197,8 @@ final class ClientRouter implements BeatSink {
   }
 
   private Registration registerOn(
-      ClientShard shard, ClientSpec declared, String address, long nowNanos) {
+      ClientShard shard, ClientSpec declared, Caller caller, long nowNanos) {
+    String address = caller.address();
     shard.duplicates().onConnectionless(shard.shard(), declared, address, nowNanos);
     ClientSpec spec = shard.shard().pacing().underLoad(declared);
     SessionAllocator.Given given = sessions.give(shard.shard(), spec);
@@ -195,10 +208,11 @@ final class ClientRouter implements BeatSink {
     }
     int intervalMillis = intervalMillis(spec.intervalNanos());
     ClientSpec named = spec.withSession(given.current(), intervalMillis * 1_000_000L);
-    int row = shard.shard().register(named, nowNanos);
-    if (row == Shard.NONE) {
-      return new Registration.Refused("node full", 10 * RETRY_MILLIS);
+    Registration.Refused full = admit(shard, named, caller, nowNanos);
+    if (full != null) {
+      return full;
     }
+    int row = shard.shard().rowOf(spec.id());
     unknown.remove(session);
     ConnectedClient before = shard.connections().remove(spec.id());
     if (before != null) {
@@ -210,6 +224,20 @@ final class ClientRouter implements BeatSink {
     }
     boolean asDeclared = spec.intervalNanos() == declared.intervalNanos();
     return new Registration.Accepted(session, asDeclared ? 0 : intervalMillis);
+  }
+
+  /** Registers a connectionless client within the quotas, or returns why not. */
+  Registration.@Nullable Refused admit(
+      ClientShard shard, ClientSpec spec, Caller caller, long nowNanos) {
+    boolean mayBeKnown = shard.isLoading(slotOwners.view());
+    Registration.Refused full =
+        shard.quotas().register(shard.shard(), spec, caller, mayBeKnown, nowNanos);
+    return full == null ? null : shard.quotas().report(full, spec.id(), caller, nowNanos);
+  }
+
+  @Override
+  public @Nullable String ceilingProblem(ClientSpec spec, int quietMillis) {
+    return profiles.ceilings().problem(spec, quietMillis);
   }
 
   @Override
@@ -285,7 +313,7 @@ final class ClientRouter implements BeatSink {
     if (row == Shard.NONE) {
       return takeDatagram(shard, session, ticket, sequence, false, nowNanos);
     }
-    long untilNanos = nowNanos + millis * 1_000_000L;
+    long untilNanos = nowNanos + profiles.ceilings().quietNanos(shard.shard().spec(row), millis);
     if (shard.shard().onQuiet(row, sequence, untilNanos, nowNanos)) {
       // Save the record so that the next owner honours the silence.
       claims.save(shard, shard.shard().id(row), nowNanos);

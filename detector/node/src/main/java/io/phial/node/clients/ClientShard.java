@@ -6,7 +6,6 @@ import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.SharedCapacity;
 import io.phial.core.registry.VerdictChange;
 import io.phial.node.sockets.EventLoopYield;
 import io.vertx.core.Context;
@@ -82,6 +81,7 @@ final class ClientShard extends VerticleBase {
   private final ShardOptions options;
   private final Sinks sinks;
   private final Shard shard;
+  private final IdQuotas.ShardQuotas quotas;
   private final Map<String, ConnectedClient> connections = new HashMap<>();
   private final Map<String, PendingVerdict> asking = new HashMap<>();
   private final Map<String, Future<?>> claiming = new HashMap<>();
@@ -115,7 +115,7 @@ final class ClientShard extends VerticleBase {
 
   ClientShard(
       ShardOptions options,
-      SharedCapacity capacity,
+      IdQuotas.ShardQuotas quotas,
       int payloadsMax,
       long historyBytesMax,
       int queueMax,
@@ -128,8 +128,9 @@ final class ClientShard extends VerticleBase {
     this.duplicates = new DuplicateIds(meters);
     this.inbox = new MpscArrayQueue<>(queueMax);
     this.sinks = sinks;
+    this.quotas = quotas;
     this.shard =
-        new Shard(options, capacity, (row, change) -> changes.add(change), System.nanoTime());
+        new Shard(options, quotas, (row, change) -> changes.add(change), System.nanoTime());
     this.overflow = Counter.builder("phial.shard.inbox.overflow").register(meters);
   }
 
@@ -177,6 +178,10 @@ final class ClientShard extends VerticleBase {
   /** Returns the clients' last verdicts. Shard thread only. */
   VerdictHistories histories() {
     return histories;
+  }
+
+  IdQuotas.ShardQuotas quotas() {
+    return quotas;
   }
 
   DuplicateIds duplicates() {

@@ -8,12 +8,11 @@ import io.phial.core.registry.BeatStatistics;
 import io.phial.core.registry.ClientTraces;
 import io.phial.core.registry.Profiles;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.SharedCapacity;
 import io.phial.core.registry.Verdict;
 import io.vertx.core.Context;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -43,39 +42,17 @@ final class ClientShards {
       ClientShard.Sinks sinks,
       MeterRegistry meters) {
     this.profiles = options.allProfiles();
-    SharedCapacity places = new Places(options.clientsMax());
+    IdQuotas quotas = new IdQuotas(options.clientsMax(), new SecureRandom().nextLong(), meters);
     for (int i = 0; i < count; i++) {
       int share = Math.max(1, payloadsMax / count);
       long historyBytes = Runtime.getRuntime().maxMemory() / VerdictHistories.HEAP_DIVISOR / count;
-      shards.add(new ClientShard(options, places, share, historyBytes, queueMax, sinks, meters));
+      shards.add(
+          new ClientShard(
+              options, quotas.forShard(), share, historyBytes, queueMax, sinks, meters));
     }
     long fitting = Runtime.getRuntime().maxMemory() / 16 / ClientTraces.BYTES_MAX;
     int traced = (int) Math.min(TRACED_MAX, fitting) / count;
     shards.forEach(shard -> shard.shard().traces().enable(traced, TRACED_ON_REQUEST_MAX));
-  }
-
-  /** One limit for all shards. Ids spread unevenly, and no shard should fill up early. */
-  private static final class Places implements SharedCapacity {
-    private final int max;
-    private final AtomicInteger taken = new AtomicInteger();
-
-    Places(int max) {
-      this.max = max;
-    }
-
-    @Override
-    public boolean take() {
-      if (taken.incrementAndGet() <= max) {
-        return true;
-      }
-      taken.decrementAndGet();
-      return false;
-    }
-
-    @Override
-    public void giveBack() {
-      taken.decrementAndGet();
-    }
   }
 
   Profiles profiles() {

@@ -7,6 +7,7 @@ import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.BeatSink.Registration.Refused;
+import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -17,7 +18,7 @@ import java.util.Optional;
  */
 final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
   private static final long MILLI = 1_000_000L;
-  private static final Refused NODE_FULL = new Refused("node full", 5000);
+
   private static final BeatSink.Listener NOBODY = (client, refusal) -> {};
 
   private final ClientShard owner;
@@ -106,6 +107,14 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
             clients.words().put(spec.id(), payload, nowNanos);
           }
         });
+  }
+
+  @Override
+  public void checkQuiet(int millis) throws Unreadable {
+    String problem = profiles.ceilings().problem(spec, millis);
+    if (problem != null) {
+      throw new Unreadable(problem);
+    }
   }
 
   @Override
@@ -218,9 +227,10 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
             ? Future.succeededFuture(Optional.empty())
             : claims.record(spec.id());
     ClientSpec paced = clients.shard().pacing().underLoad(spec);
-    if (clients.shard().register(paced, nowNanos) == Shard.NONE) {
+    Refused full = clients.quotas().register(clients.shard(), paced, caller(), false, nowNanos);
+    if (full != null) {
       clients.connections().remove(spec.id(), this);
-      listener.refused(spec, NODE_FULL);
+      record.onComplete(read -> insist((shard, now) -> admitIfKnown(shard, record, full, now)));
     } else {
       boolean mayDiffer = again && spec.terms().chosen() && spec.terms().follows();
       if (mayDiffer || paced.intervalNanos() != spec.intervalNanos()) {
@@ -235,6 +245,38 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
       clients.duplicates().onReplaced(spec.id(), before.sender(), sender(), nowNanos);
       before.listener.takenOver();
     }
+  }
+
+  private Caller caller() {
+    return Caller.of(listener.address(), listener.subject());
+  }
+
+  /** A client that comes from another node is not new, so it may use the reserve for takeovers. */
+  private void admitIfKnown(
+      ClientShard clients, Future<Optional<ClientRecord>> record, Refused full, long nowNanos) {
+    boolean known = !hasEnded() && record.succeeded() && record.result().isPresent();
+    if (known && clients.connection(spec.id()) != null) {
+      return;
+    }
+    if (known
+        && clients.quotas().register(clients.shard(), spec, caller(), true, nowNanos) == null) {
+      register(clients, nowNanos, false);
+    } else {
+      refuse(clients.quotas().report(full, spec.id(), caller(), nowNanos));
+    }
+  }
+
+  /** Refuses the client. Its connection closes, so an earlier registration over it ends too. */
+  void refuse(Refused refusal) {
+    BeatSink.Listener connection = listener;
+    end(
+        (clients, nowNanos) -> {
+          ConnectedClient earlier = clients.connection(spec.id());
+          if (earlier == this || (earlier != null && earlier.listener == connection)) {
+            earlier.onClosed(clients, nowNanos);
+          }
+        });
+    connection.refused(spec, refusal);
   }
 
   /** Handles a beat. */

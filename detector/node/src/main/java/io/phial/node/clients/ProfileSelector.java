@@ -24,16 +24,23 @@ final class ProfileSelector {
 
   private final NodeConfig.Clients limits;
   private final Profiles profiles;
+  private final SilenceCeilings ceilings;
   private final LongAdder unknownProfiles = new LongAdder();
   private final LongAdder payloadsRefused = new LongAdder();
 
   ProfileSelector(NodeConfig.Clients limits, Profiles profiles) {
     this.limits = limits;
     this.profiles = profiles;
+    this.ceilings = new SilenceCeilings(profiles);
+  }
+
+  SilenceCeilings ceilings() {
+    return ceilings;
   }
 
   /** Registers the counters for unknown profiles and oversized payloads. */
   void meter(MeterRegistry meters) {
+    ceilings.meter(meters);
     FunctionCounter.builder("phial.profiles.unknown", unknownProfiles, LongAdder::sum)
         .register(meters);
     FunctionCounter.builder("phial.profiles.payloads.refused", payloadsRefused, LongAdder::sum)
@@ -55,11 +62,11 @@ final class ProfileSelector {
     if (spec.anonymous() && usage.profile().isEmpty()) {
       return spec;
     }
-    if (!usage.profile().isEmpty() && profiles.number(usage.profile()) < 0) {
-      unknownProfiles.increment();
-    }
     int number = profiles.choose(usage.profile(), spec.id());
     Profile profile = profiles.of(number);
+    if (!usage.profile().isEmpty() && !usage.profile().equals(profile.name())) {
+      unknownProfiles.increment();
+    }
     int natLimitSeconds = Math.max(0, usage.natLimitSeconds());
     if (!mayChoose || spec.isJob() || !profile.isAdaptive()) {
       // Keep the NAT timeout: it explains the client's interval to operators.

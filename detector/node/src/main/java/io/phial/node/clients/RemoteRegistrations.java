@@ -37,15 +37,15 @@ final class RemoteRegistrations {
   private final ConcurrentHashMap<String, Owner> owners = new ConcurrentHashMap<>();
 
   /** A client waiting for its reply. */
-  private record Waiting(ClientSpec spec, String address, Promise<Registration> answer) {}
+  private record Waiting(ClientSpec spec, Caller caller, Promise<Registration> answer) {}
 
   RemoteRegistrations(NodeBus bus) {
     this.bus = bus;
   }
 
   /** Asks the owner; never fails. */
-  Future<Registration> register(String owner, ClientSpec spec, String address) {
-    Waiting client = new Waiting(spec, address, Promise.promise());
+  Future<Registration> register(String owner, ClientSpec spec, Caller caller) {
+    Waiting client = new Waiting(spec, caller, Promise.promise());
     if (!owners.computeIfAbsent(owner, Owner::new).add(client)) {
       return Future.succeededFuture(new Registration.Refused("owner busy", RETRY_MILLIS));
     }
@@ -120,15 +120,22 @@ final class RemoteRegistrations {
     }
   }
 
-  // A registration has no home yet, so that field of the record carries the sender's address.
+  // A registration has no home or estimate yet, so those fields of the record carry the caller.
   private static Buffer encode(List<Waiting> batch) {
     Buffer body = Buffer.buffer();
     for (Waiting client : batch) {
+      byte[] subject =
+          Buffer.buffer(Long.BYTES).appendLong(client.caller().subjectHash()).getBytes();
       ClientRecord record =
-          new ClientRecord(client.spec(), client.address(), Verdict.UNKNOWN, 0, new byte[0]);
+          new ClientRecord(client.spec(), client.caller().address(), Verdict.UNKNOWN, 0, subject);
       append(body, Buffer.buffer(ClientRecordCodec.encode(record)));
     }
     return body;
+  }
+
+  private static Caller caller(ClientRecord record) {
+    Buffer subject = Buffer.buffer(record.estimator());
+    return new Caller(record.home(), subject.length() == Long.BYTES ? subject.getLong(0) : 0);
   }
 
   private static void append(Buffer body, Buffer part) {
@@ -165,14 +172,14 @@ final class RemoteRegistrations {
 
   /** Handles a batch on the owner and replies in request order. */
   static Future<Buffer> answer(
-      Buffer request, BiFunction<ClientSpec, String, Future<Registration>> register) {
+      Buffer request, BiFunction<ClientSpec, Caller, Future<Registration>> register) {
     List<Future<Registration>> answers =
         parts(request).stream()
             .map(part -> SharedValueDecoder.decode(part.getBytes()))
             .map(
                 record ->
                     register
-                        .apply(record.spec(), record.home())
+                        .apply(record.spec(), caller(record))
                         .otherwise(new Registration.Refused("overloaded", RETRY_MILLIS)))
             .toList();
     return Future.join(answers)

@@ -11,13 +11,13 @@ import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.view.SlotOwners;
 import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles beats that carry the client id, on the slot's owner. They are judged like datagrams
  * without a sequence number, so it does not matter which node receives them. Thread-safe.
  */
 final class SessionlessBeats implements SessionlessBeatSink {
-  private static final int RETRY_MILLIS = 5000;
 
   private final ClientShards clients;
   private final SlotOwners slotOwners;
@@ -79,11 +79,31 @@ final class SessionlessBeats implements SessionlessBeatSink {
 
   @Override
   public Future<Registration> beat(ClientSpec spec, String protocol, byte[] payload) {
-    return clients.ofId(spec.id()).ask((shard, now) -> take(shard, spec, protocol, payload, now));
+    return beat(spec, protocol, payload, "", "");
   }
 
-  private Registration take(
-      ClientShard shard, ClientSpec spec, String protocol, byte[] payload, long nowNanos) {
+  @Override
+  public Future<Registration> beat(
+      ClientSpec spec, String protocol, byte[] payload, String address, String subject) {
+    Caller caller = Caller.of(address, subject);
+    return clients
+        .ofId(spec.id())
+        .ask(
+            (shard, now) -> {
+              Registration taken = take(shard, spec, caller, now);
+              if (taken instanceof Registration.Accepted) {
+                note(shard, spec.id(), protocol, payload, now);
+              }
+              return taken;
+            });
+  }
+
+  @Override
+  public @Nullable String ceilingProblem(ClientSpec spec, int quietMillis) {
+    return clientRouter.ceilingProblem(spec, quietMillis);
+  }
+
+  private Registration take(ClientShard shard, ClientSpec spec, Caller caller, long nowNanos) {
     int row = shard.shard().rowOf(spec.id());
     int toTellMillis = 0;
     if (row != Shard.NONE && isKnown(shard, row, spec)) {
@@ -96,11 +116,13 @@ final class SessionlessBeats implements SessionlessBeatSink {
       if (later != null) {
         return later;
       }
-      if (!register(shard, spec, nowNanos)) {
-        return new Registration.Refused("node full", RETRY_MILLIS);
+      ClientSpec paced = shard.shard().pacing().underLoad(spec);
+      Registration.Refused full = clientRouter.admit(shard, paced, caller, nowNanos);
+      if (full != null) {
+        return full;
       }
+      onRegistered(shard, spec, nowNanos);
     }
-    note(shard, spec.id(), protocol, payload, nowNanos);
     return new Registration.Accepted(
         0, toTellMillis > 0 ? toTellMillis : chosenMillis(shard.shard(), spec));
   }
@@ -149,17 +171,12 @@ final class SessionlessBeats implements SessionlessBeatSink {
         && spec.incarnation() <= known.incarnation();
   }
 
-  private boolean register(ClientShard shard, ClientSpec spec, long nowNanos) {
-    ClientSpec paced = shard.shard().pacing().underLoad(spec);
-    if (shard.shard().register(paced, nowNanos) == Shard.NONE) {
-      return false;
-    }
+  private void onRegistered(ClientShard shard, ClientSpec spec, long nowNanos) {
     ConnectedClient before = shard.connections().remove(spec.id());
     if (before != null) {
       before.takenOver();
     }
     clientRouter.claims().save(shard, spec.id(), nowNanos);
-    return true;
   }
 
   private static void note(

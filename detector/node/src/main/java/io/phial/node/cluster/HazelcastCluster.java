@@ -50,7 +50,8 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   private static final long REOPEN_SECONDS = 3;
   private static final int FLUSH_MILLIS_MAX = 2_000;
   private static final int STOP_SECONDS_MAX = 40;
-  private static final int RETIRED_MAX = 100_000;
+  private static final int RETIRED_MAX =
+      (int) Math.min(100_000, Runtime.getRuntime().maxMemory() / 5000);
   private static final int QUEUED_RECORDS_MAX = 65_536;
 
   private enum State {

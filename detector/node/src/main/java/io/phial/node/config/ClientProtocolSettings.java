@@ -34,7 +34,7 @@ public record ClientProtocolSettings(
   public record Payloads(int bytesMax) {
     /** Maximum number of stored payloads. The oldest is evicted first. */
     public int clientsMax() {
-      return DerivedLimits.byHeap(100_000 * DerivedLimits.PAYLOAD_BYTES / bytesMax);
+      return DerivedLimits.tableSize(100_000) * DerivedLimits.PAYLOAD_BYTES / bytesMax;
     }
   }
 

@@ -102,6 +102,10 @@ final class ConfigRules {
         ProfileSettings.option(name, ProfileSettings.DEAD_PHI),
         ProfileSettings.option(name, ProfileSettings.SUSPECT_PHI));
     atLeast(ProfileSettings.option(name, ProfileSettings.DETECTION_TARGET), shortest);
+    Setting<Duration> ceiling = ProfileSettings.option(name, ProfileSettings.SILENCE_MAX);
+    if (!of(ceiling).isZero() && of(ceiling).toSeconds() < 10) {
+      violated(ceiling, "0s or at least 10s");
+    }
   }
 
   private boolean hasKeys() {
@@ -377,12 +381,13 @@ final class ConfigRules {
     List<Secret> secrets = secrets();
     int connections = of(Settings.CLIENTS_CONNECTIONS_MAX);
     return new NodeConfig.Clients(
-        of(Settings.CLIENTS_MAX),
-        connections > 0 ? connections : DerivedLimits.byHeap(100_000),
+        DerivedLimits.clientsMax(of(Settings.CLIENTS_MAX), DerivedLimits.HEAP_BYTES),
+        connections > 0 ? connections : DerivedLimits.connectionsMax(this),
         of(Settings.CLIENTS_SUSPECT_PHI),
         of(Settings.CLIENTS_DEAD_PHI),
         of(Settings.CLIENTS_GRACE_INTERVALS),
         of(Settings.CLIENTS_GRACE_MIN),
+        of(Settings.CLIENTS_SILENCE_MAX),
         of(Settings.CLIENTS_RECONNECT_GRACE),
         of(Settings.CLIENTS_REDIRECT),
         of(Settings.CLIENTS_DEAD_RETENTION),

@@ -21,18 +21,22 @@ public final class CoreOptionsMapper {
     long shortest = clients.intervalMin().toNanos();
     long longest = clients.intervalMax().toNanos();
     return new ShardOptions(
-            clients.max(),
-            TICK_NANOS,
-            STALL_NANOS,
-            clients.suspectPhi(),
-            clients.deadPhi(),
-            clients.graceIntervals(),
-            clients.graceMin().toNanos(),
-            clients.reconnectGrace().toNanos(),
-            UNDECLARED_INTERVAL_NANOS,
-            clients.deadRetention().toNanos())
-        .withProfiles(
-            clients.profiles().stream().map(profile -> profile.within(shortest, longest)).toList());
+        clients.max(),
+        TICK_NANOS,
+        STALL_NANOS,
+        clients.suspectPhi(),
+        clients.deadPhi(),
+        clients.graceIntervals(),
+        clients.graceMin().toNanos(),
+        clients.reconnectGrace().toNanos(),
+        UNDECLARED_INTERVAL_NANOS,
+        clients.deadRetention().toNanos(),
+        clients.profiles().stream()
+            .map(
+                profile ->
+                    profile.within(shortest, Math.min(longest, profile.silenceNanosMax() / 2)))
+            .toList(),
+        clients.silenceMax().toNanos());
   }
 
   /** The options of the membership. */

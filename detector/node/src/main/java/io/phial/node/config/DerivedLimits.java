@@ -1,9 +1,11 @@
 package io.phial.node.config;
 
 import java.time.Duration;
+import java.util.stream.Stream;
 
 /** Limits that are not settings: they are fixed, or follow from the machine or from a setting. */
 final class DerivedLimits {
+  static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
   static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
   static final Duration KEYS_RELOAD = Duration.ofSeconds(5);
   static final Duration TLS_RELOAD = Duration.ofSeconds(10);
@@ -16,11 +18,44 @@ final class DerivedLimits {
   static final int EVENT_READERS = byProcessors(64);
   static final int PAYLOAD_BYTES = 256;
 
+  /** Heap for the node itself, the event log and the garbage collector. */
+  private static final long BASE_BYTES = 64L << 20;
+
+  /** The costliest client with its backup, and room for a takeover. See the sizing guide. */
+  private static final int CLIENT_BYTES = 8192;
+
+  /** A heap of 512 MiB, less the part that some collectors do not report. */
+  private static final long SMALL_HEAP_BYTES = 480L << 20;
+
   private DerivedLimits() {}
+
+  /** Returns the configured limit, or for 0 what the heap can hold in the worst case. */
+  static int clientsMax(int configured, long heapBytes) {
+    return configured > 0 ? configured : fitting(heapBytes, CLIENT_BYTES, 50_000_000);
+  }
+
+  /** Each of TCP, WebSocket and MQTT gets a third of the heap that is left for clients. */
+  static int connectionsMax(ConfigRules values) {
+    boolean tls =
+        Stream.of(Settings.TCP_TLS_PORT, Settings.WEBSOCKET_TLS_PORT, Settings.MQTT_TLS_PORT)
+            .anyMatch(port -> values.of(port) != ClientProtocolSettings.OFF);
+    return fitting(HEAP_BYTES, 3 * (tls ? 30_000 : 3_000), 1_000_000);
+  }
+
+  private static int fitting(long heapBytes, int bytesEach, int max) {
+    return (int) Math.max(1000, Math.min(max, (heapBytes - BASE_BYTES) / bytesEach));
+  }
+
+  /** Like {@link #byHeap}, but shrinks in proportion on a small heap. */
+  static int tableSize(int base) {
+    return HEAP_BYTES < SMALL_HEAP_BYTES
+        ? (int) (base * HEAP_BYTES / SMALL_HEAP_BYTES)
+        : byHeap(base);
+  }
 
   /** Scales the base by the heap size in whole GiB. */
   static int byHeap(int base) {
-    return scaled(base, Runtime.getRuntime().maxMemory() >> 30);
+    return scaled(base, HEAP_BYTES >> 30);
   }
 
   /** Scales the base by a quarter of the processor count. */

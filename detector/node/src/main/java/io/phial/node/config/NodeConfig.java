@@ -141,7 +141,7 @@ public record NodeConfig(
   public record Udp(int port, int registrationsPerSecondMax) {
     /** Registrations that may wait at one event loop. */
     public int registrationsWaitingMax() {
-      return 32_768;
+      return Math.min(32_768, DerivedLimits.tableSize(32_768));
     }
 
     /** Size of the kernel buffer of each event loop. */
@@ -233,6 +233,7 @@ public record NodeConfig(
    * @param deadPhi threshold of DEAD, at least {@code suspectPhi}
    * @param graceIntervals minimum number of silent intervals before DEAD
    * @param graceMin minimum silence before DEAD
+   * @param silenceMax longest silence before DEAD, unless a profile sets its own
    * @param reconnectGrace time a named client has to reconnect
    * @param redirect whether to redirect clients to other nodes
    * @param deadRetention how long a DEAD or LEFT client stays listed
@@ -253,6 +254,7 @@ public record NodeConfig(
       double deadPhi,
       double graceIntervals,
       Duration graceMin,
+      Duration silenceMax,
       Duration reconnectGrace,
       boolean redirect,
       Duration deadRetention,
@@ -282,7 +284,7 @@ public record NodeConfig(
 
     /** How many deferred clients are remembered. */
     public int sentAwayMax() {
-      return DerivedLimits.byHeap(100_000);
+      return DerivedLimits.tableSize(100_000);
     }
 
     /** Tasks that may wait for one event loop. */
@@ -299,7 +301,7 @@ public record NodeConfig(
   public record Events(int capacity) {
     /** Events that may wait for the log; beyond this the oldest is dropped. */
     public int queueMax() {
-      return Math.max(DerivedLimits.byHeap(65_536), capacity);
+      return Math.max(DerivedLimits.tableSize(65_536), capacity);
     }
   }
 

@@ -74,6 +74,13 @@ final class ProfileSettings {
           List.of("1s", "2s", "10s", "10s"),
           "Shortest silence before DEAD. Longer: tolerates pauses. Shorter: faster "
               + "detection.");
+  static final Key<Duration> SILENCE_MAX =
+      key(
+          "silence-max",
+          ValueTypes.duration("0s", "62d"),
+          List.of("0s", "0s", "0s", "0s"),
+          "Replaces `clients.silence-max`, unless 0s. Longer: allows rarer jobs, but only for"
+              + " the profile's `ids`. Shorter: one heartbeat cannot hide a death for as long.");
   static final Key<Duration> BACKGROUND =
       key(
           "background-interval",
@@ -99,7 +106,7 @@ final class ProfileSettings {
           "ids",
           ValueTypes.prefixes(IDS_MAX),
           List.of("", "", "", ""),
-          "Clients that name no profile get this one if their id has one of these prefixes, such as shop/web, pump- or ESP*.");
+          "Clients get this profile, whichever they name, if their id has one of these prefixes, such as shop/web, pump- or ESP*. Others cannot name a custom profile that has prefixes.");
 
   private ProfileSettings() {}
 
@@ -148,6 +155,8 @@ final class ProfileSettings {
 
   /** Builds a profile from validated values. */
   static Profile read(String name, ConfigRules values) {
+    Duration ceiling = values.of(option(name, SILENCE_MAX));
+    List<String> ids = values.of(option(name, IDS));
     return new Profile(
         name,
         values.of(option(name, INTERVAL_MIN)).toNanos(),
@@ -160,6 +169,8 @@ final class ProfileSettings {
         values.of(option(name, BACKGROUND)).toNanos(),
         values.of(option(name, PAYLOAD_MAX)),
         values.of(option(name, LOAD_PRIORITY)),
-        values.of(option(name, IDS)));
+        ids,
+        (ceiling.isZero() ? values.of(Settings.CLIENTS_SILENCE_MAX) : ceiling).toNanos(),
+        isCustom(name) && !ids.isEmpty());
   }
 }

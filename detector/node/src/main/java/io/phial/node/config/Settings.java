@@ -256,14 +256,15 @@ public final class Settings {
                   + "stays a member. Shorter: its clients are taken over sooner.");
 
   static final Setting<Integer> CLIENTS_MAX =
-      option("clients.max", ValueTypes.integer(1, 50_000_000), "1000000")
+      option("clients.max", ValueTypes.integer(0, 50_000_000), "0")
           .help(
-              "Maximum number of clients on this node. Higher: room for more, at 64 bytes"
-                  + " plus the name each. Lower: a flood cannot exhaust the heap.");
+              "Clients that may register on this node; 0 for 128 per MiB of heap above 64 MiB."
+                  + " Takeovers may add half as many again. Higher: room for more. Lower: a flood"
+                  + " cannot exhaust the heap.");
   static final Setting<Integer> CLIENTS_CONNECTIONS_MAX =
       option("clients.connections-max", ValueTypes.integer(0, 1_000_000), "0")
           .help(
-              "Connection limit for each of TCP, WebSocket and MQTT; 0 for 100,000 per GiB of"
+              "Connection limit for each of TCP, WebSocket and MQTT; 0 derives it from the"
                   + " heap. Higher: room for more, at 2 KB each or 30 KB with TLS. Lower: a flood"
                   + " cannot exhaust the heap.");
   static final Setting<Double> CLIENTS_SUSPECT_PHI =
@@ -286,6 +287,11 @@ public final class Settings {
           .help(
               "Shortest silence before DEAD. Longer: tolerates network pauses. Shorter: "
                   + "faster detection at short intervals.");
+  static final Setting<Duration> CLIENTS_SILENCE_MAX =
+      option("clients.silence-max", ValueTypes.duration("10s", "62d"), "2d")
+          .help(
+              "Longest silence before DEAD, and longest quiet time. Longer: allows rarer jobs."
+                  + " Shorter: one heartbeat cannot hide a death for as long.");
   static final Setting<Duration> CLIENTS_RECONNECT_GRACE =
       option("clients.reconnect-grace", ValueTypes.duration("0s", "1h"), "3s")
           .help(

@@ -68,7 +68,7 @@ class MainTest {
         "node --gossip-port x|gossip.port must be 1 to 65535, was x",
         "node --set nope=1|unknown option nope; docs/reference/settings.md lists the settings",
         "node --set joim=a|unknown option joim; did you mean join?",
-        "node --clients-max 0|clients.max must be 1 to 50000000, was 0",
+        "node --clients-max 50000001|clients.max must be 0 to 50000000, was 50000001",
         "node --view redis|cluster.view must be auto, hazelcast or embedded, was redis",
         "node --config /nonexistent.yaml|/nonexistent.yaml must be a readable UTF-8 file",
         "config --http-port -5|http.port must be 0 to 65535, was -5",

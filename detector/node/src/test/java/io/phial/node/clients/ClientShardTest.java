@@ -7,7 +7,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.ShardOptions;
-import io.phial.core.registry.SharedCapacity;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
 import io.phial.node.cluster.RecordingStore;
@@ -96,7 +95,7 @@ class ClientShardTest {
     ClientShard alone =
         new ClientShard(
             ShardOptions.defaults(),
-            SharedCapacity.OWN,
+            new IdQuotas(1_000_000, 7, new SimpleMeterRegistry()).forShard(),
             1,
             4_096,
             1_024,

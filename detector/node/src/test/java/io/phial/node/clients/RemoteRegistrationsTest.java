@@ -34,7 +34,7 @@ class RemoteRegistrationsTest {
   private List<Future<Registration>> register(int count) {
     List<Future<Registration>> all = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      all.add(remote.register("n2", udp("c" + i), ""));
+      all.add(remote.register("n2", udp("c" + i), Caller.UNKNOWN));
     }
     return all;
   }

@@ -142,7 +142,8 @@ class ConfigLoaderTest {
 
   @Test
   void shouldGiveTheCoreItsOwnDefaults() throws ConfigException {
-    NodeConfig config = flags(Map.of());
+    // Only a node knows its heap and has to distrust its clients.
+    NodeConfig config = flags(Map.of("clients.max", "1000000", "clients.silence-max", "62d"));
 
     assertThat(CoreOptionsMapper.shard(config.clients()))
         .isEqualTo(ShardOptions.defaults().withProfiles(config.clients().profiles()));

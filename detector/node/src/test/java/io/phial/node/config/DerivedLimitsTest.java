@@ -22,7 +22,15 @@ class DerivedLimitsTest {
   @Test
   void shouldLetOperatorsLimitConnections() throws Exception {
     assertThat(with("clients.connections-max", "7").clients().connectionsMax()).isEqualTo(7);
-    assertThat(with("node.id", "n1").clients().connectionsMax()).isGreaterThanOrEqualTo(100_000);
+    assertThat(with("node.id", "n1").clients().connectionsMax())
+        .isBetween(1000, (int) (DerivedLimits.HEAP_BYTES / 9000));
+  }
+
+  @Test
+  void shouldDeriveTheNumberOfClientsFromTheHeap() {
+    assertThat(DerivedLimits.clientsMax(0, 32L << 20)).isEqualTo(1000);
+    assertThat(DerivedLimits.clientsMax(0, 164L << 20)).isEqualTo(12_800);
+    assertThat(DerivedLimits.clientsMax(7, 164L << 20)).isEqualTo(7);
   }
 
   private static NodeConfig with(String name, String value) throws ConfigException {

@@ -267,6 +267,11 @@ public final class HttpIngress {
   }
 
   private Future<Answer> beatHere(HttpBeat beat, ClientSpec spec, int silenceMillis) {
+    String tooLong = sink.ceilingProblem(spec, silenceMillis);
+    if (tooLong != null) {
+      counters.logRefused(spec.id(), beat.address(), tooLong);
+      return Future.succeededFuture(Answer.problem(400, tooLong));
+    }
     if (beat.payload().length() > sink.payloadBytesMax(spec)) {
       counters.oversized.increment();
       String bound = "payload must be at most " + sink.payloadBytesMax(spec) + " bytes";

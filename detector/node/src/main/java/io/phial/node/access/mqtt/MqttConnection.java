@@ -266,6 +266,7 @@ final class MqttConnection extends AnsweringConnection
     try {
       int millis =
           BeatUrlParameters.silenceMillis(publish.payload().toString(StandardCharsets.US_ASCII));
+      speaker.checkQuiet(millis);
       shared.counters().beats.increment();
       beatNanos = heardNanos;
       silent = true;

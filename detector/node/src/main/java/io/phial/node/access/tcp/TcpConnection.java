@@ -13,6 +13,7 @@ import io.phial.core.wire.LineParserListener;
 import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.BeatSink.Connected;
 import io.phial.node.access.BeatSink.Registration.Refused;
+import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.access.ClientConnection;
 import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
@@ -187,6 +188,12 @@ final class TcpConnection extends ClientConnection
       client.payload(line.payload());
     }
     if (client != null && line.silenceMillis() > 0) {
+      try {
+        client.checkQuiet(line.silenceMillis());
+      } catch (Unreadable e) {
+        onError(String.valueOf(e.getMessage()), false);
+        return;
+      }
       beaten = false;
       beatNanos = heardNanos;
       silent = true;

@@ -160,6 +160,9 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
   private void onSilence(String duration) {
     try {
       int millis = BeatUrlParameters.silenceMillis(duration);
+      if (client != null) {
+        client.checkQuiet(millis);
+      }
       counters().beats.increment();
       heardNanos = System.nanoTime();
       beatNanos = heardNanos;

@@ -1,0 +1,102 @@
+package io.phial.core.registry;
+
+import io.phial.core.wire.ClientIds;
+
+/**
+ * Applies the {@link CommonCauseDetector} to a shard's clients, except for jobs. If one tenant
+ * alone explains why so many are silent, only its clients wait. A tenant could otherwise delay
+ * everybody's DEAD verdicts by letting invented ids fall silent.
+ */
+final class CommonCauseDelays {
+  /** Tenants are counted by hash. Two that share a counter count as one. */
+  private static final int TENANTS = 256;
+
+  private final CommonCauseDetector detector;
+  private final Profiles profiles;
+  private final ClientTable clients;
+  private final long returnNanos;
+
+  /** SUSPECT clients by group and tenant. A group's counters are allocated on first use. */
+  private final int[][] silent = new int[CommonCauseDetector.GROUPS][0];
+
+  CommonCauseDelays(Profiles profiles, ClientTable clients, long returnNanos) {
+    this.detector = new CommonCauseDetector(profiles);
+    this.profiles = profiles;
+    this.clients = clients;
+    this.returnNanos = returnNanos;
+  }
+
+  CommonCauseDetector detector() {
+    return detector;
+  }
+
+  /** Adds a client to the counts or removes it. */
+  void count(int row, int change) {
+    if (clients.jobs().contains(row)) {
+      return;
+    }
+    Verdict verdict = RowFlags.verdict(clients.records().flags(row));
+    int zone = clients.zone(row);
+    detector.count(cohort(row), zone, verdict, change);
+    if (verdict == Verdict.SUSPECT) {
+      int tenant = tenant(row);
+      silentIn(cohort(row))[tenant] += change;
+      if (zone != 0) {
+        silentIn(CommonCauseDetector.ofZone(zone))[tenant] += change;
+      }
+    }
+  }
+
+  /** Returns how long DEAD has to wait because many others are silent too. */
+  long delayNanos(int row, long intervalNanos, long lastNanos, long localNanos) {
+    Profile profile = profiles.of(RowFlags.profile(clients.records().flags(row)));
+    long leftNanos = profile.silenceNanosMax() - (localNanos - lastNanos);
+    double missed = Math.max(1, profile.missedBeatsMin());
+    double intervals = Math.max(missed, (double) profile.silenceNanosMin() / intervalNanos);
+    if (leftNanos <= 0 || isExempt(row)) {
+      return 0;
+    }
+    long reconnectNanos = clients.is(row, RowFlags.CLOSED) ? returnNanos : 0;
+    return Math.min(
+        leftNanos,
+        detector.delayNanos(cohort(row), clients.zone(row), intervals, reconnectNanos, localNanos));
+  }
+
+  /** Returns the suffix for a silent client's reason; empty unless it has to wait. */
+  String reason(int row) {
+    int zone = clients.zone(row);
+    String reason = detector.reason(cohort(row), zone, clients.zones().name(zone));
+    return reason.isEmpty() || isExempt(row) ? "" : reason;
+  }
+
+  private boolean isExempt(int row) {
+    if (clients.jobs().contains(row)) {
+      return true;
+    }
+    int group = detector.group(cohort(row), clients.zone(row));
+    int[] counts = silentIn(group);
+    int all = 0;
+    int largest = 0;
+    for (int count : counts) {
+      all += count;
+      largest = Math.max(largest, count);
+    }
+    double bound = detector.bound(group, 1);
+    return all > bound / 2 && all - largest <= bound && counts[tenant(row)] < largest;
+  }
+
+  private int[] silentIn(int group) {
+    if (silent[group].length == 0) {
+      silent[group] = new int[TENANTS];
+    }
+    return silent[group];
+  }
+
+  private int cohort(int row) {
+    return RowFlags.cohort(clients.records().flags(row));
+  }
+
+  private int tenant(int row) {
+    return RowIndex.mix(ClientIds.tenant(clients.id(row)).hashCode()) & (TENANTS - 1);
+  }
+}
