@@ -9,6 +9,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -161,6 +163,8 @@ public final class BenchCommand implements Callable<Integer> {
       description = "Random seed for phases and jitter (default: ${DEFAULT-VALUE}).")
   private long seed;
 
+  @Mixin private Credentials credentials = new Credentials();
+
   @Spec private CommandSpec spec;
 
   BenchCommand() {}
@@ -170,6 +174,8 @@ public final class BenchCommand implements Callable<Integer> {
     Duration lasts = duration("--duration", duration);
     // By default Netty runs tasks for up to a second before it reads the answers.
     System.getProperties().putIfAbsent("io.netty.eventLoop.maxTaskProcessingQuantumMs", "100");
+    // Fail now if the token file is unreadable.
+    credentials.token();
     Fleet fleet = fleet();
     signals.install(TimeUnit.SECONDS.toMillis(10));
     try (VerdictCounts heard = api == null ? null : verdicts(api)) {
@@ -214,7 +220,8 @@ public final class BenchCommand implements Callable<Integer> {
                     new ParameterException(
                         spec.commandLine(),
                         "--protocol must be udp, tcp, websocket, mqtt or http, was " + protocol));
-    return new ConnectionFleet(loadOptions(spoken), this::roundTrip, this::late);
+    return new ConnectionFleet(
+        loadOptions(spoken), this::roundTrip, this::late, InetAddress::getAllByName, credentials);
   }
 
   private ConnectionFleetOptions loadOptions(ConnectionProtocol spoken) {
@@ -238,7 +245,8 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private VerdictCounts verdicts(String address) {
-    return new VerdictCounts(read("--api", "host:port", address, Endpoint::parse), idPrefix);
+    return new VerdictCounts(
+        read("--api", "host:port", address, Endpoint::parse), idPrefix, credentials.token());
   }
 
   private List<Endpoint> endpoints() {

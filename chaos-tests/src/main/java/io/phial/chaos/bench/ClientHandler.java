@@ -2,6 +2,8 @@ package io.phial.chaos.bench;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
 import io.phial.core.wire.Endpoint;
 import java.time.Duration;
 
@@ -27,6 +29,7 @@ abstract class ClientHandler extends ChannelInboundHandlerAdapter {
    * @param node the node to connect to
    * @param interval the declared interval
    * @param payload of each beat; may be empty
+   * @param credentials supplies the token
    * @param listener receives connection events
    */
   record Role(
@@ -35,6 +38,7 @@ abstract class ClientHandler extends ChannelInboundHandlerAdapter {
       Endpoint node,
       Duration interval,
       String payload,
+      Credentials credentials,
       Listener listener) {}
 
   final Role role;
@@ -45,6 +49,19 @@ abstract class ClientHandler extends ChannelInboundHandlerAdapter {
 
   /** Adds the protocol's codecs ahead of this handler, before the connection opens. */
   void prepare(io.netty.channel.ChannelPipeline pipeline) {}
+
+  /** Adds the token, if there is one, to the headers of a request. */
+  final HttpHeaders authorize(HttpHeaders headers) {
+    String token = role.credentials().token();
+    return token.isEmpty()
+        ? headers
+        : headers.set(HttpHeaderNames.AUTHORIZATION, "Bearer " + token);
+  }
+
+  /** Returns the id as one segment of a path or topic. */
+  final String idSegment() {
+    return role.id().replace("/", "%2F");
+  }
 
   /** Sends a beat that expects one acknowledgement. */
   abstract void beat(ChannelHandlerContext context);

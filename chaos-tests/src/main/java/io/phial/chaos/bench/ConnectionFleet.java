@@ -9,6 +9,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslContext;
 import io.phial.core.wire.Endpoint;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -37,6 +38,8 @@ final class ConnectionFleet implements Fleet {
   private final LongConsumer lateNanos;
   private final SplittableRandom random;
   private final String payload;
+  private final Credentials credentials;
+  private final @Nullable SslContext tls;
   private final ResolvedNodes addresses;
   private final MultiThreadIoEventLoopGroup group =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
@@ -65,14 +68,17 @@ final class ConnectionFleet implements Fleet {
    */
   ConnectionFleet(
       ConnectionFleetOptions options, LongConsumer roundTripNanos, LongConsumer lateNanos) {
-    this(options, roundTripNanos, lateNanos, InetAddress::getAllByName);
+    this(options, roundTripNanos, lateNanos, InetAddress::getAllByName, new Credentials());
   }
 
   ConnectionFleet(
       ConnectionFleetOptions options,
       LongConsumer roundTripNanos,
       LongConsumer lateNanos,
-      ResolvedNodes.Lookup lookup) {
+      ResolvedNodes.Lookup lookup,
+      Credentials credentials) {
+    this.credentials = credentials;
+    this.tls = credentials.tls();
     this.addresses = new ResolvedNodes(options.nodes(), lookup);
     this.options = options;
     this.roundTripNanos = roundTripNanos;
@@ -211,7 +217,13 @@ final class ConnectionFleet implements Fleet {
               .protocol()
               .speaker(
                   new ClientHandler.Role(
-                      options.id(index), incarnation, node, options.interval(), payload, this));
+                      options.id(index),
+                      incarnation,
+                      node,
+                      options.interval(),
+                      payload,
+                      credentials,
+                      this));
       speaker = next;
       Bootstrap bootstrap =
           new Bootstrap()
@@ -379,6 +391,10 @@ final class ConnectionFleet implements Fleet {
       @Override
       protected void initChannel(Channel opening) {
         channel = opening;
+        if (tls != null) {
+          Endpoint node = of.role.node();
+          opening.pipeline().addLast(tls.newHandler(opening.alloc(), node.host(), node.port()));
+        }
         of.prepare(opening.pipeline());
         opening.pipeline().addLast(of);
       }

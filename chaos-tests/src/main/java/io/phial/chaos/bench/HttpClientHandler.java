@@ -51,8 +51,8 @@ final class HttpClientHandler extends ClientHandler {
     ByteBuf body = ByteBufUtil.writeAscii(context.alloc(), text);
     FullHttpRequest request =
         new DefaultFullHttpRequest(
-            HttpVersion.HTTP_1_1, method, "/v1/clients/" + role.id() + "/beat" + query, body);
-    request.headers().set(HttpHeaderNames.HOST, role.node().toString());
+            HttpVersion.HTTP_1_1, method, "/v1/clients/" + idSegment() + "/beat" + query, body);
+    authorize(request.headers()).set(HttpHeaderNames.HOST, role.node().toString());
     request.headers().set(HttpHeaderNames.CONTENT_LENGTH, body.readableBytes());
     var unused = context.writeAndFlush(request, context.voidPromise());
   }

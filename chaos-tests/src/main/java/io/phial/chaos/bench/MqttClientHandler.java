@@ -13,6 +13,7 @@ import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.handler.codec.mqtt.MqttQoS;
 import io.netty.handler.codec.mqtt.MqttVersion;
 import io.netty.util.ReferenceCountUtil;
+import java.nio.charset.StandardCharsets;
 
 /** MQTT 3.1.1: PINGREQ is a beat, or PUBLISH with QoS 1 when there is a payload. */
 final class MqttClientHandler extends ClientHandler {
@@ -31,6 +32,7 @@ final class MqttClientHandler extends ClientHandler {
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
+    String token = role.credentials().token();
     // MQTT uses whole seconds, so round up.
     long seconds = Math.max(1, (role.interval().toMillis() + 999) / 1000);
     send(
@@ -39,6 +41,8 @@ final class MqttClientHandler extends ClientHandler {
             .clientId(role.id())
             .protocolVersion(MqttVersion.MQTT_3_1_1)
             .cleanSession(true)
+            .username(token.isEmpty() ? null : "bench")
+            .password(token.isEmpty() ? null : token.getBytes(StandardCharsets.US_ASCII))
             .keepAlive((int) Math.min(KEEP_ALIVE_SECONDS_MAX, seconds))
             .build());
   }
@@ -53,7 +57,7 @@ final class MqttClientHandler extends ClientHandler {
     send(
         context,
         MqttMessageBuilders.publish()
-            .topicName("phial/beats/" + role.id())
+            .topicName("phial/beats/" + idSegment())
             .qos(MqttQoS.AT_LEAST_ONCE)
             .messageId(packetId)
             .payload(ByteBufUtil.writeAscii(context.alloc(), role.payload()))

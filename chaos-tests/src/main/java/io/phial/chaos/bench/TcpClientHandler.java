@@ -17,9 +17,11 @@ final class TcpClientHandler extends ClientHandler {
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
+    String token = role.credentials().token();
     write(
         context,
-        "HEARTBEAT "
+        (token.isEmpty() ? "" : "AUTH " + token + "\n")
+            + "HEARTBEAT "
             + role.id()
             + " interval="
             + role.interval().toMillis()

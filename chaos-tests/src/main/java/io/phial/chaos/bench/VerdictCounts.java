@@ -33,7 +33,7 @@ final class VerdictCounts implements AutoCloseable {
   private volatile boolean closed;
 
   /** Opens the stream; waits for it at most 5 s. */
-  VerdictCounts(Endpoint api, String idPrefix) {
+  VerdictCounts(Endpoint api, String idPrefix, String token) {
     this.idPrefix = idPrefix;
 
     HttpClient client =
@@ -44,9 +44,12 @@ final class VerdictCounts implements AutoCloseable {
     try {
       // HttpClient rejects host names with an underscore.
       var numeric = new Endpoint(InetAddress.getByName(api.host()).getHostAddress(), api.port());
-      HttpRequest request =
-          HttpRequest.newBuilder(URI.create("http://" + numeric + "/v1/events")).build();
-      Stream<String> lines = client.send(request, BodyHandlers.ofLines()).body();
+      HttpRequest.Builder request =
+          HttpRequest.newBuilder(URI.create("http://" + numeric + "/v1/events"));
+      if (!token.isEmpty()) {
+        request.header("authorization", "Bearer " + token);
+      }
+      Stream<String> lines = client.send(request.build(), BodyHandlers.ofLines()).body();
       Thread reader = new Thread(() -> read(lines), "phial-bench-verdicts");
       reader.setDaemon(true);
       reader.start();

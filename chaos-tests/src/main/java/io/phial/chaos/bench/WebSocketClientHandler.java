@@ -2,7 +2,7 @@ package io.phial.chaos.bench;
 
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
-import io.netty.handler.codec.http.EmptyHttpHeaders;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
@@ -38,7 +38,8 @@ final class WebSocketClientHandler extends ClientHandler {
         WebSocketClientProtocolConfig.newBuilder()
             .webSocketUri(address)
             .version(WebSocketVersion.V13)
-            .customHeaders(EmptyHttpHeaders.INSTANCE)
+            .customHeaders(authorize(new DefaultHttpHeaders()))
+            .generateOriginHeader(false)
             .build();
     pipeline.addLast(
         new HttpClientCodec(),

@@ -156,7 +156,7 @@ class ConnectionFleetTest {
           case "mqtt" -> mqttPort;
           default -> webSocketPort;
         };
-    List<Endpoint> nodes = List.of(new Endpoint("nodes.invalid", port));
+    List<Endpoint> nodes = List.of(new Endpoint("localhost", port));
     Duration interval = Duration.ofSeconds(1);
     if (protocol.equals("udp")) {
       var options = new UdpFleet.Options(nodes, 10, prefix, interval, 0, 2, 1_000, 1, 1);
@@ -166,7 +166,7 @@ class ConnectionFleetTest {
     ConnectionProtocol spoken = ConnectionProtocol.named(protocol).orElseThrow();
     var options =
         new ConnectionFleetOptions(spoken, nodes, 10, prefix, interval, 0, 0, 0, 0, 1_000, 1, 1);
-    return new ConnectionFleet(options, nanos -> {}, nanos -> {}, lookup);
+    return new ConnectionFleet(options, nanos -> {}, nanos -> {}, lookup, new Credentials());
   }
 
   @ParameterizedTest

@@ -20,6 +20,7 @@ import io.phial.node.access.websocket.WebSocketIngress;
 import io.phial.node.access.websocket.WebSocketIngressOptions;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.Authenticator;
+import io.phial.node.auth.OriginPolicy;
 import io.phial.node.clients.ClientMonitor;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.NodeBus;
@@ -86,7 +87,9 @@ final class Ingresses {
     SessionlessBeatSink sessionless = clients.sessionlessBeats();
     StatusFeed status = clients.status();
     sockets = ServerSocketSetup.of(vertx, protocols.sockets(), meters);
-    tcp = new TcpIngress(vertx, tcpOptions(), sockets, config.tcp().tlsPort(), beats, meters);
+    tcp =
+        new TcpIngress(
+            vertx, tcpOptions(), sockets, config.tcp().tlsPort(), authenticator, beats, meters);
     ValueSeal seal =
         HttpIngress.seal(config.cluster().name(), cluster.keys(), authenticator.isOpen());
     SessionIssuer sessions =
@@ -95,16 +98,19 @@ final class Ingresses {
     http =
         new HttpIngress(
             vertx, sessionless, payloadBytesMax(), config.http().forwardsMax(), seal, meters);
+    var origins = new OriginPolicy(bind, config.http().corsOrigins(), clients.queries()::nodeUrls);
     ClientProtocolSettings.WebSocket ws = protocols.webSocket();
     webSocket =
         isOff(ws.port(), ws.tlsPort())
             ? null
-            : new WebSocketIngress(vertx, options(ws), sockets, ws.tlsPort(), beats, meters);
+            : new WebSocketIngress(
+                vertx, options(ws), sockets, ws.tlsPort(), authenticator, origins, beats, meters);
     ClientProtocolSettings.Mqtt m = protocols.mqtt();
     mqtt =
         isOff(m.port(), m.tlsPort())
             ? null
-            : new MqttIngress(vertx, options(m), sockets, m.tlsPort(), beats, meters);
+            : new MqttIngress(
+                vertx, options(m), sockets, m.tlsPort(), authenticator, beats, meters);
     ClientProtocolSettings.Grpc g = protocols.grpc();
     grpc =
         g.port() == ClientProtocolSettings.OFF

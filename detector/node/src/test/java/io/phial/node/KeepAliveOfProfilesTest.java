@@ -62,7 +62,7 @@ class KeepAliveOfProfilesTest {
     String request =
         """
         GET /v1/beat?id=%s HTTP/1.1
-        host: x
+        host: localhost
         upgrade: websocket
         connection: upgrade
         sec-websocket-version: 13

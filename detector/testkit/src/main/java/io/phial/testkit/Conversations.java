@@ -34,7 +34,7 @@ final class Conversations {
     return ascii(
         "GET "
             + path
-            + " HTTP/1.1\r\nhost: a\r\nupgrade: websocket\r\nconnection: upgrade\r\n"
+            + " HTTP/1.1\r\nhost: localhost\r\nupgrade: websocket\r\nconnection: upgrade\r\n"
             + "sec-websocket-version: 13\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n");
   }
 
@@ -97,7 +97,9 @@ final class Conversations {
             "GET /v1/nodes HTTP/1.1\r\n",
             "GET /v1/events?after=0 HTTP/1.1\r\nlast-event-id: 5\r\n",
             "GET /readyz HTTP/1.1\r\n")
-        .map(head -> ascii(head + "host: a\r\n\r\n" + (head.contains("length") ? "abc" : "")))
+        .map(
+            head ->
+                ascii(head + "host: localhost\r\n\r\n" + (head.contains("length") ? "abc" : "")))
         .toList();
   }
 

@@ -6,12 +6,12 @@ import io.phial.core.phi.PhiOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a shard's arrival models, one per profile and transport. Clients of the same model share
+ * Holds a shard's arrival models, one per {@link RowFlags#cohort}. Clients of the same model share
  * loss and lateness statistics. Models are created on first use.
  */
 final class CohortModels {
   /** Maximum number of models. */
-  static final int COUNT = (ClientSpec.PROFILE_MAX + 1) * 2;
+  static final int COUNT = (ClientSpec.PROFILE_MAX + 1) * 4;
 
   private final Profiles profiles;
   private final @Nullable CalibratedModel[] models = new CalibratedModel[COUNT];
@@ -28,7 +28,7 @@ final class CohortModels {
   }
 
   private CalibratedModel create(int cohort) {
-    double suspectPhi = profiles.of(cohort >>> 1).suspectPhi();
+    double suspectPhi = profiles.of(RowFlags.profileOfCohort(cohort)).suspectPhi();
     PhiOptions options =
         PhiOptions.defaults().withLearnPhi(suspectPhi).withAnchored((cohort & 1) != 0);
     CalibratedModel model = new CalibratedModel(options, new CohortStatistics(options));

@@ -60,7 +60,8 @@ final class CommonCauseDetector {
   CommonCauseDetector(Profiles profiles) {
     this(profiles.of(0).suspectPhi());
     for (int cohort = 0; cohort < CohortModels.COUNT; cohort++) {
-      mistakenShare[cohort] = Math.pow(10, -profiles.of(cohort >>> 1).suspectPhi());
+      mistakenShare[cohort] =
+          Math.pow(10, -profiles.of(RowFlags.profileOfCohort(cohort)).suspectPhi());
     }
   }
 

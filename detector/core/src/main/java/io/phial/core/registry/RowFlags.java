@@ -26,6 +26,8 @@ final class RowFlags {
 
   private static final int QUICK_MASK;
   private static final int COHORT_SHIFT = 15;
+  // Moves the ANONYMOUS bit just above the five bits of profile and transport.
+  private static final int ANONYMOUS_TO_COHORT_SHIFT = 2;
   private static final int PROFILE_SHIFT = 16;
   private static final int THREE_BITS = 7;
   private static final int EVIDENCE_SHIFT = 3;
@@ -49,9 +51,16 @@ final class RowFlags {
     return (flags & mask) == (EnumCodes.of(Verdict.ALIVE) | DECLARED);
   }
 
-  /** Returns the cohort number, which combines profile and transport. */
+  /**
+   * Returns the cohort number, which combines profile and transport. Anonymous clients need no
+   * token, so they have cohorts of their own and cannot skew the statistics of others.
+   */
   static int cohort(int flags) {
-    return flags >>> COHORT_SHIFT;
+    return flags >>> COHORT_SHIFT | (flags & ANONYMOUS) >>> ANONYMOUS_TO_COHORT_SHIFT;
+  }
+
+  static int profileOfCohort(int cohort) {
+    return cohort >>> 1 & ClientSpec.PROFILE_MAX;
   }
 
   static int profile(int flags) {

@@ -181,6 +181,10 @@ public final class LineParser {
       endWithReason("GONE", text, sink, sink::onGone);
     } else if (text.startsWith("BYE ")) {
       endWithReason("BYE", text, sink, sink::onGoodbye);
+    } else if (text.regionMatches(true, 0, "Host:", 0, 5)) {
+      // Any web page can make a browser post lines to this port. Browsers send this header first.
+      errors = errorsMax - 1;
+      fail("this port does not serve HTTP", false, sink);
     } else if (!text.isEmpty()) {
       fail("expected HEARTBEAT, PING, BYE or GONE", false, sink);
     }

@@ -122,6 +122,9 @@ public interface BeatSink {
     /** Called when another connection, on any node, has taken over the client's id. */
     default void takenOver() {}
 
+    /** Called when an anonymous client beats again after it was SUSPECT or DEAD. */
+    default void recovered() {}
+
     /**
      * Returns true if the connection already registered the client and is only updating it. Called
      * only during {@link #connect}.

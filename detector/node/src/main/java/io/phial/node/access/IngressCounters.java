@@ -61,6 +61,7 @@ public final class IngressCounters {
   public final Counter unroutable;
 
   private final String transport;
+  private final Counter denied;
   private final Counter errors;
   private final RateLimitedLog refusals = new RateLimitedLog(LOG);
   private final AtomicInteger defects = new AtomicInteger();
@@ -89,6 +90,7 @@ public final class IngressCounters {
     gone = counter(meters, "gone", transport);
     registrations = counter(meters, "registrations", transport);
     refused = counter(meters, "refused", transport);
+    denied = counter(meters, "denied", transport);
     dropped = counter(meters, "dropped", transport);
     challenges = counter(meters, "challenges", transport);
     malformed = counter(meters, "malformed", transport);
@@ -124,6 +126,12 @@ public final class IngressCounters {
         shown,
         "refused " + transport + " client \"" + shown + "\" from " + address + ": " + reason,
         System.nanoTime());
+  }
+
+  /** Counts and logs a connection that access control turned away. */
+  public void denied(String id, String address, Denial denial) {
+    denied.increment();
+    logRefused(id, address, denial.text());
   }
 
   private static Counter counter(MeterRegistry meters, String name, String transport) {

@@ -18,6 +18,7 @@ import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.internal.ContextInternal;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A connection that uses its Netty channel directly. A Vert.x socket and its queues would use more
@@ -32,6 +33,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   private final ContextInternal context;
   private final Channel channel;
   private boolean reading;
+  private String subject = "";
   // Index in the ConnectionGroup, or -1.
   int place = -1;
 
@@ -45,6 +47,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   protected NettyConnection(NettyConnection before) {
     this.context = before.context;
     this.channel = before.channel;
+    this.subject = before.subject;
   }
 
   /**
@@ -139,6 +142,22 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     return channel.remoteAddress() instanceof InetSocketAddress remote
         ? NetUtil.toSocketAddressString(remote)
         : "";
+  }
+
+  /** Returns the subject of the client's token or certificate, or an empty string. */
+  public final String subject() {
+    return subject;
+  }
+
+  /**
+   * Checks the client's right to beat. Call before anything is done in its name.
+   *
+   * @param id null for a client that only needs valid credentials
+   * @return null if the client may go on
+   */
+  protected final @Nullable Denial admit(ConnectionGuard guard, @Nullable String id) {
+    subject = guard.subject(channel);
+    return guard.admit(channel, id);
   }
 
   /** Returns an id for an anonymous client, derived from its remote address. */

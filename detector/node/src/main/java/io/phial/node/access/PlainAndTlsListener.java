@@ -34,6 +34,7 @@ public final class PlainAndTlsListener {
   private final ServerSocketSetup sockets;
   private final String host;
   private final IngressCounters counters;
+  private final ConnectionGuard guard;
   private final Consumer<Channel> connected;
   private @Nullable Channel plain;
   private @Nullable NetServer secure;
@@ -52,11 +53,13 @@ public final class PlainAndTlsListener {
       ServerSocketSetup sockets,
       String host,
       IngressCounters counters,
+      ConnectionGuard guard,
       Consumer<Channel> connected) {
     this.vertx = vertx;
     this.sockets = sockets;
     this.host = host;
     this.counters = counters;
+    this.guard = guard;
     this.connected = connected;
   }
 
@@ -79,6 +82,7 @@ public final class PlainAndTlsListener {
       // Accepted just before the listener closed.
       var unused = channel.close();
     } else {
+      guard.limit(channel, false);
       connected.accept(channel);
     }
   }
@@ -134,6 +138,7 @@ public final class PlainAndTlsListener {
         .map(
             listening -> {
               tlsPort = listening.actualPort();
+              guard.limitPort(tlsPort, true);
               OpenFileBudget.of(vertx).addClientPort(tlsPort, counters.connectionsRefused);
               sockets.follow(listening::updateSSLOptions);
               return null;

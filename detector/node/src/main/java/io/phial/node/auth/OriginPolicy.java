@@ -7,9 +7,11 @@ import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,21 +59,27 @@ public final class OriginPolicy {
    *     response of a read, or the request carries a token that the node will check
    */
   public @Nullable String refusal(HttpServerRequest request, boolean isHarmless) {
-    String host = request.getHeader("host");
+    return refusal(request::getHeader, request.sslSession(), isHarmless);
+  }
+
+  /** The same check for a request that Vert.x did not parse. The session is null without TLS. */
+  public @Nullable String refusal(
+      Function<String, @Nullable String> headers, @Nullable SSLSession tls, boolean isHarmless) {
+    String host = headers.apply("host");
     // With TLS, the browser has checked the name against the node's certificate.
-    if (isOnLoopback && !request.isSSL() && host != null && !isOwn(hostOf(host))) {
+    if (isOnLoopback && tls == null && host != null && !isOwn(hostOf(host))) {
       return "Host must be localhost, a loopback address or a host in http.cors-origins, was "
           + ClientIds.printable(host);
     }
-    String origin = request.getHeader("origin");
+    String origin = headers.apply("origin");
     boolean isAllowed =
         origin == null
             || (isHarmless && !isOnLoopback)
-            || origin.equalsIgnoreCase((request.isSSL() ? "https://" : "http://") + host)
+            || origin.equalsIgnoreCase((tls != null ? "https://" : "http://") + host)
             // A proxy may have changed the scheme or the host. Pages cannot set this header.
-            || "same-origin".equals(request.getHeader("sec-fetch-site"))
+            || "same-origin".equals(headers.apply("sec-fetch-site"))
             || isNamed(origin)
-            || (origins.contains("*") && (isHarmless || !hasCertificate(request)));
+            || (origins.contains("*") && (isHarmless || !hasCertificate(tls)));
     return isAllowed
         ? null
         : "Origin must be listed in http.cors-origins, was " + ClientIds.printable(origin);
@@ -106,9 +114,9 @@ public final class OriginPolicy {
     return SCHEME_OR_PORT.matcher(address.toLowerCase(Locale.ROOT)).replaceAll("");
   }
 
-  private static boolean hasCertificate(HttpServerRequest request) {
+  private static boolean hasCertificate(@Nullable SSLSession tls) {
     try {
-      return request.isSSL() && request.sslSession().getPeerCertificates().length > 0;
+      return tls != null && tls.getPeerCertificates().length > 0;
     } catch (SSLPeerUnverifiedException e) {
       return false;
     }

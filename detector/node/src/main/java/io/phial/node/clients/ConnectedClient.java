@@ -291,6 +291,9 @@ final class ConnectedClient implements BeatSink.Connected, ClientShard.Task {
       return;
     }
     int row = clients.shard().rowOf(spec.id());
+    if (spec.anonymous() && (row == Shard.NONE || clients.shard().verdict(row) != Verdict.ALIVE)) {
+      listener.recovered();
+    }
     if (speaker == null || row == Shard.NONE) {
       // The client was dropped (its slot moved away and back, or it was long dead), but it is
       // beating here.

@@ -40,6 +40,7 @@ public final class OpenFileBudget implements Shareable {
   private final ChannelFutureListener onClosed = closed -> open.decrementAndGet();
   private final Map<Integer, Counter> clientPorts = new ConcurrentHashMap<>();
   private final Map<Integer, Consumer<Channel>> listeners = new ConcurrentHashMap<>();
+  private final Map<Integer, Consumer<Channel>> hooks = new ConcurrentHashMap<>();
   private volatile long files = Long.MAX_VALUE;
   private volatile long reserve;
   private volatile long warnedNanos = System.nanoTime() - WARNING_NANOS;
@@ -90,7 +91,15 @@ public final class OpenFileBudget implements Shareable {
     listeners.put(port, listener);
   }
 
-  private long clientsMax() {
+  /**
+   * Shows a port's connections to a hook on the accepting thread, before they have an event loop.
+   */
+  public void beforeFirstRead(int port, Consumer<Channel> hook) {
+    hooks.put(port, hook);
+  }
+
+  /** Returns how many connections may be open before the client ports refuse more. */
+  public long clientsMax() {
     return files - 2 * reserve;
   }
 
@@ -132,6 +141,7 @@ public final class OpenFileBudget implements Shareable {
       if (isShort()) {
         warn("few open files are left for port " + port(server));
       }
+      hooks.getOrDefault(port(server), none -> {}).accept(connection);
       server.fireChannelRead(connection);
       Consumer<Channel> listener = listeners.isEmpty() ? null : listeners.get(port(server));
       if (listener != null && connection.isOpen()) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.Channel;
+import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
@@ -32,7 +33,12 @@ class PlainAndTlsListenerTest {
 
   private PlainAndTlsListener ports() {
     return new PlainAndTlsListener(
-        vertx, ServerSocketSetup.plain(), "127.0.0.1", counters, connected::add);
+        vertx,
+        ServerSocketSetup.plain(),
+        "127.0.0.1",
+        counters,
+        new ConnectionGuard(vertx, Authenticator.OPEN, 1, counters.connectionsExpelled),
+        connected::add);
   }
 
   @AfterEach

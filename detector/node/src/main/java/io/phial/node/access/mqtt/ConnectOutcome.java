@@ -15,6 +15,7 @@ import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.ClientTraitsText;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.BeatSink.Registration.Refused;
+import io.phial.node.access.Denial;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -109,7 +110,7 @@ record ConnectOutcome(
     MqttConnectVariableHeader header = connect.variableHeader();
     MqttProperties asked = header.properties();
     String given = connect.payload().clientIdentifier();
-    boolean observer = given.isEmpty() || ASSIGNED.matcher(given).matches();
+    boolean observer = isObserverId(given);
     String id = given.isEmpty() ? assigned() : given;
     int wanted = header.keepAliveTimeSeconds();
     int longest = options.keepAliveSecondsMax();
@@ -141,6 +142,10 @@ record ConnectOutcome(
             profiled.zone(),
             profiled.graceNanos());
     return new Outcome(MqttConnectReturnCode.CONNECTION_ACCEPTED, told, negotiation);
+  }
+
+  static boolean isObserverId(String given) {
+    return given.isEmpty() || ASSIGNED.matcher(given).matches();
   }
 
   private static String assigned() {
@@ -189,6 +194,26 @@ record ConnectOutcome(
         : OutgoingPackets.connAck(
             MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_UNAVAILABLE,
             MqttProperties.NO_PROPERTIES);
+  }
+
+  /** Returns the CONNACK that rejects a client for its credentials. */
+  static MqttMessage denial(Denial denial, MqttConnectMessage connect) {
+    boolean v5 = connect.variableHeader().version() >= VERSION_5;
+    if (denial.kind() == Denial.Kind.BUSY) {
+      return refusal(new Refused(denial.reason(), denial.retryAfterMillis()), v5);
+    }
+    MqttConnectReturnCode invalid =
+        v5
+            ? MqttConnectReturnCode.CONNECTION_REFUSED_BAD_USERNAME_OR_PASSWORD
+            : MqttConnectReturnCode.CONNECTION_REFUSED_BAD_USER_NAME_OR_PASSWORD;
+    MqttConnectReturnCode other =
+        v5
+            ? MqttConnectReturnCode.CONNECTION_REFUSED_NOT_AUTHORIZED_5
+            : MqttConnectReturnCode.CONNECTION_REFUSED_NOT_AUTHORIZED;
+    MqttProperties properties = new MqttProperties();
+    properties.add(new StringProperty(MqttProperties.REASON_STRING, denial.reason()));
+    return OutgoingPackets.connAck(
+        denial.kind() == Denial.Kind.INVALID ? invalid : other, properties);
   }
 
   /** Returns the rejection reason and retry delay, as text and as a user property. */

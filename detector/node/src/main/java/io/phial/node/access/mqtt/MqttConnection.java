@@ -26,6 +26,7 @@ import io.phial.node.access.BeatSink.Connected;
 import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.access.BeatUrlParameters;
 import io.phial.node.access.ConnectionTimingWheel;
+import io.phial.node.access.Denial;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -145,11 +146,18 @@ final class MqttConnection extends AnsweringConnection
       expel(Disconnect.PROTOCOL_ERROR);
       return;
     }
+    String id = connect.payload().clientIdentifier();
+    Denial denial = admit(shared.guard(), ConnectOutcome.isObserverId(id) ? null : id);
+    if (denial != null) {
+      shared.counters().denied(id, address(), denial);
+      send(ConnectOutcome.denial(denial, connect));
+      close();
+      return;
+    }
     ConnectOutcome.Outcome outcome =
         ConnectOutcome.of(connect, shared.options(), shared.sink(), shared.leavingFor(isSsl()));
     ConnectOutcome accepted = outcome.negotiation();
     if (accepted == null) {
-      String id = connect.payload().clientIdentifier();
       String problem = ClientIds.problem(id);
       if (problem != null) {
         shared.counters().logRefused(id, address(), "id " + problem);
@@ -316,9 +324,7 @@ final class MqttConnection extends AnsweringConnection
   }
 
   // Nothing is ever delivered. Subscriptions are still granted, because many devices disconnect
-  // when
-  // their command topic is denied. Phial's own topics are denied, so that nobody waits for
-  // verdicts.
+  // if their command topic is denied. Phial's own topics are denied, so nobody waits for verdicts.
   private void onSubscribe(MqttSubscribeMessage packet) {
     List<Integer> reasons = new ArrayList<>();
     for (MqttTopicSubscription wanted : packet.payload().topicSubscriptions()) {

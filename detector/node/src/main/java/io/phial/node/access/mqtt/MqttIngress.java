@@ -4,10 +4,12 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.BeatSink;
+import io.phial.node.access.ConnectionGuard;
 import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.access.PlainAndTlsListener;
 import io.phial.node.access.TimerOnDemand;
+import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
@@ -35,6 +37,7 @@ public final class MqttIngress {
   private final PlainAndTlsListener ports;
   private final SharedIngressState shared;
   private final IngressCounters counters;
+  private final ConnectionGuard guard;
 
   // The fields below are confined to the event loop.
   private final ConnectionTimingWheel<MqttConnection> rounds =
@@ -42,9 +45,16 @@ public final class MqttIngress {
   private @Nullable Context context;
   private final TimerOnDemand turns;
 
-  /** Creates an ingress without TLS. Does not open the port. */
+  /** Creates an ingress without TLS or access control. Does not open the port. */
   public MqttIngress(Vertx vertx, MqttIngressOptions options, BeatSink sink, MeterRegistry meters) {
-    this(vertx, options, ServerSocketSetup.plain(), ClientProtocolSettings.OFF, sink, meters);
+    this(
+        vertx,
+        options,
+        ServerSocketSetup.plain(),
+        ClientProtocolSettings.OFF,
+        Authenticator.OPEN,
+        sink,
+        meters);
   }
 
   /**
@@ -57,18 +67,23 @@ public final class MqttIngress {
       MqttIngressOptions options,
       ServerSocketSetup sockets,
       int tlsPort,
+      Authenticator authenticator,
       BeatSink sink,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.options = options;
     this.tlsPortWanted = tlsPort;
     this.counters = new IngressCounters(meters, "mqtt");
+    this.guard =
+        new ConnectionGuard(
+            vertx, authenticator, options.connectionsMax(), counters.connectionsExpelled);
     this.ports =
-        new PlainAndTlsListener(vertx, sockets, options.host(), counters, this::onConnection);
+        new PlainAndTlsListener(
+            vertx, sockets, options.host(), counters, guard, this::onConnection);
     this.turns =
         new TimerOnDemand(
             vertx, ConnectionTimingWheel.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
-    this.shared = new SharedIngressState(options, sockets, sink, counters);
+    this.shared = new SharedIngressState(options, sockets, sink, guard, counters);
   }
 
   /** Opens the ports on a dedicated event loop. Call once. */
@@ -127,7 +142,7 @@ public final class MqttIngress {
   }
 
   private void onConnection(Channel channel) {
-    if (shared.connections().size() >= options.connectionsMax()) {
+    if (shared.connections().size() - guard.otherUntrusted() >= options.connectionsMax()) {
       counters.connectionsRefused.increment();
       var unused = channel.close();
       return;
@@ -136,7 +151,11 @@ public final class MqttIngress {
     long nowNanos = System.nanoTime();
     MqttConnection connection = new MqttConnection(channel, shared, nowNanos);
     shared.connections().add(connection);
-    connection.takeOver();
+    if (guard.isOpen()) {
+      connection.takeOver();
+    } else {
+      connection.takeOver(new PasswordReader(shared));
+    }
     rounds.turn(nowNanos);
     rounds.add(connection);
     turns.begin();

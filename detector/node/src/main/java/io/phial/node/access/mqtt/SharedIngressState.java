@@ -3,6 +3,7 @@ package io.phial.node.access.mqtt;
 import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.ConnectionGroup;
+import io.phial.node.access.ConnectionGuard;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.sockets.ServerSocketSetup;
 import java.util.List;
@@ -16,6 +17,7 @@ final class SharedIngressState {
   private final MqttIngressOptions options;
   private final ServerSocketSetup sockets;
   private final BeatSink sink;
+  private final ConnectionGuard guard;
   private final IngressCounters counters;
   private final SessionParameters[] known = new SessionParameters[KNOWN_TERMS];
   private final PacketCodec unauthenticated;
@@ -29,10 +31,12 @@ final class SharedIngressState {
       MqttIngressOptions options,
       ServerSocketSetup sockets,
       BeatSink sink,
+      ConnectionGuard guard,
       IngressCounters counters) {
     this.options = options;
     this.sockets = sockets;
     this.sink = sink;
+    this.guard = guard;
     this.counters = counters;
     this.unauthenticated = new PacketCodec(options.messageBytesMax(), false);
     this.before5 = new PacketCodec(options.messageBytesMax(), false);
@@ -59,6 +63,10 @@ final class SharedIngressState {
 
   BeatSink sink() {
     return sink;
+  }
+
+  ConnectionGuard guard() {
+    return guard;
   }
 
   IngressCounters counters() {

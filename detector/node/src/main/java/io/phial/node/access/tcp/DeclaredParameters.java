@@ -33,6 +33,20 @@ final class DeclaredParameters {
         || !line.usage().after(known).equals(known);
   }
 
+  /** Drops what would affect other clients or hide a death: zone, profile, grace and quiet. */
+  static BeatLine restricted(BeatLine line) {
+    return new BeatLine(
+        line.id(),
+        Math.min(line.intervalMillis(), ClientIds.INTERVAL_MILLIS_MAX),
+        line.incarnation(),
+        line.payload(),
+        line.canPing(),
+        line.canMove(),
+        line.canFollow(),
+        ClientTraits.NONE,
+        0);
+  }
+
   /** True for an interval of up to 24 hours, the longest that pings and INTERVAL lines support. */
   static boolean hasShortInterval(ClientSpec spec) {
     return spec.intervalNanos() > 0

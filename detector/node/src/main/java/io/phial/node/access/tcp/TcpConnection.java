@@ -16,6 +16,7 @@ import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.access.ClientConnection;
 import io.phial.node.access.ConnectionTimingWheel;
+import io.phial.node.access.Denial;
 import io.phial.node.access.IngressCounters;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,9 @@ final class TcpConnection extends ClientConnection
     implements LineParserListener, ConnectionTimingWheel.Movable {
   // A redirected client disconnects within this time. A later close has another cause.
   private static final long MOVING_NANOS_MAX = 10_000_000_000L;
+
+  // The timing wheel keeps a closed connection until it is due, so check new ones often.
+  private static final long UNREGISTERED_NANOS = 200_000_000L;
 
   private final TcpIngress ingress;
   // Kept only mid-message, before the first beat, or after an error.
@@ -58,7 +62,7 @@ final class TcpConnection extends ClientConnection
     this.ingress = ingress;
     this.parser = new LineParser(ingress.options().errorsMax());
     this.heardNanos = nowNanos;
-    this.dueNanos = nowNanos + idleNanosMax();
+    this.dueNanos = nowNanos + UNREGISTERED_NANOS;
   }
 
   @Override
@@ -77,7 +81,7 @@ final class TcpConnection extends ClientConnection
     try {
       heardNanos = System.nanoTime();
       boolean goesOn = read(bytes);
-      if (beaten) {
+      if (beaten && !ended) {
         beaten = false;
         passBeatOn(heardNanos);
       }
@@ -102,7 +106,9 @@ final class TcpConnection extends ClientConnection
 
   private void passBeatOn(long nowNanos) {
     if (client == null) {
-      identify(new BeatLine("", 0, 0), nowNanos);
+      if (mayRegister("")) {
+        identify(new BeatLine("", 0, 0), nowNanos);
+      }
     } else if (nowNanos - beatNanos < ingress.options().beatGapNanosMin()) {
       counters().coalesced.increment();
     } else {
@@ -121,7 +127,7 @@ final class TcpConnection extends ClientConnection
   private void send(boolean goesOn) {
     StringBuilder words = answer;
     answer = null;
-    if (words != null) {
+    if (words != null && !ended) {
       write(ByteBufUtil.writeUtf8(alloc(), words));
     }
     if (!goesOn) {
@@ -160,11 +166,17 @@ final class TcpConnection extends ClientConnection
   }
 
   @Override
-  public void onBeatLine(BeatLine line, boolean acked) {
+  public void onBeatLine(BeatLine sent, boolean acked) {
     ClientSpec current = spec;
     boolean named = current != null && !current.anonymous();
+    boolean isFree = named || !sent.id().isEmpty() || ingress.guard().isOpen();
+    BeatLine line = isFree ? sent : DeclaredParameters.restricted(sent);
     if (named && !line.id().isEmpty() && !line.id().equals(current.id())) {
       onError("this connection belongs to " + current.id(), false);
+      return;
+    }
+    boolean registers = current == null || DeclaredParameters.differs(line, current, usage);
+    if (ended || (registers && !named && !mayRegister(line.id()))) {
       return;
     }
     silent = false;
@@ -175,7 +187,7 @@ final class TcpConnection extends ClientConnection
     say("\n");
     canPing |= line.canPing();
     canMove |= line.canMove();
-    if (current == null || DeclaredParameters.differs(line, current, usage)) {
+    if (registers) {
       identify(line, heardNanos);
       beaten = false;
       nameInterval(line, current);
@@ -203,6 +215,33 @@ final class TcpConnection extends ClientConnection
       }
       client.silent(line.silenceMillis());
     }
+  }
+
+  /** Checks the right to an id, or the quota for an empty one. Closes the connection if denied. */
+  private boolean mayRegister(String id) {
+    Denial denial = id.isEmpty() ? ingress.chargeAnonymous(channel()) : admit(ingress.guard(), id);
+    if (denial != null) {
+      deny(id, denial);
+    } else if (!id.isEmpty()) {
+      ingress.releaseAnonymous(channel());
+    }
+    return denial == null;
+  }
+
+  void deny(String id, Denial denial) {
+    counters().denied(id, address(), denial);
+    say("ERR " + denial.text() + "\n");
+    send(false);
+  }
+
+  @Override
+  public void recovered() {
+    later(
+        () -> {
+          if (!ended && spec != null && spec.anonymous()) {
+            mayRegister("");
+          }
+        });
   }
 
   /** Sends the effective interval, unless it is unchanged and the client just declared it. */
@@ -326,7 +365,7 @@ final class TcpConnection extends ClientConnection
       return;
     }
     if (!watched || spec == null) {
-      dueNanos = heardNanos + idleNanosMax();
+      dueNanos = spec == null ? nowNanos + UNREGISTERED_NANOS : heardNanos + idleNanosMax();
       return;
     }
     long intervalNanos = spec.intervalNanos();
@@ -458,6 +497,7 @@ final class TcpConnection extends ClientConnection
   @Override
   protected void onClosed() {
     ingress.ended(this);
+    ingress.releaseAnonymous(channel());
     onEnd();
   }
 

@@ -7,10 +7,13 @@ import io.netty.channel.ChannelFutureListener;
 import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.ConnectionGroup;
+import io.phial.node.access.ConnectionGuard;
 import io.phial.node.access.ConnectionTimingWheel;
+import io.phial.node.access.Denial;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.access.PlainAndTlsListener;
 import io.phial.node.access.TimerOnDemand;
+import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
@@ -40,20 +43,29 @@ public final class TcpIngress {
   private final PlainAndTlsListener ports;
   private final BeatSink sink;
   private final IngressCounters counters;
+  private final ConnectionGuard guard;
 
   // The fields below are confined to the event loop.
   private final ConnectionGroup<TcpConnection> connections = new ConnectionGroup<>();
   // Connect times in arrival order, so a sweep can stop at the first unexpired entry.
   private final LinkedHashMap<TcpConnection, Long> unauthenticated = new LinkedHashMap<>();
+  private final AnonymousQuota<Channel> anonymous;
   private @Nullable Context context;
   private final ConnectionTimingWheel<TcpConnection> rounds =
       new ConnectionTimingWheel<>(System.nanoTime());
   private long sweepTimer = -1;
   private final TimerOnDemand turns;
 
-  /** Creates an ingress without TLS. Does not open the port. */
+  /** Creates an ingress without TLS or access control. Does not open the port. */
   public TcpIngress(Vertx vertx, TcpIngressOptions options, BeatSink sink, MeterRegistry meters) {
-    this(vertx, options, ServerSocketSetup.plain(), ClientProtocolSettings.OFF, sink, meters);
+    this(
+        vertx,
+        options,
+        ServerSocketSetup.plain(),
+        ClientProtocolSettings.OFF,
+        Authenticator.OPEN,
+        sink,
+        meters);
   }
 
   /**
@@ -66,6 +78,7 @@ public final class TcpIngress {
       TcpIngressOptions options,
       ServerSocketSetup sockets,
       int tlsPort,
+      Authenticator authenticator,
       BeatSink sink,
       MeterRegistry meters) {
     this.vertx = vertx;
@@ -74,8 +87,13 @@ public final class TcpIngress {
     this.tlsPortWanted = tlsPort;
     this.sink = sink;
     this.counters = new IngressCounters(meters, "tcp");
+    this.guard =
+        new ConnectionGuard(
+            vertx, authenticator, options.connectionsMax(), counters.connectionsExpelled);
+    this.anonymous = new AnonymousQuota<>(guard.untrustedMax(), System.nanoTime());
     this.ports =
-        new PlainAndTlsListener(vertx, sockets, options.host(), counters, this::onConnection);
+        new PlainAndTlsListener(
+            vertx, sockets, options.host(), counters, guard, this::onConnection);
     this.turns =
         new TimerOnDemand(
             vertx, ConnectionTimingWheel.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
@@ -136,7 +154,7 @@ public final class TcpIngress {
   }
 
   private void onConnection(Channel channel) {
-    if (connections.size() >= options.connectionsMax()) {
+    if (connections.size() - guard.otherUntrusted() >= options.connectionsMax()) {
       counters.connectionsRefused.increment();
       refuse(channel);
       return;
@@ -149,7 +167,7 @@ public final class TcpIngress {
     rounds.turn(nowNanos);
     rounds.add(connection);
     turns.begin();
-    connection.takeOver();
+    connection.takeOver(new AuthLineReader(guard, connection));
   }
 
   private void refuse(Channel channel) {
@@ -177,8 +195,29 @@ public final class TcpIngress {
     return sink;
   }
 
+  ConnectionGuard guard() {
+    return guard;
+  }
+
   IngressCounters counters() {
     return counters;
+  }
+
+  /** Counts a registration or recovery of an anonymous client. Returns null if it may go on. */
+  @Nullable Denial chargeAnonymous(Channel channel) {
+    if (guard.isOpen()) {
+      return null;
+    }
+    Denial denial = anonymous.charge(channel, ConnectionGuard.sourceOf(channel), System.nanoTime());
+    if (denial == null) {
+      guard.keep(channel);
+    }
+    return denial;
+  }
+
+  /** Called when a connection closes or names its client. */
+  void releaseAnonymous(Channel channel) {
+    anonymous.release(channel);
   }
 
   /** Called when a connection has registered a client. */

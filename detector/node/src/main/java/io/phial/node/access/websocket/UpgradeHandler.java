@@ -22,11 +22,16 @@ import io.netty.handler.codec.http.websocketx.WebSocketHandshakeException;
 import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
 import io.netty.util.ReferenceCountUtil;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.access.ConnectionGuard;
+import io.phial.node.access.Denial;
 import io.phial.node.access.NettyConnection;
 import io.phial.node.access.Problem;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles a connection before the WebSocket upgrade. It serves one request, either for the example
@@ -37,11 +42,14 @@ final class UpgradeHandler extends NettyConnection {
   private static final int HEADERS_BYTES_MAX = 8_192;
   private static final int CONTENT_BYTES_MAX = 1_024;
   private static final String VERSION = "13";
+  private static final String SUBPROTOCOL = "phial";
+  private static final String TOKEN_SUBPROTOCOL = "bearer.";
   private static final Pattern ID = Pattern.compile("[?&]id=([^&]*)");
 
   private final WebSocketIngress ingress;
   private final long openedNanos;
   private boolean asked;
+  private int retryAfterSeconds;
 
   UpgradeHandler(Channel channel, WebSocketIngress ingress, long nowNanos) {
     super(channel);
@@ -87,13 +95,43 @@ final class UpgradeHandler extends NettyConnection {
     if (request.decoderResult().isFailure()) {
       ingress.counters().malformed.increment();
       refuse(HttpResponseStatus.BAD_REQUEST, "malformed HTTP request");
+      return;
+    }
+    String token = token(request.headers());
+    // With a token, the client certificate is ignored, so a page cannot borrow its visitor's
+    // rights.
+    boolean hasOwnToken = token != null && !ingress.guard().isOpen();
+    String foreign =
+        ingress
+            .origins()
+            .refusal(request.headers()::get, ConnectionGuard.tlsSession(channel()), hasOwnToken);
+    if (foreign != null) {
+      deny("", new Denial(Denial.Kind.FORBIDDEN, foreign, 0));
     } else if (request
         .headers()
         .containsValue(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true)) {
-      upgrade(request);
+      FullHttpRequest head = request.replace(Unpooled.EMPTY_BUFFER);
+      ingress.guard().authenticate(channel(), token, checked -> upgrade(head));
     } else {
       page(request);
     }
+  }
+
+  /** Browsers cannot set headers, so they offer their token as a subprotocol. */
+  private static @Nullable String token(HttpHeaders headers) {
+    String token =
+        subprotocols(headers)
+            .filter(name -> name.startsWith(TOKEN_SUBPROTOCOL))
+            .map(name -> name.substring(TOKEN_SUBPROTOCOL.length()))
+            .findFirst()
+            .orElse(ConnectionGuard.bearer(headers.get(HttpHeaderNames.AUTHORIZATION)));
+    return token == null || token.isBlank() ? null : token;
+  }
+
+  private static Stream<String> subprotocols(HttpHeaders headers) {
+    return headers.getAll(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL).stream()
+        .flatMap(line -> Stream.of(line.split(",", -1)))
+        .map(String::strip);
   }
 
   private void page(FullHttpRequest request) {
@@ -101,6 +139,10 @@ final class UpgradeHandler extends NettyConnection {
       refuse(HttpResponseStatus.NOT_FOUND, "no such path");
     } else if (!request.method().equals(HttpMethod.GET)) {
       refuse(HttpResponseStatus.METHOD_NOT_ALLOWED, "method must be GET");
+    } else if (request.uri().contains("?")
+        && request.headers().get("sec-fetch-site", "").endsWith("-site")) {
+      // The page beats for the id in its URL, with the visitor's network access and certificate.
+      refuse(HttpResponseStatus.FORBIDDEN, "another site must not choose the options of this page");
     } else {
       respond(HttpResponseStatus.OK, "text/html; charset=utf-8", ingress.page());
     }
@@ -121,7 +163,13 @@ final class UpgradeHandler extends NettyConnection {
       String uri = request.uri();
       String path = pathOf(uri);
       String query = uri.length() > path.length() ? uri.substring(path.length() + 1) : null;
-      upgrade(request, ingress.claim(path, query, anonymousId()));
+      WebSocketConnection.Claim claim = ingress.claim(path, query, anonymousId());
+      Denial denial = admit(ingress.guard(), claim.spec().id());
+      if (denial == null) {
+        upgrade(request, claim);
+      } else {
+        deny(claim.spec().id(), denial);
+      }
     } catch (Unreadable | WebSocketHandshakeException e) {
       Matcher id = ID.matcher(request.uri());
       if (id.find()) {
@@ -139,8 +187,14 @@ final class UpgradeHandler extends NettyConnection {
             .allowExtensions(false)
             .maxFramePayloadLength(messageBytesMax)
             .build();
+    // Netty would log the offered subprotocols, and so the token, if it supports none of them.
+    boolean isOffered = subprotocols(request.headers()).anyMatch(SUBPROTOCOL::equals);
+    request
+        .headers()
+        .set(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL, isOffered ? List.of(SUBPROTOCOL) : List.of());
     // This throws on an incomplete request, so count the handshake only afterwards.
-    var done = new WebSocketServerHandshaker13(null, null, limits).handshake(channel(), request);
+    var done =
+        new WebSocketServerHandshaker13(null, SUBPROTOCOL, limits).handshake(channel(), request);
     ingress.opening(1);
     done.addListener(
         sent ->
@@ -170,6 +224,18 @@ final class UpgradeHandler extends NettyConnection {
     return query < 0 ? uri : uri.substring(0, query);
   }
 
+  private void deny(String id, Denial denial) {
+    ingress.counters().denied(id, address(), denial);
+    HttpResponseStatus status =
+        switch (denial.kind()) {
+          case MISSING, INVALID -> HttpResponseStatus.UNAUTHORIZED;
+          case FORBIDDEN -> HttpResponseStatus.FORBIDDEN;
+          case BUSY -> HttpResponseStatus.SERVICE_UNAVAILABLE;
+        };
+    retryAfterSeconds = (denial.retryAfterMillis() + 999) / 1_000;
+    refuse(status, denial.reason());
+  }
+
   private void refuse(HttpResponseStatus status, String why) {
     String text = Problem.of(status.code(), why).encode();
     ByteBuf body = Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
@@ -183,8 +249,14 @@ final class UpgradeHandler extends NettyConnection {
     headers.set(HttpHeaderNames.CONTENT_LENGTH, content.readableBytes());
     headers.set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
     headers.set("x-content-type-options", "nosniff");
+    // A foreign page could otherwise embed the example page and have it beat for any id.
+    headers.set("x-frame-options", "DENY");
     if (status.equals(HttpResponseStatus.UPGRADE_REQUIRED)) {
       headers.set(HttpHeaderNames.SEC_WEBSOCKET_VERSION, VERSION);
+    } else if (status.equals(HttpResponseStatus.UNAUTHORIZED)) {
+      headers.set(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer realm=\"phial\"");
+    } else if (retryAfterSeconds > 0) {
+      headers.setInt(HttpHeaderNames.RETRY_AFTER, retryAfterSeconds);
     }
     write(response);
     closeInOrder();

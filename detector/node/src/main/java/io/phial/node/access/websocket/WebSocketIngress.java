@@ -13,11 +13,14 @@ import io.phial.node.access.BeatSink;
 import io.phial.node.access.BeatUrlParameters;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.access.ConnectionGroup;
+import io.phial.node.access.ConnectionGuard;
 import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.access.NettyConnection;
 import io.phial.node.access.PlainAndTlsListener;
 import io.phial.node.access.TimerOnDemand;
+import io.phial.node.auth.Authenticator;
+import io.phial.node.auth.OriginPolicy;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
@@ -66,6 +69,8 @@ public final class WebSocketIngress {
   private final PlainAndTlsListener ports;
   private final BeatSink sink;
   private final IngressCounters counters;
+  private final ConnectionGuard guard;
+  private final OriginPolicy origins;
   private final ByteBuf page;
 
   // The fields below are confined to the event loop.
@@ -79,10 +84,18 @@ public final class WebSocketIngress {
   private boolean leaving;
   private final TimerOnDemand turns;
 
-  /** Creates an ingress without TLS. Does not open the port. */
+  /** Creates an ingress without TLS or access control. Does not open the port. */
   public WebSocketIngress(
       Vertx vertx, WebSocketIngressOptions options, BeatSink sink, MeterRegistry meters) {
-    this(vertx, options, ServerSocketSetup.plain(), ClientProtocolSettings.OFF, sink, meters);
+    this(
+        vertx,
+        options,
+        ServerSocketSetup.plain(),
+        ClientProtocolSettings.OFF,
+        Authenticator.OPEN,
+        new OriginPolicy(options.host(), List.of(), List::of),
+        sink,
+        meters);
   }
 
   /**
@@ -95,6 +108,8 @@ public final class WebSocketIngress {
       WebSocketIngressOptions options,
       ServerSocketSetup sockets,
       int tlsPort,
+      Authenticator authenticator,
+      OriginPolicy origins,
       BeatSink sink,
       MeterRegistry meters) {
     this.vertx = vertx;
@@ -102,9 +117,14 @@ public final class WebSocketIngress {
     this.sockets = sockets;
     this.tlsPortWanted = tlsPort;
     this.sink = sink;
+    this.origins = origins;
     this.counters = new IngressCounters(meters, "websocket");
+    this.guard =
+        new ConnectionGuard(
+            vertx, authenticator, options.connectionsMax(), counters.connectionsExpelled);
     this.ports =
-        new PlainAndTlsListener(vertx, sockets, options.host(), counters, this::onConnection);
+        new PlainAndTlsListener(
+            vertx, sockets, options.host(), counters, guard, this::onConnection);
     this.page = examplePage();
     this.turns =
         new TimerOnDemand(vertx, ConnectionTimingWheel.TICK_MILLIS, () -> turn(System.nanoTime()));
@@ -197,6 +217,14 @@ public final class WebSocketIngress {
 
   BeatSink sink() {
     return sink;
+  }
+
+  OriginPolicy origins() {
+    return origins;
+  }
+
+  ConnectionGuard guard() {
+    return guard;
   }
 
   IngressCounters counters() {

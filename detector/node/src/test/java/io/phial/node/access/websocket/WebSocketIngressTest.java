@@ -222,7 +222,7 @@ class WebSocketIngressTest {
                 "\r\n",
                 List.of(
                     "GET /v1/beat?id=a HTTP/1.1",
-                    "Host: x",
+                    "Host: localhost",
                     "Upgrade: websocket",
                     "Sec-WebSocket-Version: 13",
                     "",
@@ -255,7 +255,7 @@ class WebSocketIngressTest {
     List<String> hello =
         List.of(
             "GET /v1/beat?id=deaf HTTP/1.1",
-            "Host: x",
+            "Host: localhost",
             "Connection: Upgrade",
             "Upgrade: websocket",
             "Sec-WebSocket-Version: 13",

@@ -1,0 +1,197 @@
+package io.phial.node.access;
+
+import io.micrometer.core.instrument.Counter;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
+import io.phial.core.wire.ClientIds;
+import io.phial.node.auth.Authenticator;
+import io.phial.node.auth.Rights;
+import io.phial.node.sockets.OpenFileBudget;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.HexFormat;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Access control for the connections of one protocol. A connection stays under the limits of an
+ * {@link UntrustedPool} until it has shown a right. On an open node, the guard admits everybody and
+ * limits nothing. Confined to the protocol's event loop.
+ */
+public final class ConnectionGuard {
+  private static final String BEARER = "Bearer ";
+  private static final int IPV6_NETWORK_BYTES = 8;
+
+  private final Authenticator authenticator;
+  private final OpenFileBudget files;
+  private final int untrustedMax;
+  private final UntrustedPool pool;
+
+  /**
+   * Creates a guard. Untrusted connections get a sixteenth of the heap and an eighth of the files.
+   *
+   * @param connectionsMax the protocol's limit; untrusted connections get a quarter on top of it
+   * @param expelled counts untrusted connections that were evicted or sent too much
+   */
+  public ConnectionGuard(
+      Vertx vertx, Authenticator authenticator, int connectionsMax, Counter expelled) {
+    this.authenticator = authenticator;
+    this.files = OpenFileBudget.of(vertx);
+    this.untrustedMax = (int) Math.max(8, Math.min(connectionsMax / 4, files.clientsMax() / 8));
+    this.pool = new UntrustedPool(untrustedMax, Runtime.getRuntime().maxMemory() / 16, expelled);
+  }
+
+  /** True if this node checks nothing. */
+  public boolean isOpen() {
+    return authenticator.isOpen();
+  }
+
+  /** Returns how many untrusted connections may be open. */
+  public int untrustedMax() {
+    return untrustedMax;
+  }
+
+  /** Returns the number of untrusted connections besides the one that was just accepted. */
+  public int otherUntrusted() {
+    return Math.max(0, pool.size() - 1);
+  }
+
+  /** Limits the connections of a Vert.x server from before their TLS handshake. */
+  public void limitPort(int port, boolean isTls) {
+    files.beforeFirstRead(port, channel -> limit(channel, isTls));
+  }
+
+  /** Limits a new connection. Any thread may call this before the channel has an event loop. */
+  void limit(Channel channel, boolean isTls) {
+    if (!isOpen() && untrusted(channel) == null) {
+      channel.pipeline().addFirst("untrusted", new UntrustedConnection(channel, isTls, pool));
+    }
+  }
+
+  /**
+   * Checks a token, or else the client certificate. An untrusted connection is not read meanwhile.
+   *
+   * @param then runs in the caller's context, unless the connection has closed
+   */
+  public void authenticate(
+      Channel channel, @Nullable String token, Consumer<AsyncResult<Rights>> then) {
+    if (isOpen()) {
+      then.accept(Future.succeededFuture(Rights.ALL));
+      return;
+    }
+    ContextInternal loop = ContextInternal.current();
+    UntrustedConnection caller = untrusted(channel);
+    if (caller != null) {
+      caller.checksPending++;
+    }
+    authenticator
+        .authenticate(token, tlsSession(channel), addressOf(channel).getHostAddress())
+        .onComplete(
+            done ->
+                loop.emit(
+                    done,
+                    result -> {
+                      if (channel.isOpen()) {
+                        onChecked(caller, result, then);
+                      }
+                    }));
+  }
+
+  private static void onChecked(
+      @Nullable UntrustedConnection caller,
+      AsyncResult<Rights> result,
+      Consumer<AsyncResult<Rights>> then) {
+    if (caller == null) {
+      then.accept(result);
+      return;
+    }
+    caller.rights = result.succeeded() ? result.result() : Rights.NONE;
+    Denial missing = caller.rights.equals(Rights.NONE) ? Denial.NO_CREDENTIALS : null;
+    caller.denial = result.succeeded() ? missing : Denial.of(result.cause());
+    then.accept(result);
+    caller.checksPending--;
+    caller.proceed();
+  }
+
+  /**
+   * Decides whether a connection may beat for an id, and lifts its limits if so. A connection can
+   * be admitted for one id only.
+   *
+   * @param id null to ask only for valid credentials, and keep the limits
+   * @return null if it may
+   */
+  @Nullable Denial admit(Channel channel, @Nullable String id) {
+    UntrustedConnection caller = untrusted(channel);
+    if (caller == null) {
+      return isOpen() ? null : Denial.NO_CREDENTIALS;
+    }
+    if (caller.denial != null || id == null) {
+      return caller.denial;
+    }
+    // A TCP client may name its id long after it sent its token.
+    if (caller.rights.expiresAtMillis() <= System.currentTimeMillis()) {
+      return new Denial(Denial.Kind.INVALID, "the token or certificate has expired", 0);
+    }
+    if (!caller.rights.mayBeat(id)) {
+      return new Denial(Denial.Kind.FORBIDDEN, "no beat right for " + ClientIds.printable(id), 0);
+    }
+    caller.isTrusted = true;
+    return null;
+  }
+
+  /** Returns the subject of a connection that is being admitted, or an empty string. */
+  String subject(Channel channel) {
+    UntrustedConnection caller = untrusted(channel);
+    return caller == null ? "" : caller.rights.subject();
+  }
+
+  /** Lifts a connection's limits. Call from the callback of {@link #authenticate}. */
+  public void trust(Channel channel) {
+    UntrustedConnection caller = untrusted(channel);
+    if (caller != null) {
+      caller.isTrusted = true;
+    }
+  }
+
+  /**
+   * Exempts a connection from eviction, because another quota counts it. Its input stays limited.
+   */
+  public void keep(Channel channel) {
+    UntrustedConnection caller = untrusted(channel);
+    if (caller != null) {
+      pool.exempt(caller);
+    }
+  }
+
+  private static @Nullable UntrustedConnection untrusted(Channel channel) {
+    return channel.pipeline().get(UntrustedConnection.class);
+  }
+
+  /** Returns the token of an Authorization header, or null if it holds none. */
+  public static @Nullable String bearer(@Nullable String header) {
+    return header != null && header.regionMatches(true, 0, BEARER, 0, BEARER.length())
+        ? header.substring(BEARER.length()).strip()
+        : null;
+  }
+
+  /** Returns a connection's TLS session, or null without TLS. */
+  public static @Nullable SSLSession tlsSession(Channel channel) {
+    SslHandler tls = channel.pipeline().get(SslHandler.class);
+    return tls == null ? null : tls.engine().getSession();
+  }
+
+  /** Returns a key for the peer's IPv4 address or IPv6 /64, since one host can use a whole /64. */
+  public static String sourceOf(Channel channel) {
+    byte[] address = addressOf(channel).getAddress();
+    return HexFormat.of().formatHex(address, 0, Math.min(address.length, IPV6_NETWORK_BYTES));
+  }
+
+  private static InetAddress addressOf(Channel channel) {
+    return ((InetSocketAddress) channel.remoteAddress()).getAddress();
+  }
+}
