@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.net.InetAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -163,6 +164,13 @@ public final class BenchCommand implements Callable<Integer> {
       description = "Random seed for phases and jitter (default: ${DEFAULT-VALUE}).")
   private long seed;
 
+  @Option(
+      names = "--sessions-url",
+      paramLabel = "URL,…",
+      split = ",",
+      description = "API URLs at which udp clients get their keys under access control.")
+  private List<String> sessionsUrls = List.of();
+
   @Mixin private Credentials credentials = new Credentials();
 
   @Spec private CommandSpec spec;
@@ -211,7 +219,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   private Fleet fleet() {
     if (protocol.equals("udp")) {
-      return new UdpFleet(options(), faultOptions(), new Listener(), this::late);
+      return udpFleet();
     }
     ConnectionProtocol spoken =
         ConnectionProtocol.named(protocol)
@@ -222,6 +230,26 @@ public final class BenchCommand implements Callable<Integer> {
                         "--protocol must be udp, tcp, websocket, mqtt or http, was " + protocol));
     return new ConnectionFleet(
         loadOptions(spoken), this::roundTrip, this::late, InetAddress::getAllByName, credentials);
+  }
+
+  private UdpFleet udpFleet() {
+    if (sessionsUrls.isEmpty() != (credentials.tokenFile() == null)) {
+      throw new ParameterException(
+          spec.commandLine(), "with udp, --token-file and --sessions-url must be given together");
+    }
+    List<URI> urls =
+        sessionsUrls.stream()
+            .map(url -> read("--sessions-url", "https://host:port", url, SessionFetcher::url))
+            .toList();
+    UdpFleet fleet = new UdpFleet(options(), faultOptions(), new Listener(), this::late);
+    if (!urls.isEmpty()) {
+      try {
+        fleet.fetchSessionsWith(new SessionFetcher(urls, credentials::token, credentials.caFile()));
+      } catch (IOException e) {
+        throw new ParameterException(spec.commandLine(), "--ca-file: " + e.getMessage(), e);
+      }
+    }
+    return fleet;
   }
 
   private ConnectionFleetOptions loadOptions(ConnectionProtocol spoken) {
@@ -271,10 +299,10 @@ public final class BenchCommand implements Callable<Integer> {
     }
   }
 
-  private UdpFleet.Options options() {
+  private UdpFleetOptions options() {
     List<Endpoint> endpoints = endpoints();
     try {
-      return new UdpFleet.Options(
+      return new UdpFleetOptions(
           endpoints,
           clients,
           idPrefix,

@@ -6,6 +6,7 @@ import io.phial.client.DrivenClient;
 import io.phial.client.Phial;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.Tickets;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -15,11 +16,11 @@ import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -50,7 +51,7 @@ final class UdpFleet implements Fleet {
   // One slow count must not postpone the next by half a minute.
   private static final long COUNT_PAUSE_NANOS_MAX = 2_000_000_000L;
 
-  private final Options options;
+  private final UdpFleetOptions options;
   private final Thread thread;
   private final Selector selector;
   private final UdpFleetSockets sockets;
@@ -68,51 +69,12 @@ final class UdpFleet implements Fleet {
   private final String payload;
   private final UdpFaultInjector faults;
   private final AtomicInteger stopped = new AtomicInteger();
+  private @Nullable SessionFetcher fetcher;
   private boolean ending;
   private int started;
   private long beganNanos;
   private volatile boolean closed;
   private volatile Totals totals = new Totals(0, 0, 0, 0, 0, 0);
-
-  /**
-   * Options of a fleet.
-   *
-   * @param nodes assigned to clients round-robin
-   * @param clients 1 to {@value UdpFleet#CLIENTS_MAX}
-   * @param idPrefix followed by a number from 0 to form each id
-   * @param interval between beats
-   * @param jitterNanos maximum of the uniform random delay per beat
-   * @param sockets per node address, 1 to 256
-   * @param startsPerSecond how quickly clients begin to register
-   * @param incarnation the initial incarnation of every client
-   * @param seed of phases, jitter, loss and churn
-   */
-  record Options(
-      List<Endpoint> nodes,
-      int clients,
-      String idPrefix,
-      Duration interval,
-      long jitterNanos,
-      int sockets,
-      int startsPerSecond,
-      long incarnation,
-      long seed) {
-    /** Checks the bounds. */
-    Options {
-      nodes = List.copyOf(nodes);
-      check(!nodes.isEmpty(), "nodes must be 1 or more", nodes.size());
-      check(clients >= 1 && clients <= CLIENTS_MAX, "clients must be 1 to 1000000", clients);
-      check(sockets >= 1 && sockets <= 256, "sockets must be 1 to 256", sockets);
-      check(startsPerSecond >= 1, "startsPerSecond must be 1 or more", startsPerSecond);
-      check(jitterNanos >= 0, "jitterNanos must be 0 or more", jitterNanos);
-    }
-
-    private static void check(boolean holds, String bound, long value) {
-      if (!holds) {
-        throw new IllegalArgumentException(bound + ", was " + value);
-      }
-    }
-  }
 
   /** One client. */
   private final class Client extends ClientTimingWheel.Sleeper<Client>
@@ -177,6 +139,25 @@ final class UdpFleet implements Fleet {
       attempt++;
     }
 
+    @Override
+    public boolean requestsSessions() {
+      return fetcher != null;
+    }
+
+    @Override
+    public void requestSession(String target) {
+      DrivenClient asking = protocol;
+      Objects.requireNonNull(fetcher)
+          .fetch(target, outcome -> commands.add(() -> onFetched(asking, outcome)));
+    }
+
+    private void onFetched(DrivenClient asking, SessionFetcher.Outcome outcome) {
+      if (!gone && asking == protocol) {
+        outcome.report(protocol, System.nanoTime());
+        arm(System.nanoTime());
+      }
+    }
+
     /** Restarts the client with a new incarnation after its goodbye. */
     private void comeBack(long nowNanos) {
       ConnectionStatus last = protocol.status();
@@ -189,7 +170,8 @@ final class UdpFleet implements Fleet {
 
     @Override
     public void send(int node, byte[] data) {
-      int to = BeatCodec.session(data);
+      boolean hasTicket = Tickets.read(data, data.length) != Tickets.NONE;
+      int to = ByteBuffer.wrap(data).getInt(hasTicket ? Tickets.HEADER_BYTES : 0);
       if (to != 0 && to != session) {
         bySession.remove(session, this);
         session = to;
@@ -238,13 +220,13 @@ final class UdpFleet implements Fleet {
    * @param lateNanos receives the delay of each wake-up, in nanoseconds
    * @throws UncheckedIOException when the selector cannot be opened
    */
-  UdpFleet(Options options, ConnectionStatusListener listener, LongConsumer lateNanos) {
+  UdpFleet(UdpFleetOptions options, ConnectionStatusListener listener, LongConsumer lateNanos) {
     this(options, UdpFaultOptions.NONE, listener, lateNanos);
   }
 
   /** Creates a fleet with loss, churn or payloads. */
   UdpFleet(
-      Options options,
+      UdpFleetOptions options,
       UdpFaultOptions faultOptions,
       ConnectionStatusListener listener,
       LongConsumer lateNanos) {
@@ -252,7 +234,7 @@ final class UdpFleet implements Fleet {
   }
 
   UdpFleet(
-      Options options,
+      UdpFleetOptions options,
       UdpFaultOptions faultOptions,
       ConnectionStatusListener listener,
       LongConsumer lateNanos,
@@ -274,6 +256,11 @@ final class UdpFleet implements Fleet {
     }
     thread = new Thread(this::run, "phial-fleet");
     thread.setDaemon(true);
+  }
+
+  /** Makes clients get their keys over HTTP. Call before the start. The fleet closes it. */
+  void fetchSessionsWith(SessionFetcher value) {
+    fetcher = value;
   }
 
   /** Begins to register the clients. */
@@ -436,7 +423,7 @@ final class UdpFleet implements Fleet {
       if (from == null) {
         return;
       }
-      if (in.position() >= BeatCodec.ACK_BYTES && !faults.isLost()) {
+      if (in.position() >= Tickets.REQUEST_BYTES && !faults.isLost()) {
         take(from, in.array(), in.position());
       }
     }
@@ -488,6 +475,9 @@ final class UdpFleet implements Fleet {
       thread.join(5_000);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+    if (fetcher != null) {
+      fetcher.close();
     }
   }
 }

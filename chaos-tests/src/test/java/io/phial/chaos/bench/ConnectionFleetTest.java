@@ -159,7 +159,7 @@ class ConnectionFleetTest {
     List<Endpoint> nodes = List.of(new Endpoint("localhost", port));
     Duration interval = Duration.ofSeconds(1);
     if (protocol.equals("udp")) {
-      var options = new UdpFleet.Options(nodes, 10, prefix, interval, 0, 2, 1_000, 1, 1);
+      var options = new UdpFleetOptions(nodes, 10, prefix, interval, 0, 2, 1_000, 1, 1);
       return new UdpFleet(
           options, UdpFaultOptions.NONE, new ConnectionStatusListener() {}, nanos -> {}, lookup);
     }

@@ -44,9 +44,8 @@ class UdpFleetFuzzTest {
     try (DatagramSocket node = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       node.setSoTimeout(20_000);
       Endpoint endpoint = new Endpoint("127.0.0.1", node.getLocalPort());
-      UdpFleet.Options options =
-          new UdpFleet.Options(
-              List.of(endpoint), 1, "f-", Duration.ofMillis(10), 0, 1, 1_000, 1, 7);
+      UdpFleetOptions options =
+          new UdpFleetOptions(List.of(endpoint), 1, "f-", Duration.ofMillis(10), 0, 1, 1_000, 1, 7);
       Fuzz fuzz = new Fuzz(7);
       try (UdpFleet fleet = new UdpFleet(options, new ConnectionStatusListener() {}, late -> {})) {
         fleet.start();

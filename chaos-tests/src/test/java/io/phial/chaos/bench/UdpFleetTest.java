@@ -100,8 +100,8 @@ class UdpFleetTest {
   void shouldKeepManyClientsRegisteredAndBeatingOverAFewSockets() throws Exception {
     Endpoint endpoint =
         new Endpoint("127.0.0.1", ((InetSocketAddress) socket.getLocalAddress()).getPort());
-    UdpFleet.Options options =
-        new UdpFleet.Options(
+    UdpFleetOptions options =
+        new UdpFleetOptions(
             List.of(endpoint), CLIENTS, "f-", Duration.ofMillis(100), 1_000_000, 2, 5_000, 7, 1);
     AtomicLong late = new AtomicLong();
     try (UdpFleet fleet =
@@ -133,8 +133,8 @@ class UdpFleetTest {
   void shouldLoseDatagramsAndLeaveAndComeBackWithAPayloadInEachBeat() throws Exception {
     Endpoint endpoint =
         new Endpoint("127.0.0.1", ((InetSocketAddress) socket.getLocalAddress()).getPort());
-    UdpFleet.Options options =
-        new UdpFleet.Options(List.of(endpoint), 20, "f-", Duration.ofMillis(50), 0, 2, 5_000, 7, 1);
+    UdpFleetOptions options =
+        new UdpFleetOptions(List.of(endpoint), 20, "f-", Duration.ofMillis(50), 0, 2, 5_000, 7, 1);
     UdpFaultOptions faultOptions = new UdpFaultOptions(0.2, 50, 8);
     try (UdpFleet fleet =
         new UdpFleet(options, faultOptions, new ConnectionStatusListener() {}, nanos -> {})) {
@@ -157,7 +157,7 @@ class UdpFleetTest {
   void shouldRefuseOptionsOutOfBounds() {
     assertThatThrownBy(
             () ->
-                new UdpFleet.Options(
+                new UdpFleetOptions(
                     List.of(new Endpoint("127.0.0.1", 1)),
                     0,
                     "f-",

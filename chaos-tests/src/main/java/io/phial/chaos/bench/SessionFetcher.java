@@ -1,0 +1,108 @@
+package io.phial.chaos.bench;
+
+import io.phial.client.DrivenClient;
+import io.phial.client.access.AccessProblems;
+import io.phial.client.access.Credentials;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends {@code POST /v1/sessions} for a whole fleet over a few connections. Each client waits for
+ * its response, which bounds the queue. Thread-safe.
+ */
+final class SessionFetcher implements AutoCloseable {
+  private static final int THREADS = 16;
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  /** The result of a request. */
+  @FunctionalInterface
+  interface Outcome {
+    void report(DrivenClient client, long nowNanos);
+  }
+
+  private final List<URI> urls;
+  private final Supplier<String> token;
+  private final HttpClient http;
+  private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+
+  /**
+   * Creates the fetcher.
+   *
+   * @param urls base URLs of the nodes' APIs; each request goes to a random one
+   * @throws IOException if the CA file is unusable
+   */
+  SessionFetcher(List<URI> urls, Supplier<String> token, @Nullable Path caFile) throws IOException {
+    this.urls = urls;
+    this.token = token;
+    Credentials trust = caFile == null ? Credentials.NONE : Credentials.NONE.withCaFile(caFile);
+    this.http =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .sslContext(trust.tlsContext())
+            .build();
+  }
+
+  /** Parses an http or https URL, or throws {@link IllegalArgumentException}. */
+  static URI url(String text) {
+    return HttpRequest.newBuilder(URI.create(text)).build().uri();
+  }
+
+  /** Queues a request. Its outcome arrives on another thread. */
+  void fetch(String target, Consumer<Outcome> done) {
+    threads.execute(
+        () -> {
+          try {
+            done.accept(post(target));
+          } catch (IOException e) {
+            done.accept(refusal(AccessProblems.describe(e), 1));
+          } catch (IllegalArgumentException e) {
+            // The message would quote the token.
+            done.accept(refusal("--token-file must hold one line", 1));
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
+
+  private Outcome post(String target) throws IOException, InterruptedException {
+    URI url = urls.get(ThreadLocalRandom.current().nextInt(urls.size()));
+    HttpRequest request =
+        HttpRequest.newBuilder(url.resolve(target))
+            .header("Authorization", "Bearer " + token.get())
+            .timeout(TIMEOUT)
+            .POST(HttpRequest.BodyPublishers.noBody())
+            .build();
+    HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+    if (response.statusCode() == 200) {
+      return (client, nowNanos) -> client.onSessionResponse(response.body(), nowNanos);
+    }
+    String seconds = response.headers().firstValue("Retry-After").orElse("");
+    return refusal(
+        "HTTP " + response.statusCode(),
+        seconds.matches("[0-9]{1,4}") ? Integer.parseInt(seconds) : 1);
+  }
+
+  // Every failure counts as a refusal, so that the report shows its reason.
+  private static Outcome refusal(String reason, int retrySeconds) {
+    long retryNanos = TimeUnit.SECONDS.toNanos(retrySeconds);
+    return (client, nowNanos) -> client.onSessionFailure(reason, retryNanos, nowNanos);
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+  }
+}
