@@ -9,6 +9,7 @@ import io.phial.node.auth.Rights;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.ConnectionLimit;
+import io.phial.node.sockets.HttpBacklogLimit;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -17,7 +18,6 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -131,10 +131,15 @@ final class HttpRoutes {
   HttpServer server(HttpServerOptions options) {
     HttpServer server = vertx.createHttpServer(options);
     servers.add(server);
+    HttpBacklogLimit backlog = new HttpBacklogLimit(meters::evicted);
     return server
         .requestHandler(this::handle)
         .invalidRequestHandler(request -> malformed(request, options))
-        .connectionHandler(connection -> meters.connected(connection, room))
+        .connectionHandler(
+            connection -> {
+              meters.connected(connection, room);
+              backlog.watch(connection);
+            })
         .exceptionHandler(cause -> meters.broken());
   }
 
@@ -144,12 +149,7 @@ final class HttpRoutes {
   }
 
   private void handle(HttpServerRequest request) {
-    if (request.connection() instanceof ConnectionBase open && !open.channel().isWritable()) {
-      // A peer that sends requests and reads no responses would fill the memory.
-      meters.evicted();
-      ConnectionCloser.reset(open.channel());
-      return;
-    }
+
     room.asked(request.connection());
     try {
       String foreign = origins.refusal(request, RequestGuard.isRead(request));

@@ -151,6 +151,20 @@ class ApiRightsTest {
     }
   }
 
+  @Test
+  void shouldResetAConnectionThatPilesUpRequests() throws Exception {
+    try (Socket socket = connect()) {
+      for (int i = 0; i < 20; i++) {
+        assertThat(status(socket, "x: y")).contains("401");
+      }
+      api.queries.isSilent = true;
+      socket
+          .getOutputStream()
+          .write("GET /livez HTTP/1.1\r\n\r\n".repeat(17).getBytes(StandardCharsets.UTF_8));
+      NodeFixture.until("a reset", () -> api.counter("phial.http.connections.refused") == 1);
+    }
+  }
+
   private Socket connect() throws IOException {
     return new Socket(InetAddress.getLoopbackAddress(), api.port);
   }
