@@ -154,7 +154,8 @@ public final class NetCluster implements AutoCloseable {
 
   private List<String> arguments(String id, Host host) {
     List<String> args = new ArrayList<>();
-    args.addAll(List.of("--id", id, "--bind", host.address(), "--cluster", name));
+    // Settings with signing keys override --auth-open.
+    args.addAll(List.of("--auth-open", "--id", id, "--bind", host.address(), "--cluster", name));
     args.addAll(List.of("--gossip-port", Integer.toString(GOSSIP_PORT)));
     args.addAll(List.of("--join", addresses()));
     args.addAll(List.of("--http-port", Integer.toString(HTTP_PORT)));

@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -105,7 +106,7 @@ final class KeyFiles {
     // Only the owner can read a temporary file.
     Path next = Files.createTempFile(whole.getParent(), ".phial-keys", ".tmp");
     try {
-      Files.writeString(next, text);
+      Files.writeString(next, text, StandardOpenOption.SYNC);
       if (whole.getFileSystem().supportedFileAttributeViews().contains("posix")) {
         Files.setPosixFilePermissions(
             next,

@@ -7,13 +7,16 @@ import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Secret;
 import io.phial.node.config.StartException;
 import io.phial.node.config.Version;
 import io.phial.node.logging.Logging;
 import io.vertx.core.Future;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -72,9 +75,23 @@ final class NodeCommand implements Callable<Integer> {
           .addKeyValue("cluster", config.cluster().name())
           .log("node starting");
       loaded.warnings().forEach(LOG::warn);
+      saveGeneratedSecret(config);
       return run(config, loaded.settings(), logging);
     } finally {
       signals.finished();
+    }
+  }
+
+  /** With a new secret, a restarted node would reject the beats of the clients it restores. */
+  private static void saveGeneratedSecret(NodeConfig config) {
+    Secret secret = config.clients().secret();
+    if (secret.isGenerated() && !config.node().dataDir().isEmpty()) {
+      try {
+        KeyFiles.addClientSecret(
+            Path.of(config.node().dataDir(), Secret.SAVED_FILE), secret.bytes());
+      } catch (IOException e) {
+        LOG.warn("cannot save the clients' secret in node.data-dir: {}", e.toString());
+      }
     }
   }
 

@@ -7,8 +7,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,6 +63,10 @@ final class ConfigRules {
           Settings.GOSSIP_KEYS,
           "set to join other nodes (run 'phial keygen'), unless gossip.keys-file is set"
               + " or gossip.seal is plain");
+    }
+    // Last, so that the commands in its message are all that is left to do.
+    if (problems.isEmpty()) {
+      AuthSettings.read(this).check(this, problems, warnings);
     }
   }
 
@@ -201,6 +203,7 @@ final class ConfigRules {
 
   /** Builds the configuration. Call only after validation succeeds. */
   NodeConfig build() {
+    NodeConfig.Gossip gossip = gossip();
     return new NodeConfig(
         node(),
         new NodeConfig.Cluster(
@@ -209,7 +212,7 @@ final class ConfigRules {
             view(),
             DerivedLimits.operationTimeout(of(Settings.MEMBER_STABILITY)),
             of(Settings.CLUSTER_CHECKPOINT)),
-        gossip(),
+        gossip,
         new NodeConfig.Hazelcast(of(Settings.HAZELCAST_PORT), of(Settings.HAZELCAST_BUS_PORT)),
         new NodeConfig.Tcp(of(Settings.TCP_PORT), of(Settings.TCP_TLS_PORT)),
         new NodeConfig.Udp(
@@ -220,7 +223,7 @@ final class ConfigRules {
         AuthSettings.read(this),
         protocols(),
         members(),
-        clients(),
+        clients(secrets(gossip.keys())),
         new NodeConfig.Log(
             of(Settings.LOG_FORMAT),
             of(Settings.LOG_LEVEL),
@@ -377,8 +380,7 @@ final class ConfigRules {
         of(Settings.MEMBER_STABILITY));
   }
 
-  private NodeConfig.Clients clients() {
-    List<Secret> secrets = secrets();
+  private NodeConfig.Clients clients(List<Secret> secrets) {
     int connections = of(Settings.CLIENTS_CONNECTIONS_MAX);
     return new NodeConfig.Clients(
         DerivedLimits.clientsMax(of(Settings.CLIENTS_MAX), DerivedLimits.HEAP_BYTES),
@@ -407,7 +409,7 @@ final class ConfigRules {
   }
 
   /** Returns the client secrets, with the active one first. */
-  private List<Secret> secrets() {
+  private List<Secret> secrets(@Nullable KeyRing keys) {
     byte[] given = of(Settings.CLIENTS_SECRET);
     String file = of(Settings.CLIENTS_SECRET_FILE);
     if (given.length > 0) {
@@ -416,12 +418,22 @@ final class ConfigRules {
     if (!file.isEmpty()) {
       return fromFile(Settings.CLIENTS_SECRET_FILE, file, Secret.CLIENT_SECRETS_MAX);
     }
+    String clusterId = keys != null && hasKeys() ? keys.clusterId() : "";
     warnings.add(
-        "no clients.secret is configured: the heartbeat key is derived from the cluster"
-            + " name, so anyone who knows that name can forge beats; set "
-            + Settings.CLIENTS_SECRET.environmentName()
-            + " or clients.secret-file");
-    return List.of(new Secret(derived(of(Settings.CLUSTER_NAME))));
+        "no clients.secret is configured: "
+            + (clusterId.isEmpty()
+                ? "this node generated its own, which other nodes do not accept and only"
+                    + " node.data-dir keeps across restarts"
+                : "it is derived from the cluster id in the gossip keys and cannot be rotated")
+            + "; run 'phial keygen --secret FILE' and set clients.secret-file");
+    if (!clusterId.isEmpty()) {
+      return List.of(Secret.ofCluster(clusterId));
+    }
+    String directory = of(Settings.NODE_DATA_DIR);
+    Path saved = Path.of(directory, Secret.SAVED_FILE);
+    return !directory.isEmpty() && Files.exists(saved)
+        ? fromFile(Settings.CLIENTS_SECRET_FILE, saved.toString(), 1)
+        : List.of(Secret.random());
   }
 
   /** Reads one secret per line. */
@@ -439,16 +451,6 @@ final class ConfigRules {
         new Violation(
                 option.name(), "a readable file with " + Settings.CLIENTS_SECRET.bound(), file)
             .message());
-  }
-
-  private static byte[] derived(String clusterName) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      return digest.digest(
-          ("phial client secret of cluster " + clusterName).getBytes(StandardCharsets.UTF_8));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
   }
 
   // The cast is safe because the setting's own ValueType parsed the value.

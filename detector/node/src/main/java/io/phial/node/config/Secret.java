@@ -1,10 +1,14 @@
 package io.phial.node.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
 
@@ -18,10 +22,19 @@ public final class Secret {
 
   private static final int FILE_BYTES_MAX = 4096;
 
+  /** The file in {@code node.data-dir} that keeps a generated clients' secret. */
+  public static final String SAVED_FILE = "clients-secret";
+
   private final byte[] bytes;
+  private final boolean isGenerated;
 
   Secret(byte[] bytes) {
+    this(bytes, false);
+  }
+
+  private Secret(byte[] bytes, boolean isGenerated) {
     this.bytes = bytes.clone();
+    this.isGenerated = isGenerated;
   }
 
   /** Reads one secret per line, or none if the file is unusable or has too many. Blocks. */
@@ -40,6 +53,27 @@ public final class Secret {
       // The cause may quote the content, which is the secret.
       return List.of();
     }
+  }
+
+  static Secret random() {
+    byte[] bytes = new byte[32];
+    new SecureRandom().nextBytes(bytes);
+    return new Secret(bytes, true);
+  }
+
+  /** Derives the clients' secret from the random cluster id, which outlives gossip keys. */
+  static Secret ofCluster(String clusterId) {
+    try {
+      byte[] input = ("phial client secret of cluster id " + clusterId).getBytes(UTF_8);
+      return new Secret(MessageDigest.getInstance("SHA-256").digest(input));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+
+  /** True if this process generated the secret, so that a restart would lose it. */
+  public boolean isGenerated() {
+    return isGenerated;
   }
 
   /** A copy of the key. */

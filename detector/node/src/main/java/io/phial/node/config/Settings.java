@@ -44,7 +44,8 @@ public final class Settings {
       option("node.bind", ValueTypes.address(false), "127.0.0.1")
           .alias("--bind")
           .help(
-              "Address to listen on. A wildcard needs `node.advertise`, and UDP replies may"
+              "Address to listen on. Any but loopback needs access control or `auth.open`."
+                  + " A wildcard needs `node.advertise`, and UDP replies may"
                   + " then come from another address, which some firewalls drop.");
   static final Setting<String> NODE_ADVERTISE =
       option("node.advertise", ValueTypes.address(true), "")
@@ -316,8 +317,9 @@ public final class Settings {
       option("clients.secret", ValueTypes.hex(), "")
           .secret()
           .help(
-              "Key that authenticates heartbeats, the same on all nodes. Empty: anyone who "
-                  + "knows `cluster.name` can forge them.");
+              "Key that authenticates UDP heartbeats, the same on all nodes. Empty (only on"
+                  + " loopback or with `auth.open`): derived from the cluster id in the gossip"
+                  + " keys, or else random and kept in `node.data-dir`.");
   static final Setting<String> CLIENTS_SECRET_FILE =
       option("clients.secret-file", ValueTypes.path(), "")
           .help(

@@ -240,7 +240,10 @@ final class ValueTypes {
   }
 
   static ValueType<List<String>> issuers(int max) {
-    return list(max, "issuers, separated by commas", all -> true);
+    return list(
+        max,
+        "issuers, separated by commas",
+        all -> all.stream().allMatch(issuer -> ClientIds.printable(issuer).equals(issuer)));
   }
 
   /** Web origins, converted to the spelling that browsers send. */

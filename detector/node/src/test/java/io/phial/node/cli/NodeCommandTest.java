@@ -3,17 +3,24 @@ package io.phial.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.NodeHandle;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.Secret;
 import io.phial.node.events.EventLine;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 @Timeout(60)
@@ -36,6 +43,22 @@ class NodeCommandTest {
 
   private static int code(Future<Integer> run) throws Exception {
     return run.get(30, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void shouldKeepAGeneratedSecretAcrossRestarts(@TempDir Path data) {
+    List<Secret> used = new ArrayList<>();
+    Function<NodeConfig, NodeHandle> factory =
+        config -> {
+          used.add(config.clients().secret());
+          return PuppetNode.willing();
+        };
+    signals.request();
+    for (int i = 0; i < 2; i++) {
+      new CommandLine(new NodeCommand(Map.of(), factory, signals))
+          .execute("--node-data-dir=" + data);
+    }
+    assertThat(used.get(1)).isEqualTo(used.get(0));
   }
 
   @Test

@@ -20,14 +20,23 @@ class SecretTest {
   }
 
   @Test
-  void shouldBeDerivedFromTheClusterWithAWarning() throws ConfigException {
-    ConfigLoader.Loaded first = ConfigLoader.load(null, Map.of(), Map.of("cluster.name", "a"));
-    ConfigLoader.Loaded again = ConfigLoader.load(null, Map.of(), Map.of("cluster.name", "a"));
-    ConfigLoader.Loaded other = ConfigLoader.load(null, Map.of(), Map.of("cluster.name", "b"));
+  void shouldFollowTheClusterIdAndSurviveNewGossipKeys() throws ConfigException {
+    assertThat(withGossipKey(1, HEX))
+        .isEqualTo(withGossipKey(2, HEX))
+        .isNotEqualTo(withGossipKey(1, "f".repeat(32)));
+  }
 
-    assertThat(first.config().clients().secret())
-        .isEqualTo(again.config().clients().secret())
-        .isNotEqualTo(other.config().clients().secret());
+  private static Secret withGossipKey(int id, String cluster) throws ConfigException {
+    String keys = id + ":" + id + "AECAwQFBgcICQoLDA0ODw==,cluster:" + cluster;
+    return environment("PHIAL_GOSSIP_KEYS", keys).config().clients().secret();
+  }
+
+  @Test
+  void shouldBeRandomWithoutGossipKeys() throws ConfigException {
+    ConfigLoader.Loaded first = environment("PHIAL_CLUSTER_NAME", "a");
+    ConfigLoader.Loaded again = environment("PHIAL_CLUSTER_NAME", "a");
+
+    assertThat(first.config().clients().secret()).isNotEqualTo(again.config().clients().secret());
     assertThat(first.config().clients().secret().bytes()).hasSize(32);
     assertThat(first.warnings())
         .filteredOn(warning -> warning.startsWith("no clients.secret is configured"))

@@ -1,0 +1,89 @@
+package io.phial.node.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CredentialCommandsTest {
+  private final CommandLineFixture phial = new CommandLineFixture();
+  @TempDir Path directory;
+
+  /** Runs a command line in which "keys" stands for the temporary directory. */
+  private int run(String line) {
+    phial.out.getBuffer().setLength(0);
+    phial.err.getBuffer().setLength(0);
+    return phial.run(
+        Stream.of(line.split(" ", -1))
+            .map(word -> word.startsWith("keys") ? directory + word.substring(4) : word)
+            .toArray(String[]::new));
+  }
+
+  @Test
+  void shouldRefuseAnExposedNodeAndShowCommandsThatFixIt() throws IOException {
+    assertThat(run("config --bind 10.0.0.1")).isEqualTo(2);
+    List<String> commands =
+        phial.err.toString().lines().filter(line -> line.startsWith("  phial ")).toList();
+    assertThat(commands).hasSize(2);
+    for (String command : commands) {
+      assertThat(run(command.replace("  phial ", "").replace("node ...", "config --bind 10.0.0.1")))
+          .isZero();
+    }
+    for (String secret : List.of("token-key.pem", "clients-secret")) {
+      assertThat(Files.getPosixFilePermissions(directory.resolve(secret)))
+          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "config --bind 127.0.0.2,0,WARN",
+    "config --bind ::1 --auth-jwks http://[::1]:1/k,0,WARN",
+    "config --bind 10.0.0.1 --auth-open,0,anyone who reaches",
+    "config --advertise 10.0.0.1,2,node.advertise is 10.0.0.1",
+    "config --bind :: --advertise ::1,2,node.bind is ::",
+    "config --bind 10.0.0.1 --auth-open --auth-jwks k,2,clients.secret must be set",
+    "config --auth-jwks http://127.example.org/k,2,http only on loopback",
+    "config --tls-client-ca ca,2,tls.cert",
+    "token --key keys/none,2,at least one",
+    "token --key keys/none --beat=,2,--beat must",
+    "token --key keys/none --admin --ttl 0s,2,--ttl must",
+    "token --key keys/none --admin,1,--key must",
+    "keygen --retire,2,need --tokens"
+  })
+  void shouldExplainUnsafeUse(String line, int exit, String message) {
+    assertThat(run(line)).isEqualTo(exit);
+    assertThat(phial.err.toString()).contains(message);
+  }
+
+  @Test
+  void shouldRotateWithoutOverwriting() throws IOException {
+    assertThat(run("keygen --tokens keys --secret keys/secret")).isZero();
+    String first = keyId("token-key.pem");
+    String secret = Files.readString(directory.resolve("secret"));
+    assertThat(run("keygen --tokens keys")).isOne();
+    assertThat(run("keygen --tokens keys --retire")).isOne();
+    assertThat(run("keygen --secret keys/token-key.pem")).isOne();
+
+    assertThat(run("keygen --tokens keys --rotate --secret keys/secret")).isZero();
+    String second = keyId("token-key-2.pem");
+    assertThat(keyId("token-key.pem")).isEqualTo(first);
+    assertThat(directory.resolve("secret")).content().startsWith(secret).hasLineCount(2);
+    assertThat(directory.resolve("jwks.json")).content().contains(first, second);
+
+    assertThat(run("keygen --tokens keys --retire")).isZero();
+    assertThat(directory.resolve("jwks.json")).content().contains(second).doesNotContain(first);
+  }
+
+  private String keyId(String file) throws IOException {
+    return KeyFiles.readIssuer(directory.resolve(file)).keyId();
+  }
+}
