@@ -3,6 +3,7 @@ package io.phial.node.auth;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.netty.util.NetUtil;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ import java.util.function.Supplier;
 /**
  * Runs signature checks on one thread, taking turns between addresses. An address whose check
  * failed in the last minute is throttled: it waits for all others, and failed checks of throttled
- * addresses get about 5% of the thread's time in total. Thread-safe.
+ * addresses get about 5% of a core in total. Thread-safe.
  */
 final class SignatureQueue {
   static final int PER_ADDRESS_MAX = 512;
@@ -97,16 +98,21 @@ final class SignatureQueue {
   }
 
   private <T> void perform(Check<T> check) {
-    long startNanos = System.nanoTime();
+    long startNanos = cpuNanos();
     try {
       check.result().complete(check.work().get());
     } catch (RuntimeException | StackOverflowError e) {
       // Deeply nested JSON must not end this thread.
-      for (Check<?> dropped : throttle(check.address(), System.nanoTime() - startNanos)) {
+      for (Check<?> dropped : throttle(check.address(), cpuNanos() - startNanos)) {
         dropped.result().completeExceptionally(busy());
       }
       check.result().completeExceptionally(e);
     }
+  }
+
+  /** Elapsed time would make the pauses far too long on a busy machine. */
+  static long cpuNanos() {
+    return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
   }
 
   private synchronized Check<?> take() throws InterruptedException {

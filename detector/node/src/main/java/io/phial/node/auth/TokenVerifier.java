@@ -137,8 +137,10 @@ final class TokenVerifier {
     if (header.containsKey("crit")) {
       throw new AuthenticationException("the token must have no critical extensions");
     }
+    boolean isKeyKnown = false;
     for (KeySource source : sources) {
       for (VerificationKey key : source.keys()) {
+        isKeyKnown |= key.isNamedBy(header);
         if (key.matches(header) && key.hasSigned(token)) {
           Rights rights = source.rightsOf(decode(parts.group(2)));
           cache.put(token, new Verified(rights, source, key));
@@ -146,7 +148,7 @@ final class TokenVerifier {
         }
       }
     }
-    throw new AuthenticationException(UNTRUSTED);
+    throw new AuthenticationException(isKeyKnown ? "the token's signature is invalid" : UNTRUSTED);
   }
 
   private static JsonObject decode(String part) {

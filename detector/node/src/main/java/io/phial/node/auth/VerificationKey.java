@@ -156,6 +156,11 @@ final class VerificationKey {
         && (id.isEmpty() || wanted == null || id.equals(wanted));
   }
 
+  /** True if the header names this key by its id. */
+  boolean isNamedBy(JsonObject header) {
+    return !id.isEmpty() && id.equals(header.getValue("kid"));
+  }
+
   /** Checks the signature on the calling thread, in 0.1 to 2 ms. */
   boolean hasSigned(String token) {
     return library.authenticate(new TokenCredentials(token)).succeeded();

@@ -49,8 +49,8 @@ class SignatureQueueTest {
   /** Fails after a millisecond of work. */
   private int forgery() {
     forgeriesChecked.incrementAndGet();
-    long startNanos = System.nanoTime();
-    while (System.nanoTime() - startNanos < 1_000_000) {
+    long startNanos = SignatureQueue.cpuNanos();
+    while (SignatureQueue.cpuNanos() - startNanos < 1_000_000) {
       Thread.onSpinWait();
     }
     throw new AuthenticationException("forged");
