@@ -7,6 +7,7 @@ import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.access.grpc.GrpcHealthServer;
+import io.phial.node.access.grpc.GrpcOptions;
 import io.phial.node.access.http.HttpIngress;
 import io.phial.node.access.mqtt.MqttIngress;
 import io.phial.node.access.mqtt.MqttIngressOptions;
@@ -113,10 +114,9 @@ final class Ingresses {
                 vertx, options(m), sockets, m.tlsPort(), authenticator, beats, meters);
     ClientProtocolSettings.Grpc g = protocols.grpc();
     grpc =
-        g.port() == ClientProtocolSettings.OFF
+        isOff(g.port(), g.tlsPort())
             ? null
-            : new GrpcHealthServer(
-                vertx, bind, g.port(), g.connectionsMax(), g.watchesMax(), status, meters);
+            : new GrpcHealthServer(vertx, options(g), sockets, authenticator, status, meters);
     ClientProtocolSettings.Probes probes = protocols.probes();
     prober = probes.targets().isEmpty() ? null : new Prober(vertx, probes, sessionless, meters);
   }
@@ -129,7 +129,7 @@ final class Ingresses {
     loops += config.broker() == null ? 0 : 1;
     loops += isOff(config.webSocket().port(), config.webSocket().tlsPort()) ? 0 : 1;
     loops += isOff(config.mqtt().port(), config.mqtt().tlsPort()) ? 0 : 1;
-    return loops + (config.grpc().port() == ClientProtocolSettings.OFF ? 0 : 1);
+    return loops + (isOff(config.grpc().port(), config.grpc().tlsPort()) ? 0 : 1);
   }
 
   /** Beats over HTTP share the port of the API. */
@@ -176,7 +176,8 @@ final class Ingresses {
                 "grpc=" + ports.grpc(),
                 "tcp-tls=" + ports.tcpTls(),
                 "websocket-tls=" + ports.webSocketTls(),
-                "mqtt-tls=" + ports.mqttTls())
+                "mqtt-tls=" + ports.mqttTls(),
+                "grpc-tls=" + (grpc == null ? 0 : grpc.tlsPort()))
             .filter(port -> !port.endsWith("=0"))
             .collect(Collectors.joining(" "));
     LOG.info("listening for clients on {} {}", config.node().bind(), open);
@@ -304,6 +305,10 @@ final class Ingresses {
         ws.interval().toNanos(),
         payloadBytesMax(),
         BEAT_GAP_NANOS);
+  }
+
+  private GrpcOptions options(ClientProtocolSettings.Grpc g) {
+    return new GrpcOptions(bind, g.port(), g.tlsPort(), g.connectionsMax(), g.watchesMax());
   }
 
   private MqttIngressOptions options(ClientProtocolSettings.Mqtt m) {

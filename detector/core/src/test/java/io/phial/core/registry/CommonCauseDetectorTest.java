@@ -65,6 +65,22 @@ class CommonCauseDetectorTest {
   }
 
   @Test
+  void shouldNotDelayNamedClientsForSilentAnonymousOnes() {
+    for (int n = 0; n < 200; n++) {
+      f.register(new ClientSpec("tcp:" + n, 0, 0, Transport.TCP, SECOND, true));
+    }
+    int named = f.register(new ClientSpec("named", 0, 0, Transport.TCP, 2 * SECOND, false));
+
+    f.pass(60 * SECOND);
+
+    assertThat(f.shard.commonCauses()).isEqualTo(1);
+    assertThat(f.shard.verdict(named)).isEqualTo(DEAD);
+    assertThat(f.changes)
+        .filteredOn(c -> c.id().equals("named"))
+        .noneMatch(c -> c.reason().contains("common cause"));
+  }
+
+  @Test
   void shouldNeverFreezeAndReleaseItself() {
     fleet("", "");
     long start = f.now;

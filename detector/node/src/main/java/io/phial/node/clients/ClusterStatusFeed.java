@@ -4,6 +4,7 @@ import io.phial.core.registry.Verdict;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.api.HealthReport;
+import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.events.VerdictEvent;
@@ -21,10 +22,22 @@ final class ClusterStatusFeed implements StatusFeed {
 
   private final EventJournal journal;
   private final ClusterQueries queries;
+  private final Rights rights;
 
   ClusterStatusFeed(EventJournal journal, ClusterQueries queries) {
+    this(journal, queries, Rights.ALL);
+  }
+
+  private ClusterStatusFeed(EventJournal journal, ClusterQueries queries, Rights rights) {
+    this.rights = rights;
     this.journal = journal;
     this.queries = queries;
+  }
+
+  @Override
+  public StatusFeed within(List<String> prefixes) {
+    return new ClusterStatusFeed(
+        journal, queries, new Rights("", List.of(), prefixes, false, Long.MAX_VALUE));
   }
 
   @Override
@@ -91,7 +104,7 @@ final class ClusterStatusFeed implements StatusFeed {
 
   private Future<Present> present(ClientsQuery query) {
     return queries
-        .clients(query)
+        .clients(query.within(rights))
         .map(
             answer ->
                 new Present(
@@ -101,6 +114,9 @@ final class ClusterStatusFeed implements StatusFeed {
 
   @Override
   public Future<Present> one(String id) {
+    if (!rights.mayRead(id)) {
+      return Future.succeededFuture(new Present(List.of(), true));
+    }
     return queries.find(id).map(found -> new Present(statuses(found.row()), found.isWhole()));
   }
 

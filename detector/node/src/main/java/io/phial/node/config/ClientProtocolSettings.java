@@ -83,8 +83,9 @@ public record ClientProtocolSettings(
    * The gRPC health service.
    *
    * @param port 0 for any free one, {@link #OFF} for none
+   * @param tlsPort like {@code port}, for TLS
    */
-  public record Grpc(int port) {
+  public record Grpc(int port, int tlsPort) {
     /** Maximum number of open connections. */
     public int connectionsMax() {
       return DerivedLimits.byProcessors(256);

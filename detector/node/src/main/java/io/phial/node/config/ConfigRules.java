@@ -84,6 +84,7 @@ final class ConfigRules {
             Settings.TCP_TLS_PORT,
             Settings.HTTP_TLS_PORT,
             Settings.WEBSOCKET_TLS_PORT,
+            Settings.GRPC_TLS_PORT,
             Settings.MQTT_TLS_PORT)) {
       if (of(port) != ClientProtocolSettings.OFF && !(cert && key)) {
         violated(port, "off when tls.cert and tls.key are not given");
@@ -171,6 +172,7 @@ final class ConfigRules {
             Settings.TCP_TLS_PORT,
             Settings.HTTP_TLS_PORT,
             Settings.WEBSOCKET_TLS_PORT,
+            Settings.GRPC_TLS_PORT,
             Settings.MQTT_TLS_PORT));
     distinct(List.of(gossipBindPort(), Settings.UDP_PORT));
   }
@@ -365,7 +367,7 @@ final class ConfigRules {
         new ClientProtocolSettings.WebSocket(
             of(Settings.WEBSOCKET_PORT), of(Settings.WEBSOCKET_TLS_PORT)),
         new ClientProtocolSettings.Mqtt(of(Settings.MQTT_PORT), of(Settings.MQTT_TLS_PORT)),
-        new ClientProtocolSettings.Grpc(of(Settings.GRPC_PORT)),
+        new ClientProtocolSettings.Grpc(of(Settings.GRPC_PORT), of(Settings.GRPC_TLS_PORT)),
         new ClientProtocolSettings.Probes(
             of(Settings.PROBE_TARGETS),
             DerivedLimits.concurrentProbes(of(Settings.PROBE_TARGETS).size())),

@@ -196,6 +196,10 @@ public final class Settings {
       option("grpc.port", ValueTypes.port(), "off")
           .help("Port of the gRPC health service, such as 9090.");
 
+  static final Setting<Integer> GRPC_TLS_PORT =
+      option("grpc.tls-port", ValueTypes.port(), "off")
+          .help("Port for gRPC over TLS. Needs `tls.cert` and `tls.key`.");
+
   static final Setting<String> TLS_CERT =
       option("tls.cert", ValueTypes.path(), "")
           .help("PEM file with the certificate chain. It is reloaded every 10 s.");

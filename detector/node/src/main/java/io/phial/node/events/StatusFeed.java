@@ -82,6 +82,12 @@ public interface StatusFeed {
   /** Looks up one client. The result is empty if no responding node knows it. */
   Future<Present> one(String id);
 
+  /**
+   * Returns a feed whose lookups find only the ids that start with these prefixes. Changes are not
+   * filtered.
+   */
+  StatusFeed within(List<String> prefixes);
+
   /** Whether this node is ready for clients. */
   Future<Boolean> ready();
 }

@@ -95,6 +95,11 @@ public final class FakeFeed implements StatusFeed {
   }
 
   @Override
+  public StatusFeed within(List<String> prefixes) {
+    return this;
+  }
+
+  @Override
   public Future<Boolean> ready() {
     return Future.succeededFuture(isReady);
   }

@@ -3,11 +3,19 @@ package io.phial.node.access.grpc;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.Channel;
+import io.phial.node.access.ConnectionGuard;
+import io.phial.node.access.Denial;
 import io.phial.node.access.Problem;
+import io.phial.node.auth.Authenticator;
+import io.phial.node.auth.Rights;
+import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.events.StatusFeed;
+import io.phial.node.logging.RateLimitedLog;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.OpenFileBudget;
+import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -21,11 +29,13 @@ import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
+import io.vertx.core.http.impl.HttpServerConnection;
 import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.grpc.server.GrpcServer;
 import io.vertx.grpc.server.GrpcServerRequest;
 import io.vertx.grpc.server.StatusException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,10 +43,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
- * Serves verdicts through {@code grpc.health.v1.Health} (Check, Watch and List) over HTTP/2 without
- * TLS. One event loop serves all connections.
+ * Serves verdicts through {@code grpc.health.v1.Health} (Check, Watch and List) over HTTP/2. One
+ * event loop serves all connections.
  */
 public final class GrpcHealthServer {
   private static final Set<String> CONTENT_TYPES =
@@ -59,56 +70,53 @@ public final class GrpcHealthServer {
   private static final int AGAIN_COST_MAX = 256;
   private static final int PING_BYTES = 8;
 
+  private static final Denial NO_READ_RIGHT = new Denial(Denial.Kind.FORBIDDEN, "no read right", 0);
+
   private final Vertx vertx;
-  private final String host;
-  private final int wantedPort;
-  private final int watchesMax;
+  private final GrpcOptions options;
+  private final ServerSocketSetup sockets;
   private final StatusFeed feed;
-  private final HealthService service;
+  private final ConnectionGuard guard;
+  private final RateLimitedLog denials =
+      new RateLimitedLog(LoggerFactory.getLogger(GrpcHealthServer.class));
   private final Counter answered;
   private final Counter refused;
   private final Counter malformed;
 
   // The fields below are confined to the event loop, except for the port.
-  private final Map<WatchCall, HttpConnection> watches = new HashMap<>();
+  private final Map<WatchCall, Watcher> watches = new HashMap<>();
   private final LinkedHashSet<WatchCall> unsure = new LinkedHashSet<>();
   private final ConnectionLimit room;
   private final GrpcServer grpc;
   private long pinging;
   private long asking;
-  private int reading;
+  private final LinkedHashSet<BoundedGrpcRequest> reading = new LinkedHashSet<>();
   private @Nullable Context context;
-  private @Nullable HttpServer server;
+  private final List<HttpServer> servers = new ArrayList<>();
   private volatile int port;
+  private volatile int tlsPort;
 
-  /**
-   * Creates the server without opening the port.
-   *
-   * @param host address to bind
-   * @param port 0 for any free one
-   * @param connectionsMax above this limit, the longest-idle connection is closed; three quarters
-   *     of the connections may have watches
-   * @param watchesMax limit on open Watch calls; further calls get RESOURCE_EXHAUSTED
-   */
+  /** A watch's connection, and the subject whose share it uses; empty without a read right. */
+  private record Watcher(HttpConnection connection, String subject) {}
+
+  /** Creates the server without opening its ports. */
   public GrpcHealthServer(
       Vertx vertx,
-      String host,
-      int port,
-      int connectionsMax,
-      int watchesMax,
+      GrpcOptions options,
+      ServerSocketSetup sockets,
+      Authenticator authenticator,
       StatusFeed feed,
       MeterRegistry meters) {
     this.vertx = vertx;
-    this.host = host;
-    this.wantedPort = port;
-    this.room = new ConnectionLimit(connectionsMax, OpenFileBudget.of(vertx));
+    this.options = options;
+    this.sockets = sockets;
+    this.room = new ConnectionLimit(options.connectionsMax(), OpenFileBudget.of(vertx));
     this.grpc = GrpcServer.server(vertx);
-    this.watchesMax = watchesMax;
     this.feed = feed;
-    this.service = new HealthService(feed);
     this.answered = meters.counter("phial_grpc_answered");
     this.refused = meters.counter("phial_grpc_refused");
     this.malformed = meters.counter("phial_grpc_malformed");
+    this.guard = new ConnectionGuard(vertx, authenticator, options.connectionsMax(), refused);
   }
 
   /** Opens the port on a dedicated event loop. Call once. */
@@ -121,26 +129,45 @@ public final class GrpcHealthServer {
   }
 
   private Future<Void> listen() {
-    HttpServer created =
-        vertx.createHttpServer(
-            new HttpServerOptions()
-                .setMaxHeaderSize(8192)
-                .setHttp2ClearTextEnabled(true)
-                .setInitialSettings(
-                    new Http2Settings().setMaxConcurrentStreams(watchesMax + CHECKS_MAX))
-                .setReadIdleTimeout(IDLE_SECONDS));
-    server = created;
     pinging = vertx.setPeriodic(PING_MILLIS, timer -> room.held().forEach(this::ping));
     asking = vertx.setPeriodic(AGAIN_MILLIS, timer -> askAgain());
-    created.connectionHandler(this::onConnection).requestHandler(this::onRequest);
-    created.exceptionHandler(failure -> malformed.increment());
-    return created
-        .listen(wantedPort, host)
+    return Future.all(
+            listen(options.port(), false).map(bound -> port = bound),
+            listen(options.tlsPort(), true).map(bound -> tlsPort = bound))
+        .mapEmpty();
+  }
+
+  private Future<Integer> listen(int wanted, boolean isTls) {
+    if (wanted == ClientProtocolSettings.OFF) {
+      return Future.succeededFuture(0);
+    }
+    HttpServerOptions http =
+        new HttpServerOptions()
+            .setMaxHeaderSize(8192)
+            .setHttp2ClearTextEnabled(true)
+            .setInitialSettings(
+                new Http2Settings().setMaxConcurrentStreams(options.watchesMax() + CHECKS_MAX))
+            .setReadIdleTimeout(IDLE_SECONDS);
+    HttpServer server =
+        vertx.createHttpServer(isTls ? sockets.secure(http).setUseAlpn(true) : http);
+    servers.add(server);
+    server.connectionHandler(this::onConnection).requestHandler(this::onRequest);
+    server.exceptionHandler(failure -> malformed.increment());
+    return server
+        .listen(wanted, options.host())
         .map(
             listening -> {
-              port = listening.actualPort();
-              return null;
+              guard.limitPort(listening.actualPort(), isTls);
+              if (isTls) {
+                sockets.follow(renewed -> listening.updateSSLOptions(renewed.setUseAlpn(true)));
+              }
+              return listening.actualPort();
             });
+  }
+
+  /** Returns the TLS port, or 0 if it is not bound. */
+  public int tlsPort() {
+    return tlsPort;
   }
 
   /** The bound port, 0 before the start. */
@@ -159,14 +186,11 @@ public final class GrpcHealthServer {
         unused -> {
           vertx.cancelTimer(pinging);
           vertx.cancelTimer(asking);
-          List.copyOf(watches.keySet()).forEach(WatchCall::end);
-          HttpServer listening = server;
-          server = null;
-          if (listening == null) {
-            stopped.complete();
-          } else {
-            listening.shutdown(Duration.ofMillis(500)).onComplete(stopped);
-          }
+          List.copyOf(watches.keySet()).forEach(watch -> watch.end(GrpcStatus.UNAVAILABLE));
+          Future.join(servers.stream().map(one -> one.shutdown(Duration.ofMillis(500))).toList())
+              .<Void>mapEmpty()
+              .onComplete(stopped);
+          servers.clear();
         });
     return stopped.future();
   }
@@ -201,10 +225,12 @@ public final class GrpcHealthServer {
           .onFailure(failure -> malformed.increment());
       return;
     }
-    if (reading >= READING_MAX) {
+    if (reading.size() >= READING_MAX) {
+      // Drop the oldest, so that requests that never end cannot lock out new ones.
+      BoundedGrpcRequest oldest = reading.iterator().next();
+      reading.remove(oldest);
       refused.increment();
-      request.response().reset();
-      return;
+      oldest.response().reset();
     }
     HttpServerResponse response = request.response();
     if (!PATHS.contains(String.valueOf(request.path()))) {
@@ -228,6 +254,9 @@ public final class GrpcHealthServer {
   private final class HealthCall {
     private final BoundedGrpcRequest request;
     private final GrpcServerRequest<Buffer, Buffer> call;
+    private Rights rights = Rights.NONE;
+    // True if the client cancelled the call while its token was checked.
+    private boolean isReset;
 
     HealthCall(BoundedGrpcRequest request, GrpcServerRequest<Buffer, Buffer> call) {
       this.request = request;
@@ -235,14 +264,16 @@ public final class GrpcHealthServer {
     }
 
     void start() {
-      reading++;
+      reading.add(request);
       request
           .readMessage(call)
           .onComplete(
               read -> {
-                reading--;
+                reading.remove(request);
                 if (read.succeeded()) {
-                  dispatch(read.result());
+                  request.response().exceptionHandler(failure -> isReset = true);
+                  request.response().closeHandler(closed -> isReset = true);
+                  authenticate(read.result());
                 } else if (read.cause() instanceof StatusException refusal) {
                   malformed.increment();
                   finish(refusal.status(), refusal.message());
@@ -250,12 +281,59 @@ public final class GrpcHealthServer {
               });
     }
 
+    private void authenticate(Buffer message) {
+      Channel channel =
+          ((HttpServerConnection) request.connection()).channelHandlerContext().channel();
+      String token = ConnectionGuard.bearer(request.getHeader("authorization"));
+      guard.authenticate(
+          channel,
+          token,
+          checked -> {
+            if (checked.failed()) {
+              deny(Denial.of(checked.cause()));
+              return;
+            }
+            rights = checked.result();
+            if (!rights.read().isEmpty()) {
+              guard.trust(channel);
+              room.identified(request.connection(), rights.subject());
+            }
+            if (!isReset) {
+              dispatch(message);
+            }
+          });
+    }
+
+    private void deny(Denial denial) {
+      refused.increment();
+      String host = request.remoteAddress().hostAddress();
+      denials.warn(
+          host, "refused grpc call from " + host + ": " + denial.text(), System.nanoTime());
+      GrpcStatus status =
+          switch (denial.kind()) {
+            case MISSING, INVALID -> GrpcStatus.UNAUTHENTICATED;
+            case FORBIDDEN -> GrpcStatus.PERMISSION_DENIED;
+            case BUSY -> GrpcStatus.UNAVAILABLE;
+          };
+      finish(status, denial.reason());
+    }
+
+    private HealthService service() {
+      return new HealthService(feed.within(rights.read()));
+    }
+
     private void dispatch(Buffer message) {
       try {
-        switch (call.methodName()) {
-          case "Check" -> check(HealthMessages.serviceOf(message));
-          case "Watch" -> watch(HealthMessages.serviceOf(message));
-          default -> list();
+        String name = call.methodName().equals("List") ? null : HealthMessages.serviceOf(message);
+        // The empty name, this node's readiness, is public.
+        if (rights.read().isEmpty() && !"".equals(name)) {
+          deny(rights.equals(Rights.NONE) ? Denial.NO_CREDENTIALS : NO_READ_RIGHT);
+        } else if (name == null) {
+          list();
+        } else if (call.methodName().equals("Check")) {
+          check(name);
+        } else {
+          watch(name);
         }
       } catch (InvalidProtocolBufferException e) {
         malformed.increment();
@@ -264,7 +342,7 @@ public final class GrpcHealthServer {
     }
 
     private void check(String name) {
-      onLoop(service.check(name))
+      onLoop(service().check(name))
           .onFailure(e -> finish(GrpcStatus.UNAVAILABLE, "the node cannot answer now"))
           .onSuccess(
               known -> {
@@ -277,7 +355,7 @@ public final class GrpcHealthServer {
     }
 
     private void list() {
-      onLoop(service.list())
+      onLoop(service().list())
           .onFailure(e -> finish(GrpcStatus.UNAVAILABLE, "the node cannot answer now"))
           .onSuccess(
               all -> {
@@ -292,16 +370,19 @@ public final class GrpcHealthServer {
 
     private void watch(String name) {
       HttpConnection connection = request.connection();
-      if (watches.size() >= watchesMax || !room.hold(connection)) {
+      Watcher watcher = new Watcher(connection, rights.read().isEmpty() ? "" : rights.subject());
+      if (watches.size() >= options.watchesMax()
+          || !(rights.mayReadAll() || hasShareLeft(watcher))
+          || !room.hold(connection)) {
         refused.increment();
         finish(GrpcStatus.RESOURCE_EXHAUSTED, "too many watches");
         return;
       }
-      WatchCall watch = new WatchCall(vertx, name, service, feed, call.response(), new Calls());
-      watches.put(watch, connection);
+      WatchCall watch = new WatchCall(vertx, name, service(), feed, call.response(), new Calls());
+      watches.put(watch, watcher);
       request.response().exceptionHandler(failure -> watch.close());
       request.response().closeHandler(closed -> watch.close());
-      watch.start();
+      watch.start(rights.expiresAtMillis());
     }
 
     private void answer(Buffer message) {
@@ -322,6 +403,14 @@ public final class GrpcHealthServer {
     }
   }
 
+  /** One subject may use a quarter of the watches and of the connections. */
+  private boolean hasShareLeft(Watcher watcher) {
+    List<Watcher> own =
+        watches.values().stream().filter(one -> one.subject().equals(watcher.subject())).toList();
+    return own.size() < options.watchesMax() / 4
+        && (own.contains(watcher) || Set.copyOf(own).size() < options.connectionsMax() / 4);
+  }
+
   private final class Calls implements WatchCall.Calls {
     @Override
     public void again(WatchCall watch) {
@@ -331,9 +420,9 @@ public final class GrpcHealthServer {
     @Override
     public void ended(WatchCall watch) {
       unsure.remove(watch);
-      HttpConnection connection = watches.remove(watch);
-      if (connection != null) {
-        room.release(connection);
+      Watcher watcher = watches.remove(watch);
+      if (watcher != null) {
+        room.release(watcher.connection());
       }
     }
   }

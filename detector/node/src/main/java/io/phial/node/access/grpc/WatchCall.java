@@ -35,6 +35,7 @@ final class WatchCall {
   private StatusFeed.@Nullable Subscription subscription;
   private @Nullable ServingStatus told;
   private long position;
+  private long expiry = -1;
   private int unanswered;
   private boolean asking;
   private boolean askAgain;
@@ -65,7 +66,14 @@ final class WatchCall {
     this.calls = calls;
   }
 
-  void start() {
+  /** Starts the watch, which ends when the caller's rights expire. */
+  void start(long expiresAtMillis) {
+    if (expiresAtMillis != Long.MAX_VALUE) {
+      expiry =
+          vertx.setTimer(
+              Math.max(1, expiresAtMillis - System.currentTimeMillis()),
+              timer -> end(GrpcStatus.UNAUTHENTICATED));
+    }
     position = feed.position();
     subscription = feed.subscribe(this::wake);
     response.drainHandler(nothing -> ask());
@@ -157,6 +165,7 @@ final class WatchCall {
   void close() {
     if (!isClosed) {
       isClosed = true;
+      vertx.cancelTimer(expiry);
       if (subscription != null) {
         subscription.close();
       }
@@ -164,9 +173,9 @@ final class WatchCall {
     }
   }
 
-  /** Ends the call on shutdown, so that the client retries on another node. */
-  void end() {
+  /** Ends the call, so that the client retries on another node or with a new token. */
+  void end(GrpcStatus status) {
     close();
-    response.status(GrpcStatus.UNAVAILABLE).end().otherwiseEmpty();
+    response.status(status).end().otherwiseEmpty();
   }
 }

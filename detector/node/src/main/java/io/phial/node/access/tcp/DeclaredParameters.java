@@ -1,9 +1,12 @@
 package io.phial.node.access.tcp;
 
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
+import io.phial.node.access.BeatSink;
+import org.jspecify.annotations.Nullable;
 
 /** Compares a beat line with the values that the client has already declared. */
 final class DeclaredParameters {
@@ -31,6 +34,26 @@ final class DeclaredParameters {
         || (line.incarnation() > 0 && line.incarnation() != current.incarnation())
         || (line.canFollow() && !current.terms().follows())
         || !line.usage().after(known).equals(known);
+  }
+
+  /** Returns the client to register. Values that the line omits keep their current value. */
+  static ClientSpec spec(
+      String id, BeatLine line, @Nullable ClientSpec current, ClientTraits usage, BeatSink sink) {
+    boolean anonymous = line.id().isEmpty() && (current == null || current.anonymous());
+    long intervalNanos = nanos(line);
+    long incarnation = line.incarnation();
+    if (current != null && current.id().equals(id)) {
+      intervalNanos = intervalNanos > 0 ? intervalNanos : nanos(current);
+      incarnation = incarnation > 0 ? incarnation : current.incarnation();
+    }
+    ClientSpec declared =
+        new ClientSpec(id, 0, incarnation, Transport.TCP, intervalNanos, anonymous);
+    // Clients that cannot follow interval changes keep their declared interval. So do background
+    // clients that declare one, because only they know how long their idle connection survives.
+    boolean follows = line.canFollow() || (current != null && current.terms().follows());
+    boolean keeps = usage.mode() == ClientTraits.Mode.BACKGROUND && line.intervalMillis() > 0;
+    ClientSpec profiled = sink.profiled(declared, usage, follows && !keeps);
+    return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
   }
 
   /** Drops what would affect other clients or hide a death: zone, profile, grace and quiet. */

@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.IntervalLine;
@@ -275,9 +274,7 @@ final class TcpConnection extends ClientConnection
     }
   }
 
-  /**
-   * Returns false if the client has declared other values since. Ignores intervals set by the node.
-   */
+  /** False if the client has declared other values since. Ignores intervals set by the node. */
   private boolean isLatest(ClientSpec registered) {
     return spec != null
         && spec.equals(registered.withProfile(registered.profile(), spec.intervalNanos()));
@@ -390,7 +387,6 @@ final class TcpConnection extends ClientConnection
   /** Registers the connection under the identity of a line, which counts as a beat. */
   private void identify(BeatLine line, long nowNanos) {
     ClientSpec current = spec;
-    boolean anonymous = line.id().isEmpty() && (current == null || current.anonymous());
     String id = line.id();
     if (id.isEmpty()) {
       id = current == null ? anonymousId() : current.id();
@@ -398,21 +394,8 @@ final class TcpConnection extends ClientConnection
     if (current != null && !current.id().equals(id)) {
       release(Connected::dropped);
     }
-    long intervalNanos = DeclaredParameters.nanos(line);
-    long incarnation = line.incarnation();
-    if (current != null && current.id().equals(id)) {
-      intervalNanos = intervalNanos > 0 ? intervalNanos : DeclaredParameters.nanos(current);
-      incarnation = incarnation > 0 ? incarnation : current.incarnation();
-    }
     usage = line.usage().after(usage);
-    ClientSpec declared =
-        new ClientSpec(id, 0, incarnation, Transport.TCP, intervalNanos, anonymous);
-    // Clients that cannot follow interval changes keep their declared interval. So do background
-    // clients that declare one, because only they know how long their idle connection survives.
-    boolean follows = line.canFollow() || (current != null && current.terms().follows());
-    boolean keeps = usage.mode() == ClientTraits.Mode.BACKGROUND && line.intervalMillis() > 0;
-    ClientSpec profiled = ingress.sink().profiled(declared, usage, follows && !keeps);
-    ClientSpec next = follows ? profiled.withTerms(profiled.terms().following()) : profiled;
+    ClientSpec next = DeclaredParameters.spec(id, line, current, usage, ingress.sink());
     spec = next;
     beatNanos = nowNanos;
     client = ingress.sink().connect(next, this);

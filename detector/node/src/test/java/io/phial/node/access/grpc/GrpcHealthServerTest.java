@@ -12,6 +12,9 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.node.access.Await;
 import io.phial.node.access.FakeFeed;
+import io.phial.node.auth.Authenticator;
+import io.phial.node.config.ClientProtocolSettings;
+import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
@@ -51,7 +54,14 @@ class GrpcHealthServerTest {
   void start() throws Exception {
     vertx.exceptionHandler(unhandled::add);
     ingress =
-        new GrpcHealthServer(vertx, "127.0.0.1", 0, CONNECTIONS_MAX, WATCHES_MAX, feed, meters);
+        new GrpcHealthServer(
+            vertx,
+            new GrpcOptions(
+                "127.0.0.1", 0, ClientProtocolSettings.OFF, CONNECTIONS_MAX, WATCHES_MAX),
+            ServerSocketSetup.plain(),
+            Authenticator.OPEN,
+            feed,
+            meters);
     Await.completed(ingress.start());
   }
 
