@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -26,6 +27,8 @@ import org.openqa.selenium.logging.LogType;
 /** The installed Chromium, without a window. Skips the test if it is missing. */
 final class Browser implements AutoCloseable {
   static final Duration LIMIT = Duration.ofMinutes(2);
+  static final int WIDE_PIXELS = 1280;
+  static final int NARROW_PIXELS = 380;
   private static final Path SCREENSHOTS = Path.of("target/screenshots");
   private static final int TAB_STOPS_MAX = 300;
 
@@ -42,7 +45,7 @@ final class Browser implements AutoCloseable {
         "--disable-dev-shm-usage",
         "--disable-back-forward-cache", // Earlier pages would count as memory of the current one.
         "--no-proxy-server",
-        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
+        "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
     options.setCapability("goog:loggingPrefs", Map.of(LogType.BROWSER, "SEVERE"));
     options.setScriptTimeout(LIMIT);
     ChromeDriverService.Builder service = new ChromeDriverService.Builder().withTimeout(LIMIT);
@@ -167,6 +170,25 @@ final class Browser implements AutoCloseable {
     return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
         .map(LogEntry::getMessage)
         .toList();
+  }
+
+  /** Takes screenshots, wide and narrow, light and dark, and returns what is wrong in them. */
+  List<String> inspect(String view) throws IOException {
+    List<String> problems = new ArrayList<>();
+    for (int width : List.of(WIDE_PIXELS, NARROW_PIXELS)) {
+      for (String scheme : List.of("light", "dark")) {
+        String name = view + "-" + width + "-" + scheme;
+        emulate(width, scheme);
+        screenshot(name);
+        accessibilityViolations().forEach(found -> problems.add(name + ": " + found));
+        long excess =
+            number("document.documentElement.scrollWidth - document.documentElement.clientWidth");
+        if (excess > 0) {
+          problems.add(name + " is " + excess + " pixels too wide");
+        }
+      }
+    }
+    return problems;
   }
 
   void screenshot(String name) throws IOException {

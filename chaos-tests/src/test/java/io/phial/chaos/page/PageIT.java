@@ -37,8 +37,6 @@ import org.openqa.selenium.Keys;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PageIT {
-  private static final int WIDE_PIXELS = 1280;
-  private static final int NARROW_PIXELS = 380;
   private static final String EVENT = "[data-event]";
   private static final String CLIENT = "[data-client-id]";
   private static final String LONG_ID = "shop/" + "w".repeat(55);
@@ -154,7 +152,7 @@ class PageIT {
     send("PUT", LONG_ID);
     open("/clients/" + LONG_ID);
     browser.await("pre", PAYLOAD);
-    assertThat(inspect("long-id")).isEmpty();
+    assertThat(browser.inspect("long-id")).isEmpty();
   }
 
   @Test
@@ -234,7 +232,7 @@ class PageIT {
         .isTrue();
     open(route);
     browser.await(content);
-    assertThat(inspect(view)).isEmpty();
+    assertThat(browser.inspect(view)).isEmpty();
     browser.until("a view without warnings", () -> browser.texts(".banner").isEmpty());
   }
 
@@ -327,7 +325,7 @@ class PageIT {
             .min()
             .orElseThrow();
     report("showed a killed node " + (shownAt - decidedAt) + " ms after the verdict (goal: 2000)");
-    assertThat(inspect("dead-node")).isEmpty();
+    assertThat(browser.inspect("dead-node")).isEmpty();
   }
 
   @Test
@@ -361,33 +359,13 @@ class PageIT {
     browser.await("#connection[data-state=stale]");
     browser.await("[role=status]", "stale");
     browser.await(EVENT, newcomer);
-    assertThat(inspect("stale")).isEmpty();
+    assertThat(browser.inspect("stale")).isEmpty();
   }
 
   private static void open(String route) throws InterruptedException {
-    browser.emulate(WIDE_PIXELS, "light");
+    browser.emulate(Browser.WIDE_PIXELS, "light");
     browser.open(cluster.node("n1").ports().url() + "/#" + route);
     browser.await("#connection[data-state=live]");
-  }
-
-  /** Takes screenshots, wide and narrow, light and dark, and returns what is wrong in them. */
-  private static List<String> inspect(String view) throws IOException {
-    List<String> problems = new ArrayList<>();
-    for (int width : List.of(WIDE_PIXELS, NARROW_PIXELS)) {
-      for (String scheme : List.of("light", "dark")) {
-        String name = view + "-" + width + "-" + scheme;
-        browser.emulate(width, scheme);
-        browser.screenshot(name);
-        browser.accessibilityViolations().forEach(found -> problems.add(name + ": " + found));
-        long excess =
-            browser.number(
-                "document.documentElement.scrollWidth - document.documentElement.clientWidth");
-        if (excess > 0) {
-          problems.add(name + " is " + excess + " pixels too wide");
-        }
-      }
-    }
-    return problems;
   }
 
   private static void awaitCount(String verdict, String count) throws InterruptedException {

@@ -31,6 +31,8 @@ public final class PageHandler {
           "views.css",
           "main.js",
           "api.js",
+          "token.js",
+          "sign-in.js",
           "connection.js",
           "event-log.js",
           "dom.js",

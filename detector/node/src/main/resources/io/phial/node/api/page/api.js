@@ -1,12 +1,15 @@
 // Every request that the page makes goes through this module.
 
+import { token } from "./token.js";
+
 const ANSWER_MS_MAX = 10_000;
 /** Nodes send a comment every 15 s, so a stream that is silent for longer is broken. */
 const STREAM_SILENCE_MS_MAX = 20_000;
 
 async function request(url, ...signals) {
   const signal = AbortSignal.any(signals.filter(Boolean));
-  const response = await fetch(url, { signal, cache: "no-store" });
+  const headers = token ? { authorization: `Bearer ${token}` } : {};
+  const response = await fetch(url, { signal, headers, cache: "no-store" });
   if (response.ok) return response;
   const problem = await response.json().catch(() => ({}));
   const error = new Error(problem.detail ?? `${url} answered with status ${response.status}`);

@@ -1,6 +1,7 @@
 import { getJson, Poller, readEvents, sleep } from "./api.js";
 import { EventLog } from "./event-log.js";
 import { withQuery } from "./format.js";
+import { mayMoveTo, token } from "./token.js";
 
 /** A node that takes longer may be frozen, so others are asked too. The first answer wins. */
 const PATIENCE_MS = 1800;
@@ -27,6 +28,7 @@ export class Connection {
   rates = [];
 
   #onChange;
+  #onRefused;
   #turn = 0;
   #homeUrl;
   #lastEventId;
@@ -45,11 +47,15 @@ export class Connection {
     () => this.#retryMs,
   );
 
-  /** The first of the urls is tried in every round. `onChange` gets true after a move. */
-  constructor(urls, onChange) {
+  /**
+   * The first of the urls is tried in every round. `onChange` gets true after a move. `onRefused`
+   * gets the error when the current node asks for a new token.
+   */
+  constructor(urls, onChange, onRefused) {
     this.urls = urls;
     this.url = urls[0];
     this.#onChange = onChange;
+    this.#onRefused = onRefused;
   }
 
   /** Starts reading, or stops if the tab is hidden. */
@@ -70,12 +76,20 @@ export class Connection {
   async needsReload(signal) {
     if (this.state !== "live") return false;
     const { url } = this;
-    const peers = this.#livePeerUrls().filter((peer) => peer.startsWith(location.protocol));
+    // The token would stay behind at this origin.
+    if (token && url !== this.urls[0]) return false;
+    const peers = this.#livePeerUrls().filter(mayMoveTo);
     const hasSpare = peers.some((peer) => this.urls.includes(peer));
     if (!peers.length || (hasSpare && url === this.urls[0])) return false;
     const { nodes } = await this.get("/page/config.json", signal);
     const wouldHaveSpare = url === this.url && peers.some((peer) => nodes.includes(peer));
     return wouldHaveSpare && !(hasSpare && nodes.includes(this.#homeUrl));
+  }
+
+  /** Loads the page again from the current node. */
+  reloadPage() {
+    if (this.url === this.urls[0]) location.reload();
+    else location.replace(`${this.url}/${location.hash}`);
   }
 
   #livePeerUrls() {
@@ -92,6 +106,11 @@ export class Connection {
     };
     const timer = setTimeout(markStale, STALE_MS);
     const own = this.#ask(this.url, signal);
+    own.catch((error) => {
+      if (error.status !== 401) return;
+      this.#summaries.stop();
+      this.#onRefused(error);
+    });
     const others = Promise.race([own, sleep(PATIENCE_MS)])
       .catch(() => null)
       .then((answer) => answer ?? Promise.any(this.#others().map((url) => this.#ask(url, signal))));

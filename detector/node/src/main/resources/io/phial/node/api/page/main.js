@@ -11,7 +11,9 @@ import { moment, withQuery } from "./format.js";
 import { headlineOf, isGone } from "./health.js";
 import { Nodes } from "./nodes.js";
 import { Overview } from "./overview.js";
+import { callerLine, identify, signIn, signOut } from "./sign-in.js";
 import { Timeline } from "./timeline.js";
+import { mayMoveTo } from "./token.js";
 import { intro, verdict, warning } from "./widgets.js";
 
 const REDRAW_PAUSE_MS = 250;
@@ -28,11 +30,17 @@ const TABS = [
 const [bar, notice, content, aside] = ["bar", "notice", "view", "extension"].map((id) =>
   document.getElementById(id),
 );
-const config = await loadConfig();
-const connection = new Connection(nodeUrls(), (hasMoved) => {
-  if (hasMoved) view.poller?.restart();
-  redrawSoon();
-});
+const config = await load("page/config.json", () => getJson("page/config.json"));
+// The demo serves the page itself, and its nodes are open.
+const caller = config.extension ? { open: true } : await findCaller();
+const connection = new Connection(
+  nodeUrls(),
+  (hasMoved) => {
+    if (hasMoved) view.poller?.restart();
+    redrawSoon();
+  },
+  (refusal) => signOut(connection, refusal),
+);
 const reloader = new Poller(reloadIfNeeded, () => RELOAD_CHECK_MS);
 const clientListeners = [];
 let view;
@@ -56,29 +64,34 @@ const page = {
   },
 };
 
-async function loadConfig() {
+async function load(name, request) {
   for (;;) {
     try {
-      return await getJson("page/config.json");
+      return await request();
     } catch (error) {
-      patch(notice, [warning(`Cannot load page/config.json: ${error.message}. Retrying.`)]);
+      patch(notice, [warning(`Cannot load ${name}: ${error.message}. Retrying.`)]);
       await sleep(1000);
     }
   }
 }
 
+async function findCaller() {
+  const { caller, problem } = await load("v1/whoami", identify);
+  if (caller) return caller;
+  patch(bar, [brand()]);
+  patch(notice, []);
+  return signIn(content, problem);
+}
+
 function nodeUrls() {
   if (config.extension) return config.nodes;
   const own = new URL(".", location.href).href.slice(0, -1);
-  // A browser lets an https page read only from https.
-  return [...new Set([own, ...config.nodes.filter((url) => url.startsWith(location.protocol))])];
+  return [...new Set([own, ...config.nodes.filter(mayMoveTo)])];
 }
 
 async function reloadIfNeeded(signal) {
   if (config.extension || view.isPaused || isSelected(content)) return;
-  if (!(await connection.needsReload(signal).catch(() => false))) return;
-  if (connection.url === connection.urls[0]) location.reload();
-  else location.replace(`${connection.url}/${location.hash}`);
+  if (await connection.needsReload(signal).catch(() => false)) connection.reloadPage();
 }
 
 function route() {
@@ -130,6 +143,15 @@ function redraw() {
   );
 }
 
+function brand(summary) {
+  return h(
+    "div.brand",
+    h("img", { src: "page/favicon.svg", alt: "" }),
+    h("b", "Phial"),
+    summary && h("span.muted", `cluster ${summary.cluster}`),
+  );
+}
+
 function header() {
   const { state, summary } = connection;
   const link = ([path, label]) =>
@@ -141,12 +163,7 @@ function header() {
     stale: ["SUSPECT", "Stale"],
   };
   return [
-    h(
-      "div.brand",
-      h("img", { src: "page/favicon.svg", alt: "" }),
-      h("b", "Phial"),
-      summary && h("span.muted", `cluster ${summary.cluster}`),
-    ),
+    brand(summary),
     h("nav", { "aria-label": "Views" }, TABS.map(link)),
     h(
       "div",
@@ -167,7 +184,8 @@ function notices() {
       h(
         "p.banner",
         `This page is stale: no node has answered since ${moment(answeredAt)}. Retrying. `,
-        other?.url.startsWith("http://") &&
+        other &&
+          mayMoveTo(other.url) &&
           h("a", { href: `${other.url}/${location.hash}` }, `Open it on ${other.id}`),
       ),
     ];
@@ -195,6 +213,7 @@ document.addEventListener("visibilitychange", () => {
   if (connection.summary) view.poller?.restart();
 });
 
+patch(document.getElementById("caller"), callerLine(caller, connection));
 route();
 connection.restart();
 reloader.restart(RELOAD_CHECK_MS);

@@ -124,7 +124,7 @@ function membersCard({ nodes, self }) {
       h("span.id", node.id),
       verdict(node.state),
       nodeReason(node.reason),
-      node.url.replace("http://", ""),
+      node.url.replace(/^https?:\/\//, ""),
       ...(hasZones ? [node.zone || "–"] : []),
       number(node.clients),
       number(node.beatsPerSecond),

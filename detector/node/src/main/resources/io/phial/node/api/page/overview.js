@@ -17,6 +17,7 @@ import {
 
 const SLOTS = 4096;
 const EVENTS_SHOWN = 8;
+const NEEDS_READ_ALL = "needs the right to read all clients";
 const MEANINGS = {
   ALIVE: "clients beating on time",
   SUSPECT: "late or disconnected",
@@ -54,7 +55,7 @@ export class Overview {
         h(
           "div.tiles",
           Object.keys(MEANINGS).map((name) => countTile(summary, name)),
-          rateTile(rates),
+          summary.mistakes ? rateTile(rates) : withheldRateTile(),
         ),
         otherCounts(summary),
       ),
@@ -119,6 +120,15 @@ function rateTile(rates) {
   );
 }
 
+function withheldRateTile() {
+  return h(
+    "div.card.tile",
+    h("span", "Beats per second"),
+    h("strong", number(null)),
+    h("small.muted", NEEDS_READ_ALL),
+  );
+}
+
 function nodesCard({ nodes }) {
   const share = ({ slots }) =>
     h(
@@ -145,7 +155,9 @@ function nodesCard({ nodes }) {
   );
 }
 
-function mistakesCard({ beats, suspect, dead }) {
+function mistakesCard(mistakes) {
+  if (!mistakes) return card({ title: "False alarms" }, empty(`This ${NEEDS_READ_ALL}.`));
+  const { beats, suspect, dead } = mistakes;
   const row = (state, { promised, observed }) => ({
     cells: [
       verdict(state),

@@ -2,6 +2,7 @@
 
 import { h, isSelected } from "./dom.js";
 import { count, moment, nodeReason, withQuery, word } from "./format.js";
+import { token } from "./token.js";
 
 export const PHI_EXPLAINED =
   "Phi measures how unusual a silence is. A healthy sender reaches phi 4 once in 10,000 beats, " +
@@ -68,7 +69,8 @@ export function searchBox(id, label, value, onInput) {
 }
 
 export function firstClientHelp(url) {
-  const command = `curl -X PUT '${url}/v1/clients/web-1/beat?interval=5s'`;
+  const header = token ? ' -H "Authorization: Bearer $PHIAL_TOKEN"' : "";
+  const command = `curl -X PUT${header} '${url}/v1/clients/web-1/beat?interval=5s'`;
   const about = "A client is any service, device or job that sends heartbeats. Send your first:";
   return card(
     { title: "No clients yet", about },
@@ -76,6 +78,7 @@ export function firstClientHelp(url) {
     h(
       "p.muted",
       "Repeat it every 5 seconds to keep web-1 alive. Stop, and Phial declares it dead.",
+      token && " Replace web-1 with an id that your token may beat for and read.",
     ),
   );
 }

@@ -1,0 +1,173 @@
+package io.phial.chaos.page;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import io.phial.node.PhialNode;
+import io.phial.node.auth.Rights;
+import io.phial.node.auth.TokenIssuer;
+import io.phial.node.config.ConfigLoader;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.Keys;
+
+/** Signs in to a protected node in Chromium, and attacks an open node from a foreign page. */
+class PageAccessIT {
+  private static final TokenIssuer ISSUER = TokenIssuer.generate();
+  private static final Duration VALID = Duration.ofHours(1);
+  private static final String ALERT = "[role=alert]";
+
+  private static final String BEAT =
+      """
+      const headers = { authorization: `Bearer ${arguments[0]}` };
+      for (const id of ["shop%2Fweb-1", "bank%2Fvault"]) {
+        await fetch(`/v1/clients/${id}/beat?interval=5m`, { method: "PUT", headers });
+      }
+      """;
+
+  /** Returns the attempts whose answer the page could read. */
+  private static final String ATTACK =
+      """
+      const [api, tcpPort, websocketPort] = arguments;
+      const blind = { method: "POST", mode: "no-cors" };
+      await fetch(`${api}/v1/clients/post/beat`, blind);
+      const body = "\\nHEARTBEAT tcp\\n";
+      await fetch(`http://127.0.0.1:${tcpPort}`, { ...blind, body }).catch(() => {});
+      document.body.innerHTML = `<iframe name="sink"></iframe>
+        <form method="post" target="sink" action="${api}/v1/clients/form/beat"></form>`;
+      await new Promise((done) => {
+        document.querySelector("iframe").onload = done;
+        document.forms[0].submit();
+      });
+      const socket = new WebSocket(`ws://127.0.0.1:${websocketPort}/v1/beat?id=socket`);
+      const attempts = await Promise.allSettled([
+        fetch(`${api}/v1/clients`).then(() => "read"),
+        fetch(`${api}/v1/clients/put/beat`, { method: "PUT" }).then(() => "put"),
+        new Promise((done, onerror) => Object.assign(socket, { onopen: () => done("ws"), onerror })),
+      ]);
+      return attempts.map(({ value }) => value ?? "").join("");
+      """;
+
+  private static Browser browser;
+  private PhialNode node;
+
+  @BeforeAll
+  static void startBrowser() {
+    browser = new Browser();
+  }
+
+  @AfterAll
+  static void stopBrowser() {
+    if (browser != null) {
+      browser.close();
+    }
+  }
+
+  @AfterEach
+  void stopNode() {
+    browser.open("about:blank");
+    browser.takeErrors();
+    if (node != null) {
+      node.stop().await();
+    }
+  }
+
+  @Test
+  void shouldShowOnlyWhatTheTokenMayRead(@TempDir Path dir) throws Exception {
+    Path keys = Files.writeString(dir.resolve("jwks.json"), ISSUER.jwks());
+    String url = start("auth.jwks", keys.toString());
+    browser.open(url);
+    signIn("my password");
+    browser.await(ALERT, "not a token");
+    assertThat(browser.texts("form").get(0)).doesNotContain("not encrypted");
+    signIn(token(VALID));
+    browser.await(ALERT, "no read right");
+    assertThat(browser.inspect("sign-in")).isEmpty();
+
+    browser.run(BEAT, token(VALID));
+    signIn(token(VALID, "shop/"));
+    browser.await("#caller", "Signed in as ada", "only shop/");
+    browser.open(url);
+    browser.await("[data-event]", "shop/web-1");
+    browser.await("[data-count=ALIVE]", "1");
+    assertThat(browser.texts("body").get(0)).doesNotContain("bank", "null", "NaN");
+    assertThat(browser.inspect("signed-in")).isEmpty();
+
+    browser.tabToAndType("#caller button", Keys.ENTER);
+    browser.await("h1", "Sign in");
+    assertThat(browser.number("sessionStorage.length + localStorage.length")).isZero();
+    assertThat(browser.takeErrors()).isEmpty();
+
+    signIn("for.ged.token");
+    browser.await(ALERT, "refused your token");
+    signIn(token(VALID, "*"));
+    browser.await("[data-event]", "bank/vault");
+    String expired = token(VALID.negated(), "*");
+    browser.run("(await import('/page/token.js')).setToken(arguments[0])", expired);
+    browser.await(ALERT, "has expired");
+    // The browser logs each refusal, and no page can prevent that.
+    assertThat(browser.takeErrors()).allMatch(line -> line.contains("status of 401"));
+  }
+
+  @Test
+  void shouldLetAForeignPageNeitherReadNorBeatAtAnOpenNode() throws Exception {
+    String websocketPort = freePort();
+    String url = start("websocket.port", websocketPort);
+    HttpServer foreign = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    foreign.start();
+    try {
+      // The server's "not found" page is enough to run a script in its origin.
+      String origin = "http://foreign.test:" + foreign.getAddress().getPort();
+      browser.open(origin);
+      assertThat(browser.run("return origin")).isEqualTo(origin);
+      assertThat(browser.run(ATTACK, url, node.info().tcp().port(), websocketPort)).isEqualTo("");
+    } finally {
+      foreign.stop(0);
+    }
+    // DNS rebinding: the attacker's name now resolves to the node.
+    browser.open(url.replace("127.0.0.1", "foreign.test") + "/v1/clients");
+    browser.await("body", "403");
+
+    browser.open(url);
+    browser.await("h2", "No clients yet");
+    assertThat(browser.texts("#caller *, form")).isEmpty();
+  }
+
+  private String start(String setting, String value) throws Exception {
+    Map<String, String> settings = new HashMap<>(Map.of(setting, value, "node.id", "n1"));
+    List.of("tcp.port", "udp.port", "http.port").forEach(port -> settings.put(port, "0"));
+    settings.put("gossip.port", freePort());
+    node = new PhialNode(ConfigLoader.load(null, Map.of(), settings).config(), "test");
+    node.start().await();
+    return "http://127.0.0.1:" + node.info().http().port();
+  }
+
+  private static String freePort() throws IOException {
+    try (ServerSocket socket = new ServerSocket(0)) {
+      return Integer.toString(socket.getLocalPort());
+    }
+  }
+
+  private static String token(Duration lifetime, String... read) {
+    long expiry = System.currentTimeMillis() + lifetime.toMillis();
+    return ISSUER.issue(new Rights("ada", List.of("*"), List.of(read), false, expiry));
+  }
+
+  private static void signIn(String token) throws InterruptedException {
+    browser.await("#token");
+    browser.run("document.getElementById('token').value = arguments[0]", token);
+    browser.tabToAndType("#token", Keys.ENTER);
+  }
+}
