@@ -34,16 +34,39 @@ node:
   jvmOptions: ""
   extraEnv: []
 
-# Keys come from Secrets. Use inline values only for testing, because Helm stores them in the release.
+auth:
+  # Turns access control off: anyone who can reach the nodes can read and change every verdict.
+  open: false
+  # Key sets of OIDC providers to accept, besides secrets.jwks.
+  jwksUrls: []
+  # A service-account token with the audience "phial" may beat and read under "<its namespace>/".
+  kubernetes:
+    enabled: true
+    # Nodes fetch this with their own service-account token, so it must be the API server.
+    jwksUrl: https://kubernetes.default.svc/openid/v1/jwks
+
+# The first install generates each Secret that you do not name, as <fullname>-gossip and so on. Upgrades and
+# `helm uninstall` keep them. Helm also stores generated and inline values in the release's own Secret.
 secrets:
+  # Set false with Argo CD or `helm template`, which would generate new keys on every run. The chart then requires yours.
+  generate: true
   gossip:
-    existingSecret: ""   # <fullname>-gossip when empty; see NOTES for how to make one
+    existingSecret: ""
     key: keys
     value: ""            # the file from `phial keygen --file`: "cluster: ID", then one "id: base64" per line, active key first
   clients:
-    existingSecret: ""   # <fullname>-clients when empty
+    existingSecret: ""
     key: secret
     value: ""            # 32 to 128 hexadecimal digits, the same on all nodes
+  webhooks:
+    existingSecret: ""
+    key: secret
+    value: ""            # 32 to 128 hexadecimal digits
+  # The public keys that verify tokens. If the chart generates them, the signing key is in <fullname>-token-key.
+  jwks:
+    existingSecret: ""
+    key: keys
+    value: ""            # jwks.json from `phial keygen --tokens`, or a PEM public key or certificate
   broker:
     existingSecret: ""   # for the MQTT broker in the setting mqtt.broker.url; none when empty
     key: password        # the entry with the password; empty for none
@@ -64,9 +87,12 @@ ports:
 
 tls:
   # A kubernetes.io/tls Secret, for example from cert-manager. Nodes load a renewed certificate without a restart.
+  # When empty, the first install generates a certificate for the Services' names and localhost, valid for ten years.
   existingSecret: ""
-  # TLS ports, in addition to the plain ones. 0 disables a port.
-  ports: {tcp: 0, http: 0, websocket: 0, mqtt: 0}
+  # More host names or addresses for the generated certificate, such as a load balancer's.
+  extraNames: []
+  # TLS ports, in addition to the plain ones. 0 disables a port. UDP clients get their keys from the HTTPS port.
+  ports: {tcp: 7443, http: 8443, websocket: 0, mqtt: 0, grpc: 0}
 
 # One Service per client protocol, so you can expose each separately. A Service lists the enabled ports, or only the
 # TLS ports with plain: false. The chart omits a Service that has no ports.
@@ -76,7 +102,7 @@ services:
   api: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
   websocket: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
   mqtt: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
-  grpc: {enabled: true, type: ClusterIP, annotations: {}}
+  grpc: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
 
 # Each node saves its client list so that it survives a restart of the whole cluster. By default, the list survives
 # container crashes. With a persistent volume, it also survives pod replacement. Decide before the first install:
@@ -111,11 +137,13 @@ topologySpread:
   keys: [topology.kubernetes.io/zone, kubernetes.io/hostname]
   whenUnsatisfiable: ScheduleAnyway
 
+# Keep this on: Hazelcast has no authentication. The policy does not limit egress. If another policy does, let the nodes
+# reach each other, DNS, the API server, and your key sets, webhooks, broker and probe targets.
 networkPolicy:
   enabled: true
   # NetworkPolicy peers that may send heartbeats. Empty allows all sources.
   clientsFrom: []
-  # NetworkPolicy peers, besides the nodes, that may use the unauthenticated API and send HTTP heartbeats. Empty allows
+  # NetworkPolicy peers, besides the nodes, that may use the API and send HTTP heartbeats. Empty allows
   # all pods, because agents query the API for peers. If services.api.type is not ClusterIP, empty allows all sources.
   apiFrom: []
   # NetworkPolicy peers that may scrape metrics and run probes. Empty allows all sources.

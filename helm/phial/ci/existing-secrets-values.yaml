@@ -2,3 +2,8 @@ secrets:
   gossip: {existingSecret: my-gossip, key: ring}
   clients: {existingSecret: my-clients, key: hex}
   broker: {existingSecret: my-broker, caKey: ca.crt}
+  webhooks: {existingSecret: my-webhooks}
+  jwks: {existingSecret: my-jwks, key: jwks.json}
+  generate: false
+tls: {existingSecret: my-certificate}
+auth: {jwksUrls: ["https://login.example.com/keys"], kubernetes: {enabled: false}}

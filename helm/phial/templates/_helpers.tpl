@@ -45,19 +45,33 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- end -}}
 
-{{- define "phial.gossipSecret" -}}
-{{ default (printf "%s-gossip" (include "phial.fullname" .)) .Values.secrets.gossip.existingSecret }}
+{{/* The Secret with the certificate. Empty if no TLS port is open. */}}
+{{- define "phial.tlsSecret" -}}
+{{- if values .Values.tls.ports | compact -}}
+{{ default (printf "%s-tls" (include "phial.fullname" .)) .Values.tls.existingSecret }}
+{{- end -}}
 {{- end -}}
 
-{{- define "phial.clientsSecret" -}}
-{{ default (printf "%s-clients" (include "phial.fullname" .)) .Values.secrets.clients.existingSecret }}
+{{/* A Secret that outlives the release. If `found`, its present version, was made by somebody else, it is left alone. */}}
+{{- define "phial.secret" -}}
+{{- if or (not .found) (eq .root.Release.Name (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .found)) }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ .name }}
+  labels: {{- include "phial.labels" .root | nindent 4 }}
+  annotations: {helm.sh/resource-policy: keep}
+type: {{ default "Opaque" .type }}
+data: {{- toYaml .data | nindent 2 }}
+{{- end }}
 {{- end -}}
 
 {{- define "phial.image" -}}
 {{ .Values.image.repository }}:{{ default .Chart.AppVersion .Values.image.tag }}
 {{- end -}}
 
-{{/* Not empty when the API, which has no authentication, is meant to be reached from outside the Kubernetes cluster. */}}
+{{/* Not empty when the API is meant to be reached from outside the Kubernetes cluster. */}}
 {{- define "phial.apiIsPublic" -}}
 {{- if and .Values.services.api.enabled (ne .Values.services.api.type "ClusterIP") -}}
 yes
@@ -80,9 +94,6 @@ and the NetworkPolicy all use this list.
 {{- $open = append $open (dict "name" $name "port" (int .) "protocol" (ternary "UDP" "TCP" (eq $name "udp")) "tls" false) -}}
 {{- end -}}
 {{- with get $tls $name -}}
-{{- if not $.Values.tls.existingSecret -}}
-{{- fail (printf "tls.ports.%s needs a certificate: tls.existingSecret is empty" $name) -}}
-{{- end -}}
 {{- $open = append $open (dict "name" (printf "%s-tls" $name) "port" (int .) "protocol" "TCP" "tls" true) -}}
 {{- end -}}
 {{- $_ := set $found $service $open -}}

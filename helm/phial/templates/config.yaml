@@ -14,9 +14,17 @@
 {{- $_ := set $own (printf "%s.%s" (trimSuffix "-tls" .name) (ternary "tls-port" "port" .tls)) (int .port) -}}
 {{- end -}}
 {{- end -}}
-{{- if .Values.tls.existingSecret -}}
+{{- if include "phial.tlsSecret" . -}}
 {{- $_ := set $own "tls.cert" "/etc/phial/tls/tls.crt" -}}
 {{- $_ := set $own "tls.key" "/etc/phial/tls/tls.key" -}}
+{{- end -}}
+{{- if .Values.auth.open -}}
+{{- $_ := set $own "auth.open" true -}}
+{{- else -}}
+{{- $_ := set $own "auth.jwks" (prepend .Values.auth.jwksUrls "/etc/phial/jwks/keys" | join ",") -}}
+{{- if .Values.auth.kubernetes.enabled -}}
+{{- $_ := set $own "auth.kubernetes-jwks" .Values.auth.kubernetes.jwksUrl -}}
+{{- end -}}
 {{- end -}}
 {{- $defaults := dict "log.format" "json" -}}
 {{- range $name := list "tcp" "websocket" "mqtt" -}}
@@ -27,16 +35,19 @@
 {{- end -}}
 {{- end -}}
 {{- $elsewhere := list "node.id" "node.bind" "node.advertise" "gossip.keys" "gossip.keys-file" "clients.secret" "clients.secret-file" "mqtt.broker.password" "mqtt.broker.password-file" -}}
+{{- $elsewhere = concat $elsewhere (list "webhooks.secret" "webhooks.secret-file" "auth.open" "auth.jwks" "auth.kubernetes-jwks") -}}
 {{- range $key, $_ := .Values.node.config -}}
 {{- if or (has $key $elsewhere) (hasKey $own $key) (hasSuffix ".port" $key) (hasSuffix "-port" $key) -}}
 {{- fail (printf "node.config: %s is managed by the chart; use the corresponding chart value" $key) -}}
 {{- end -}}
 {{- end -}}
+# A Secret, because the URLs of webhooks and probes often contain credentials.
 apiVersion: v1
-kind: ConfigMap
+kind: Secret
 metadata:
-  name: {{ include "phial.fullname" . }}
+  name: {{ include "phial.fullname" . }}-config
   labels: {{- include "phial.labels" . | nindent 4 }}
-data:
+type: Opaque
+stringData:
   phial.yaml: |
     {{- merge (dict) .Values.node.config $own $defaults | toYaml | nindent 4 }}

@@ -1,5 +1,5 @@
 {{- if .Values.serviceAccount.create }}
-# Needs no role: nodes find each other by DNS and never call the API server.
+# Needs no role: nodes find each other by DNS, and every service account may read the API server's public keys.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -9,28 +9,6 @@ metadata:
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 automountServiceAccountToken: false
-{{- end }}
-{{- if and .Values.secrets.gossip.value (not .Values.secrets.gossip.existingSecret) }}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ include "phial.gossipSecret" . }}
-  labels: {{- include "phial.labels" . | nindent 4 }}
-type: Opaque
-data:
-  {{ .Values.secrets.gossip.key }}: {{ .Values.secrets.gossip.value | b64enc }}
-{{- end }}
-{{- if and .Values.secrets.clients.value (not .Values.secrets.clients.existingSecret) }}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ include "phial.clientsSecret" . }}
-  labels: {{- include "phial.labels" . | nindent 4 }}
-type: Opaque
-data:
-  {{ .Values.secrets.clients.key }}: {{ .Values.secrets.clients.value | b64enc }}
 {{- end }}
 {{- if .Values.podDisruptionBudget.enabled }}
 ---

@@ -4,6 +4,8 @@
 {{- if le (float64 .Values.terminationGracePeriodSeconds) $seconds -}}
 {{- fail (printf "terminationGracePeriodSeconds must be more than node.stopTimeout, %s: a node that is killed while it drains is declared DEAD" $stop) -}}
 {{- end -}}
+{{- $keyFiles := dict "gossip" "keys" "clients" "secret" "webhooks" "secret" -}}
+{{- if not .Values.auth.open }}{{ $_ := set $keyFiles "jwks" "keys" }}{{ end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -25,11 +27,12 @@ spec:
         {{- include "phial.labels" . | nindent 8 }}
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
-        phial.io/config: {{ include (print $.Template.BasePath "/configmap.yaml") . | sha256sum }}
+        phial.io/config: {{ include (print $.Template.BasePath "/config.yaml") . | sha256sum }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ include "phial.serviceAccount" . }}
-      automountServiceAccountToken: false
+      # Nodes use their token only to fetch the keys that verify service-account tokens.
+      automountServiceAccountToken: {{ and .Values.auth.kubernetes.enabled (not .Values.auth.open) }}
       # Kubernetes would set PHIAL_…_PORT=tcp://… for services of this name.
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
@@ -94,6 +97,8 @@ spec:
               value: /etc/phial/gossip/keys
             - name: PHIAL_CLIENTS_SECRET_FILE
               value: /etc/phial/clients/secret
+            - name: PHIAL_WEBHOOKS_SECRET_FILE
+              value: /etc/phial/webhooks/secret
             {{- if .Values.secrets.broker.existingSecret }}
             {{- with .Values.secrets.broker.key }}
             - name: PHIAL_MQTT_BROKER_PASSWORD_FILE
@@ -137,37 +142,37 @@ spec:
               drop: [ALL]
           volumeMounts:
             - {name: config, mountPath: /etc/phial/config, readOnly: true}
-            - {name: gossip, mountPath: /etc/phial/gossip, readOnly: true}
-            - {name: clients, mountPath: /etc/phial/clients, readOnly: true}
+            {{- range $purpose, $_ := $keyFiles }}
+            - {name: {{ $purpose }}, mountPath: /etc/phial/{{ $purpose }}, readOnly: true}
+            {{- end }}
             {{- if .Values.secrets.broker.existingSecret }}
             - {name: broker, mountPath: /etc/phial/broker, readOnly: true}
             {{- end }}
-            {{- if .Values.tls.existingSecret }}
+            {{- if include "phial.tlsSecret" . }}
             - {name: tls, mountPath: /etc/phial/tls, readOnly: true}
             {{- end }}
             - {name: data, mountPath: /var/lib/phial}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: config
-          configMap:
-            name: {{ include "phial.fullname" . }}
-        - name: gossip
           secret:
-            secretName: {{ include "phial.gossipSecret" . }}
+            secretName: {{ include "phial.fullname" . }}-config
             defaultMode: 0440
-            items: [{key: {{ .Values.secrets.gossip.key }}, path: keys}]
-        - name: clients
+        {{- range $purpose, $file := $keyFiles }}
+        {{- $given := get $.Values.secrets $purpose }}
+        - name: {{ $purpose }}
           secret:
-            secretName: {{ include "phial.clientsSecret" . }}
+            secretName: {{ default (printf "%s-%s" (include "phial.fullname" $) $purpose) $given.existingSecret }}
             defaultMode: 0440
-            items: [{key: {{ .Values.secrets.clients.key }}, path: secret}]
+            items: [{key: {{ $given.key }}, path: {{ $file }}}]
+        {{- end }}
         {{- with .Values.secrets.broker.existingSecret }}
         - name: broker
           secret:
             secretName: {{ . }}
             defaultMode: 0440
         {{- end }}
-        {{- with .Values.tls.existingSecret }}
+        {{- with include "phial.tlsSecret" . }}
         - name: tls
           secret:
             secretName: {{ . }}

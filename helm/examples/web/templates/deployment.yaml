@@ -10,6 +10,8 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: web, app.kubernetes.io/instance: {{ .Release.Name }}}
+      annotations:
+        {{- include "phial.agent.annotations" (dict "agent" .Values.phial) | nindent 8 }}
     spec:
       shareProcessNamespace: true
       automountServiceAccountToken: false

@@ -47,10 +47,13 @@ final class Ask {
   }
 
   private static HttpResponse<String> get(String url, Duration limit) {
+    HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url)).timeout(limit);
+    // Probes and scrapes must work without a token.
+    if (url.contains("/v1/")) {
+      request.header("authorization", "Bearer " + PodTokens.HARNESS);
+    }
     try {
-      return HTTP.send(
-          HttpRequest.newBuilder(URI.create(url)).timeout(limit).build(),
-          HttpResponse.BodyHandlers.ofString());
+      return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
     } catch (IOException e) {
       throw new IllegalStateException(e);
     } catch (InterruptedException e) {

@@ -3,6 +3,7 @@ package io.phial.chaos.container;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -182,12 +183,6 @@ final class ChartReview {
     Set<String> there = new HashSet<>();
     for (Map<String, Object> volume : list(pod, "volumes")) {
       there.add(String.valueOf(volume.get("name")));
-      if (volume.containsKey("configMap")) {
-        String name = String.valueOf(map(volume, "configMap").get("name"));
-        expect(
-            manifests.every("ConfigMap").stream().anyMatch(c -> name(c).equals(name)),
-            "no ConfigMap " + name);
-      }
     }
     list(set, "volumeClaimTemplates").forEach(claim -> there.add(name(claim)));
     Set<String> mounted = new HashSet<>();
@@ -195,7 +190,7 @@ final class ChartReview {
     expect(mounted.equals(there), "the container mounts " + mounted + " of " + there);
   }
 
-  // Checks the restricted Pod Security Standard, and that no token is mounted.
+  // Checks the restricted Pod Security Standard, and that no needless token is mounted.
   private void security() {
     Map<String, Object> own = map(node, "securityContext");
     Map<String, Object> all = map(pod, "securityContext");
@@ -205,7 +200,10 @@ final class ChartReview {
     expect(List.of("ALL").equals(map(own, "capabilities").get("drop")), "capabilities are kept");
     expect(Boolean.TRUE.equals(all.get("runAsNonRoot")), "may run as root");
     expect("RuntimeDefault".equals(map(all, "seccompProfile").get("type")), "no seccomp profile");
-    expect(Boolean.FALSE.equals(pod.get("automountServiceAccountToken")), "a token is mounted");
+    Object needsToken = configText().contains("auth.kubernetes-jwks");
+    expect(
+        needsToken.equals(pod.get("automountServiceAccountToken")),
+        "automountServiceAccountToken must be " + needsToken);
     for (String field : List.of("hostNetwork", "hostPID", "hostIPC")) {
       expect(!pod.containsKey(field), field + " is set");
     }
@@ -215,7 +213,7 @@ final class ChartReview {
    * Checks that a node accepts the rendered settings and that their ports match the container's.
    */
   private void config() throws IOException {
-    String text = String.valueOf(map(manifests.only("ConfigMap"), "data").get("phial.yaml"));
+    String text = configText();
     Path file = Files.createTempFile("phial", ".yaml");
     try {
       Files.writeString(file, text);
@@ -223,9 +221,14 @@ final class ChartReview {
       ConfigLoader.load(
           file,
           Map.of(
-              "PHIAL_NODE_BIND", "0.0.0.0",
-              "PHIAL_NODE_ADVERTISE", "10.0.0.1",
-              "PHIAL_GOSSIP_KEYS", "1:AAECAwQFBgcICQoLDA0ODw==,cluster:" + "00".repeat(16)),
+              "PHIAL_NODE_BIND",
+              "0.0.0.0",
+              "PHIAL_NODE_ADVERTISE",
+              "10.0.0.1",
+              "PHIAL_CLIENTS_SECRET",
+              "01".repeat(32),
+              "PHIAL_GOSSIP_KEYS",
+              "1:AAECAwQFBgcICQoLDA0ODw==,cluster:" + "00".repeat(16)),
           Map.of());
     } catch (ConfigException e) {
       problems.add("a node rejects its settings: " + e.getMessage());
@@ -237,6 +240,12 @@ final class ChartReview {
       Object number = settings.get(setting(String.valueOf(port.get("name"))));
       expect(port.get("containerPort").equals(number), port + " but the node has " + number);
     }
+  }
+
+  private String configText() {
+    byte[] file =
+        manifests.filesOf(list(pod, "volumes").get(0)).getOrDefault("phial.yaml", new byte[0]);
+    return new String(file, StandardCharsets.UTF_8);
   }
 
   private static String setting(String port) {

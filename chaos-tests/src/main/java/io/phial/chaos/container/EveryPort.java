@@ -61,7 +61,7 @@ final class EveryPort {
       for (Map<String, Object> port : Manifests.list(node.get("ports"))) {
         ask(host, port, certificate.get("tls.crt"), silent);
       }
-      String forwarded = "http://127.0.0.1:" + Manifests.port(node, "http") + "/v1/nodes";
+      String forwarded = "http://127.0.0.1:" + Manifests.port(node, "http") + "/v1/whoami";
       if (Hurt.net(container.getContainerId(), "wget -q -O - " + forwarded).isEmpty()) {
         silent.add("http on the loopback");
       }

@@ -146,14 +146,13 @@ final class Manifests {
   /** The files of a volume by name; an empty directory has none. */
   Map<String, byte[]> filesOf(Map<String, Object> volume) {
     Map<String, byte[]> files = new HashMap<>();
-    if (volume.containsKey("configMap")) {
-      String name = String.valueOf(map(volume.get("configMap")).get("name"));
-      map(object("ConfigMap", name).get("data"))
-          .forEach((key, v) -> files.put(key, v.toString().getBytes(StandardCharsets.UTF_8)));
+    if (volume.containsKey("projected")) {
+      list(map(volume.get("projected")).get("sources")).forEach(source -> project(source, files));
     } else if (volume.containsKey("secret")) {
       Map<String, Object> secret = map(volume.get("secret"));
-      Map<String, Object> data =
-          map(object("Secret", String.valueOf(secret.get("secretName"))).get("data"));
+      Map<String, Object> object = object("Secret", String.valueOf(secret.get("secretName")));
+      map(object.get("stringData")).forEach((key, text) -> files.put(key, bytes(text)));
+      Map<String, Object> data = map(object.get("data"));
       if (secret.containsKey("items")) {
         for (Map<String, Object> item : list(secret.get("items"))) {
           Object encoded = data.get(String.valueOf(item.get("key")));
@@ -166,6 +165,23 @@ final class Manifests {
       throw new IllegalStateException("unsupported volume type: " + volume);
     }
     return files;
+  }
+
+  /** Adds the service account's token or annotations of the Deployment's pod. */
+  private void project(Map<String, Object> source, Map<String, byte[]> files) {
+    if (source.get("serviceAccountToken") instanceof Map<?, ?> token) {
+      files.put(String.valueOf(token.get("path")), bytes(PodTokens.SERVICE_ACCOUNT));
+    }
+    Map<String, Object> template = map(map(only("Deployment").get("spec")).get("template"));
+    Map<String, Object> annotations = map(map(template.get("metadata")).get("annotations"));
+    for (Map<String, Object> item : list(map(source.get("downwardAPI")).get("items"))) {
+      String name = String.valueOf(map(item.get("fieldRef")).get("fieldPath")).split("'", -1)[1];
+      files.put(String.valueOf(item.get("path")), bytes(annotations.get(name)));
+    }
+  }
+
+  private static byte[] bytes(@Nullable Object text) {
+    return String.valueOf(text).getBytes(StandardCharsets.UTF_8);
   }
 
   private static byte[] decoded(@Nullable Object text) {

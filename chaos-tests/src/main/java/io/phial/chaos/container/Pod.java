@@ -70,7 +70,9 @@ record Pod(
             Manifests.map(Manifests.map(entry.get("valueFrom")).get("fieldRef")).get("fieldPath");
         value = field(String.valueOf(path));
       }
-      found.put(entry.get("name").toString(), value.toString());
+      found.put(
+          entry.get("name").toString(),
+          value.toString().replace("$(POD_NAMESPACE)", found.getOrDefault("POD_NAMESPACE", "")));
     }
     return found;
   }
@@ -80,7 +82,11 @@ record Pod(
     if (path.startsWith("metadata.labels")) {
       return "";
     }
-    return path.equals("status.podIP") ? address : name;
+    return switch (path) {
+      case "status.podIP" -> address;
+      case "metadata.namespace" -> PodTokens.NAMESPACE;
+      default -> name;
+    };
   }
 
   /** Mounts files; returns the paths that are empty directories. */

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
@@ -51,9 +52,15 @@ final class PodCluster implements AutoCloseable {
   /** Prepares pods with a different image, to test another Java version. */
   PodCluster(String image) throws IOException {
     this.image = image;
+    String ca;
     try (Charts charts = new Charts()) {
-      manifests = charts.pods(charts.nodes(), "phial", "phial", "nodes-values.yaml");
-      web = charts.pods(charts.web(), "web", "shop", "web-values.yaml");
+      // The harness reaches the nodes by address, so the certificate must name them.
+      List<String> addresses = IntStream.range(0, NODES).mapToObj(this::address).toList();
+      Path access = charts.values(PodTokens.values() + "\ntls: {extraNames: " + addresses + "}");
+      manifests = charts.pods(charts.nodes(), "phial", "phial", "nodes-values.yaml", access);
+      ca = String.valueOf(Manifests.map(manifests.only("ConfigMap").get("data")).get("ca.crt"));
+      Path trust = charts.values("phial:\n  ca: |\n" + ca.indent(4));
+      web = charts.pods(charts.web(), "web", PodTokens.NAMESPACE, "web-values.yaml", trust);
     }
     nodePod = manifests.podOf("StatefulSet");
     nodeSpec = Manifests.list(nodePod.get("containers")).get(0);
@@ -64,6 +71,7 @@ final class PodCluster implements AutoCloseable {
         Files.createTempDirectory(
             "phial-pods",
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-xr-x")));
+    Files.writeString(caFile(), ca);
     network =
         Network.builder()
             .createNetworkCmdModifier(
@@ -220,6 +228,14 @@ final class PodCluster implements AutoCloseable {
 
   String api(int node) {
     return "http://" + address(node) + ":" + Manifests.port(nodeSpec, "http");
+  }
+
+  String tlsApi(int node) {
+    return "https://" + address(node) + ":" + Manifests.port(nodeSpec, "http-tls");
+  }
+
+  Path caFile() {
+    return files.resolve("ca.crt");
   }
 
   String metrics(int node) {

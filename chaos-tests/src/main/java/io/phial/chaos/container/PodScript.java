@@ -245,10 +245,15 @@ final class PodScript {
 
   private Phial client(String id, int number, Transport transport) {
     List<Endpoint> nodes = new ArrayList<>();
+    List<String> apis = new ArrayList<>();
     for (int i = 0; i < PodCluster.NODES; i++) {
       nodes.add(pods.beats((number + i) % PodCluster.NODES));
+      apis.add(pods.tlsApi((number + i) % PodCluster.NODES));
     }
-    return Phial.builder().id(id).nodes(nodes).transport(transport).connect();
+    var client = Phial.builder().id(id).nodes(nodes).transport(transport).token(PodTokens.HARNESS);
+    return transport == Transport.UDP
+        ? client.sessionUrls(apis).caFile(pods.caFile()).connect()
+        : client.connect();
   }
 
   /**

@@ -77,7 +77,9 @@ class ChartTest {
         "prometheusRule: {enabled: true, disabled: [PhialDwon]} | disabled has PhialDwon",
         "replicas: many | replicas",
         "networkPolicy: {enabled: 'yes'} | networkPolicy",
-        "tls: {ports: {mqtt: 8883}} | tls.ports.mqtt needs a certificate",
+        "secrets: {generate: false} | existingSecret is required",
+        "node: {config: {webhooks.secret: abc}} | webhooks.secret is managed by the chart",
+        "node: {config: {auth.open: true}} | auth.open is managed by the chart",
         "terminationGracePeriodSeconds: 20 | more than node.stopTimeout, 20s",
         "node: {stopTimeout: 1m} | more than node.stopTimeout, 1m",
         "node: {config: {mqtt.port: 1883}} | mqtt.port",
@@ -170,8 +172,8 @@ class ChartTest {
 
   @Test
   void shouldAddTheAgentToTheExamplesPod() throws IOException {
-    assertThat(charts.lints(charts.web())).isTrue();
-    Manifests web = new Manifests(charts.render(charts.web(), "shop", "ns"));
+    assertThat(charts.lints(charts.web(), ca())).isTrue();
+    Manifests web = new Manifests(charts.render(charts.web(), "shop", "ns", ca()));
     web.all().forEach(StrictReader::check);
     Map<String, Object> pod = web.podOf("Deployment");
     Map<String, Object> agent = Manifests.list(pod.get("initContainers")).get(0);
@@ -190,14 +192,47 @@ class ChartTest {
   }
 
   @Test
+  void shouldGenerateNewKeysAndKeepTheSigningKeyFromTheNodes() throws IOException {
+    Path hook = charts.values("node: {config: {webhooks.urls: 'https://example.com/s3cret'}}");
+    Manifests one = new Manifests(charts.render(charts.nodes(), "rel", "ns", hook));
+    Manifests other = new Manifests(charts.render(charts.nodes(), "rel", "ns"));
+
+    assertThat(one.every("Secret")).hasSize(7).doesNotContainAnyElementsOf(other.every("Secret"));
+    assertThat(one.every("ConfigMap").toString()).doesNotContain("s3cret", "PRIVATE");
+    assertThat(one.podOf("StatefulSet").toString()).contains("jwks").doesNotContain("token-key");
+  }
+
+  @Test
+  void shouldRenderTheSameEveryTimeWithExistingSecrets() {
+    Path own = charts.nodes().resolve("ci/existing-secrets-values.yaml");
+    assertThat(charts.render(charts.nodes(), "rel", "ns", own))
+        .isEqualTo(charts.render(charts.nodes(), "rel", "ns", own));
+  }
+
+  @Test
+  void shouldGiveTheAgentATokenAndNeverFallBackToPlainText() throws IOException {
+    Manifests web = new Manifests(charts.render(charts.web(), "shop", "ns", ca()));
+    Map<String, Object> access = Manifests.list(web.podOf("Deployment").get("volumes")).get(1);
+    assertThat(access.toString()).contains("audience=phial, expirationSeconds=3600");
+    assertThat(web.filesOf(access)).containsOnlyKeys("token", "ca.crt");
+    assertThat(web.filesOf(access).get("ca.crt")).asString().isEqualTo("PEM");
+    assertThatThrownBy(() -> charts.render(charts.web(), "shop", "ns"))
+        .hasMessageContaining("cannot look up the CA");
+  }
+
+  private static Path ca() throws IOException {
+    return charts.values("phial: {ca: PEM}");
+  }
+
+  @Test
   void shouldTellTheAgentItsZone() throws IOException {
-    assertThat(zone(charts.render(charts.web(), "shop", "ns")))
+    assertThat(zone(charts.render(charts.web(), "shop", "ns", ca())))
         .containsEntry(
             "valueFrom",
             Map.of(
                 "fieldRef", Map.of("fieldPath", "metadata.labels['topology.kubernetes.io/zone']")));
     Path given = charts.values("phial: {zone: rack-7}");
-    assertThat(zone(charts.render(charts.web(), "shop", "ns", given)))
+    assertThat(zone(charts.render(charts.web(), "shop", "ns", ca(), given)))
         .containsEntry("value", "rack-7");
   }
 
@@ -231,7 +266,7 @@ class ChartTest {
   @Test
   void shouldRefuseATypoInTheAgentsSettings() throws IOException {
     Path file = charts.values("phial: {htpp: 8080/healthz}");
-    assertThatThrownBy(() -> charts.render(charts.web(), "shop", "ns", file))
+    assertThatThrownBy(() -> charts.render(charts.web(), "shop", "ns", ca(), file))
         .hasMessageContaining("htpp");
   }
 }
