@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +40,37 @@ final class Charts implements AutoCloseable {
     } catch (URISyntaxException e) {
       throw new IOException(e);
     }
+    replaceLookups();
     copy(agent(), web().resolve("charts/phial-agent")); // as `helm dependency build` leaves it
+  }
+
+  /**
+   * Unlike {@code helm template}, the library sends lookups to the user's current Kubernetes
+   * cluster. These copies find only the Secrets given to {@link #pretendInstalled}.
+   */
+  private void replaceLookups() throws IOException {
+    try (Stream<Path> all = Files.walk(dir)) {
+      for (Path file : all.filter(Files::isRegularFile).toList()) {
+        Files.writeString(
+            file,
+            Files.readString(file)
+                .replaceAll(
+                    "lookup \"v1\" \"Secret\" \\S+ (\\S+)",
+                    "dig $1 (dict) (\\$.Files.Get \"installed.yaml\" | fromYaml)")
+                .replace("lookup \"v1\"", "pick (dict)"));
+      }
+    }
+  }
+
+  /** Makes the node chart find these Secrets, as if {@code release} had installed them. */
+  void pretendInstalled(String release, List<Map<String, Object>> secrets) throws IOException {
+    Object owner = Map.of("annotations", Map.of("meta.helm.sh/release-name", release));
+    Map<String, Object> byName = new HashMap<>();
+    for (Map<String, Object> secret : secrets) {
+      String name = String.valueOf(Manifests.map(secret.get("metadata")).get("name"));
+      byName.put(name, Map.of("metadata", owner, "data", Manifests.map(secret.get("data"))));
+    }
+    Files.writeString(nodes().resolve("installed.yaml"), new Yaml().dump(byName));
   }
 
   private void lay(URI listed) throws IOException {

@@ -203,6 +203,21 @@ class ChartTest {
   }
 
   @Test
+  void shouldKeepItsSecretsInAnUpgradeAndLeaveThoseOfOthersAlone() throws IOException {
+    try (Charts own = new Charts()) {
+      String installed = own.render(own.nodes(), "rel", "ns");
+      own.pretendInstalled("rel", new Manifests(installed).every("Secret"));
+      assertThat(own.render(own.nodes(), "rel", "ns")).isEqualTo(installed);
+
+      own.pretendInstalled("other", new Manifests(installed).every("Secret"));
+      assertThat(new Manifests(own.render(own.nodes(), "rel", "ns")).every("Secret"))
+          .singleElement()
+          .asString()
+          .contains("rel-phial-config");
+    }
+  }
+
+  @Test
   void shouldRenderTheSameEveryTimeWithExistingSecrets() {
     Path own = charts.nodes().resolve("ci/existing-secrets-values.yaml");
     assertThat(charts.render(charts.nodes(), "rel", "ns", own))
