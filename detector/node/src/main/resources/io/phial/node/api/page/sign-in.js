@@ -8,7 +8,7 @@ import { intro, warning } from "./widgets.js";
 
 const JWT = /^[\w-]+\.[\w-]+\.[\w-]+$/;
 const NOT_A_TOKEN = "This is not a token. A token has three parts, separated by dots.";
-const NO_READ_RIGHT = "This token is valid, but it has no read right. Create one with --read.";
+const NO_READ_RIGHT = "This token is valid, but it has no read right.";
 const UNENCRYPTED =
   "This connection is not encrypted, so others on the network can copy your token. " +
   "Use the node's HTTPS port.";
