@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import java.util.random.RandomGenerator;
+
 /** Schedules beats at a fixed rate, without a catch-up burst after a stall. */
 final class BeatSchedule {
   private long intervalNanos;
@@ -33,5 +35,10 @@ final class BeatSchedule {
   void advance(long nowNanos) {
     long missed = Math.max(0, nowNanos - nextNanos) / intervalNanos;
     nextNanos += (missed + 1) * intervalNanos;
+  }
+
+  /** Picks a random phase to spread out clients that start or change interval together. */
+  void startAtRandom(RandomGenerator random, long nowNanos) {
+    start(nowNanos + 1 + random.nextLong(intervalNanos()));
   }
 }

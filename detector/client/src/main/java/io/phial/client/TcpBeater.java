@@ -170,14 +170,9 @@ final class TcpBeater implements Beater {
     } else if (pace.intervalNanos() != schedule.intervalNanos()) {
       schedule.interval(pace.intervalNanos(), nowNanos);
       if (silence == null) {
-        startSomewhere(nowNanos);
+        schedule.startAtRandom(random, nowNanos);
       }
     }
-  }
-
-  /** Picks a random phase to spread out clients that connect or change interval together. */
-  private void startSomewhere(long nowNanos) {
-    schedule.start(nowNanos + 1 + random.nextLong(schedule.intervalNanos()));
   }
 
   @Override
@@ -239,7 +234,7 @@ final class TcpBeater implements Beater {
     state = State.OPEN;
     pace.connected(out.network());
     schedule.interval(pace.intervalNanos(), nowNanos);
-    startSomewhere(nowNanos);
+    schedule.startAtRandom(random, nowNanos);
     writtenNanos = nowNanos;
     send(ascii(declaration.first(payload, silenceToSay()) + "\n"), nowNanos);
     if (lastWord != null) {

@@ -27,7 +27,7 @@ final class TicketSender {
 
   /** Sends an ordinary beat. */
   void send(int node, byte[] datagram) {
-    if (ticket == Tickets.NONE || (informed >>> node & 1) == 0) {
+    if (ticket == Tickets.NONE || (informed & (1L << node)) == 0) {
       sendWithTicket(node, datagram);
     } else {
       bare = datagram.clone();

@@ -170,7 +170,7 @@ final class UdpBeater implements Beater {
     if (welcome.firstBeatMillis() >= 0) {
       schedule.start(nowNanos + 1 + welcome.firstBeatMillis() * MILLI);
     } else if (first) {
-      startSomewhere(nowNanos);
+      schedule.startAtRandom(random, nowNanos);
     }
     if (silence != null) {
       // A registration counts as a beat and ends the silence, so announce it again.
@@ -191,11 +191,6 @@ final class UdpBeater implements Beater {
       remember(nowNanos);
       sendGoodbye(nowNanos);
     }
-  }
-
-  /** Picks a random phase to spread out clients that start or change interval together. */
-  private void startSomewhere(long nowNanos) {
-    schedule.start(nowNanos + 1 + random.nextLong(schedule.intervalNanos()));
   }
 
   private void onAck(int node, byte[] data, int length, long nowNanos) {
@@ -238,7 +233,7 @@ final class UdpBeater implements Beater {
     said.acknowledged(ANNOUNCEMENTS);
     if (said.isKnown()) {
       // Check once per interval for the end of the silence. Jitter spreads out returning clients.
-      startSomewhere(nowNanos);
+      schedule.startAtRandom(random, nowNanos);
       pending = false;
       done = leaving;
     } else {
@@ -292,7 +287,7 @@ final class UdpBeater implements Beater {
     int inUse = IntervalCode.encode((int) (schedule.intervalNanos() / MILLI));
     if (IntervalCode.decode(code) > 0 && code != inUse) {
       schedule.interval(IntervalCode.decode(code) * MILLI, nowNanos);
-      startSomewhere(nowNanos);
+      schedule.startAtRandom(random, nowNanos);
     }
     if (ack.renewKey()) {
       registration.renewKey(nowNanos);

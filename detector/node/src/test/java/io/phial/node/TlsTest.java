@@ -52,7 +52,7 @@ class TlsTest {
   static void start() throws Exception {
     Program.need("openssl", "openssl");
     Program.need(Program.PYTHON, "python3-minimal");
-    certify("first");
+    certify(directory, "first");
     java.util.HashMap<String, String> options = new java.util.HashMap<>();
     PORTS.forEach((name, port) -> options.put(name, Integer.toString(port)));
     options.put("tls.cert", directory.resolve("cert.pem").toString());
@@ -72,7 +72,7 @@ class TlsTest {
   }
 
   /** Creates and installs a self-signed certificate for localhost. */
-  private static void certify(String organisation) throws Exception {
+  static void certify(Path directory, String organisation) throws Exception {
     Path key = directory.resolve("new-key.pem");
     Path cert = directory.resolve("new-cert.pem");
     List<String> command =
@@ -202,7 +202,7 @@ class TlsTest {
 
   @Test
   void shouldTakeARenewedCertificateWithoutARestart() throws Exception {
-    certify("second");
+    certify(directory, "second");
     until("openssl sees it", () -> subject().contains("second"));
   }
 

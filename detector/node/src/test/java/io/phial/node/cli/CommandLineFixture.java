@@ -25,6 +25,11 @@ public final class CommandLineFixture {
         CommandLineFixture::none);
   }
 
+  /** Returns what the commands wrote to stderr. */
+  public String errors() {
+    return err.toString();
+  }
+
   private static NodeHandle none(NodeConfig config) {
     throw new IllegalStateException("no node is to be made here");
   }

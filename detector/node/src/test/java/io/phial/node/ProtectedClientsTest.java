@@ -1,0 +1,202 @@
+package io.phial.node;
+
+import static io.phial.node.NodeFixture.await;
+import static io.phial.node.NodeFixture.freePort;
+import static io.phial.node.NodeFixture.until;
+import static io.phial.node.NodeFixture.untilLast;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.client.Phial;
+import io.phial.client.watch.PhialWatcher;
+import io.phial.core.registry.Transport;
+import io.phial.node.auth.Rights;
+import io.phial.node.auth.TokenIssuer;
+import io.phial.node.cli.CommandLineFixture;
+import io.vertx.core.Vertx;
+import io.vertx.core.net.NetServerOptions;
+import io.vertx.core.net.PemKeyCertOptions;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The SDK, the watcher and the commands against a node with access control and TLS. */
+class ProtectedClientsTest {
+  private static final long HOUR_MILLIS = 3_600_000;
+  private static final TokenIssuer ISSUER = TokenIssuer.generate();
+  private static final int TLS_PORT = freePort();
+  private static final int HTTPS_PORT = freePort();
+  private static final String API = "https://localhost:" + HTTPS_PORT;
+
+  @TempDir static Path directory;
+  private static Path certificate;
+  private static Path key;
+  private static PhialNode node;
+  private static Vertx vertx;
+
+  @BeforeAll
+  static void start() throws Exception {
+    Program.need("openssl", "openssl");
+    TlsTest.certify(directory, "test");
+    certificate = directory.resolve("cert.pem");
+    key = directory.resolve("key.pem");
+    Map<String, String> settings =
+        Map.of(
+            "tcp.tls-port", Integer.toString(TLS_PORT),
+            "http.tls-port", Integer.toString(HTTPS_PORT),
+            "tls.cert", certificate.toString(),
+            "tls.key", key.toString(),
+            "clients.secret-file", write("secret", "0123456789abcdef".repeat(2)).toString(),
+            "auth.jwks", write("jwks.json", ISSUER.jwks()).toString());
+    vertx = Vertx.vertx();
+    node = new PhialNode(NodeFixture.config("n1", settings), "test");
+    await(node.start());
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    if (node != null) {
+      await(vertx.close());
+      await(node.stop());
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Transport.class)
+  void shouldReportARefusalAndBeatOnceTheTokenIsReplaced(Transport transport) throws Exception {
+    String id = "shop/" + transport;
+    Path file = write("token", token("bank/", HOUR_MILLIS));
+    try (Phial phial = client(id, transport, "localhost").tokenFile(file).connect()) {
+      until("a refusal", () -> phial.status().problem().contains("forbidden"));
+      assertThat(phial.status().registrations()).isZero();
+      write("token", token("shop/", HOUR_MILLIS));
+      until("acks", () -> phial.status().acknowledged() >= 3);
+    }
+    untilLast(node, id, "LEFT");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Transport.class)
+  void shouldRejectACertificateForAnotherHost(Transport transport) throws Exception {
+    try (Phial phial = client("shop/misled", transport, "127.0.0.1").connect()) {
+      until("a rejection", () -> phial.status().problem().contains("untrusted certificate"));
+    }
+    assertThat(NodeFixture.told(node, "shop/misled")).isEmpty();
+  }
+
+  @Test
+  void shouldFollowARedirectToANodeWithTheSameName() throws Exception {
+    int port = fakeNode(true, "ACK\nMOVED 127.0.0.1:" + TLS_PORT + "\n", new StringWriter());
+    try (Phial phial = client("shop/moved", "tls://localhost:" + port).connect()) {
+      untilLast(node, phial.id(), "ALIVE");
+    }
+  }
+
+  @Test
+  void shouldNotTakeItsTokenToAnUnverifiedRedirectTarget() throws Exception {
+    StringWriter stolen = new StringWriter();
+    String moved = "ACK\nMOVED 127.0.0.1:" + fakeNode(false, "ACK\nACK\n", stolen) + "\n";
+    StringWriter received = new StringWriter();
+    try (Phial plain = client("shop/a", "localhost:" + fakeNode(false, moved, received)).connect();
+        Phial tls =
+            client("shop/b", "tls://localhost:" + fakeNode(true, moved, received)).connect()) {
+      until("acks", () -> plain.status().acknowledged() > 2 && tls.status().acknowledged() > 2);
+      plain.abandon();
+      tls.abandon();
+    }
+    assertThat(received.toString()).contains("AUTH ");
+    assertThat(stolen.toString()).doesNotContain("AUTH ");
+  }
+
+  @Test
+  void shouldGetTheEventsFromWhileItsTokenWasExpired() throws Exception {
+    List<String> changes = new CopyOnWriteArrayList<>();
+    Path file = directory.resolve("reader");
+    try (PhialWatcher watcher =
+        PhialWatcher.builder().tokenFile(file).caFile(certificate).connect(List.of(API))) {
+      watcher.onChange("shop/late", change -> changes.add(change.to() + " " + change.inferred()));
+      until(
+          "a stream",
+          () -> {
+            write("reader", token("shop/", 1_500));
+            return watcher.status().connected();
+          });
+      until("the expiry", () -> watcher.status().problem().contains("unauthorized"));
+      try (Phial phial = client("shop/late", Transport.TCP, "localhost").connect()) {
+        until("an ack", () -> phial.status().registered());
+      }
+      write("reader", token("shop/", HOUR_MILLIS));
+      until("both events", () -> changes.contains("LEFT false"));
+      assertThat(changes).startsWith("ALIVE false");
+    }
+  }
+
+  @Test
+  void shouldTellTheUserOfACommandWhatToDo() throws Exception {
+    String api = "--node=" + API;
+    String ca = "--ca-file=" + certificate;
+    Rights none =
+        new Rights("s", List.of(), List.of(), true, System.currentTimeMillis() + HOUR_MILLIS);
+    String token = "--token-file=" + write("cli", ISSUER.issue(none));
+    assertThat(errorOf("members", api)).hasLineCount(1).contains("untrusted", "--ca-file");
+    assertThat(errorOf("watch", api, ca)).hasLineCount(1).contains("unauthorized", "--token-file");
+    assertThat(errorOf("clients", api, ca, token)).hasLineCount(1).contains("forbidden", "--read");
+    write("cli", token("shop/", HOUR_MILLIS));
+    assertThat(errorOf("check", "n1", api, ca, token)).isEmpty();
+  }
+
+  private static String errorOf(String... command) {
+    CommandLineFixture phial = new CommandLineFixture();
+    phial.run(command);
+    return phial.errors();
+  }
+
+  private static Phial.Builder client(String id, Transport transport, String host) {
+    return transport == Transport.TCP
+        ? client(id, "tls://" + host + ":" + TLS_PORT)
+        : client(id, node.info().udp().toString())
+            .sessionUrls(List.of("https://" + host + ":" + HTTPS_PORT));
+  }
+
+  private static Phial.Builder client(String id, String address) {
+    return Phial.builder()
+        .id(id)
+        .nodes(address)
+        .interval(Duration.ofMillis(50))
+        .caFile(certificate)
+        .token(token("shop/", HOUR_MILLIS));
+  }
+
+  /** Starts a server that gives the same reply to all input, and returns its port. */
+  private static int fakeNode(boolean tls, String reply, StringWriter received) throws Exception {
+    var pem =
+        new PemKeyCertOptions().setCertPath(certificate.toString()).setKeyPath(key.toString());
+    var server = vertx.createNetServer(new NetServerOptions().setSsl(tls).setKeyCertOptions(pem));
+    server.connectHandler(
+        socket ->
+            socket.handler(
+                data -> {
+                  received.append(data.toString());
+                  socket.write(reply);
+                }));
+    return await(server.listen(0, "127.0.0.1")).actualPort();
+  }
+
+  private static String token(String prefix, long millis) {
+    List<String> ids = List.of(prefix);
+    return ISSUER.issue(new Rights("s", ids, ids, false, System.currentTimeMillis() + millis));
+  }
+
+  private static Path write(String name, String text) throws Exception {
+    return Files.writeString(directory.resolve(name), text);
+  }
+}
