@@ -39,6 +39,10 @@ final class SessionEndpoint {
   void take(HttpServerRequest request, Map<String, String> parameters, Rights rights)
       throws Unreadable {
     Hello hello = hello(parameters);
+    String tooLong = issuer.ceilingProblem(hello);
+    if (tooLong != null) {
+      throw new Unreadable(tooLong);
+    }
     SocketAddress sender = request.connection().remoteAddress();
     String address = NetUtil.toSocketAddressString(sender.hostAddress(), sender.port());
     if (issuer.isOpen() || request.isSSL() || OriginPolicy.isLoopback(sender.hostAddress())) {

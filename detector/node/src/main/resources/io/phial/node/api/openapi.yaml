@@ -233,19 +233,11 @@ paths:
       tags: [beats]
       summary: Register a datagram client and get its key
       description: Counts as a beat. Under access control, use TLS unless you call from loopback.
-      parameters:
-        - name: id
-          in: query
-          required: true
-          description: The client's id, in the ASCII characters `!` to `~`.
-          schema: {type: string, examples: [shop/sensor-1]}
-        - {name: interval, in: query, description: At most 24h., schema: *jobTime}
-        - *grace
-        - *incarnation
-        - *profile
-        - *mode
-        - *nat
-        - *zone
+      parameters: [
+        {name: id, in: query, required: true, description: 'The id, in ASCII without spaces.',
+         schema: {type: string, examples: [shop/sensor-1]}},
+        {name: interval, in: query, description: At most 24h., schema: *jobTime},
+        *grace, *incarnation, *profile, *mode, *nat, *zone]
       responses:
         '200':
           description: The client is registered.

@@ -12,6 +12,7 @@ import io.phial.node.access.BeatSink;
 import io.phial.node.access.BeatSink.Registration;
 import io.vertx.core.Future;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Gives sessions and keys to datagram clients that register over UDP or HTTP. Thread-safe. */
 public final class SessionIssuer {
@@ -61,6 +62,21 @@ public final class SessionIssuer {
   /** Registers a client under the given secret, so an old key never earns a new one. */
   Future<RegistrationMessage> register(
       Hello hello, String address, String subject, SessionMasterSecret secret) {
+    ClientSpec spec = spec(hello);
+    return sink.register(spec, address, subject)
+        .map(
+            decided ->
+                decided instanceof Registration.Refused no
+                    ? new Refused(hello.nonce(), no.retryAfterMillis(), no.reason())
+                    : welcome(hello, spec, (Registration.Accepted) decided, secret));
+  }
+
+  /** Returns why the client's profile forbids its interval or grace, or null. */
+  public @Nullable String ceilingProblem(Hello hello) {
+    return sink.ceilingProblem(spec(hello), 0);
+  }
+
+  private ClientSpec spec(Hello hello) {
     ClientSpec declared =
         new ClientSpec(
             hello.id(),
@@ -71,14 +87,7 @@ public final class SessionIssuer {
             false);
     ClientSpec profiled = sink.profiled(declared, hello.usage(), true);
     // A client that declares traits also understands intervals in acknowledgements.
-    ClientSpec spec =
-        hello.usage().isSaid() ? profiled.withTerms(profiled.terms().following()) : profiled;
-    return sink.register(spec, address, subject)
-        .map(
-            decided ->
-                decided instanceof Registration.Refused no
-                    ? new Refused(hello.nonce(), no.retryAfterMillis(), no.reason())
-                    : welcome(hello, spec, (Registration.Accepted) decided, secret));
+    return hello.usage().isSaid() ? profiled.withTerms(profiled.terms().following()) : profiled;
   }
 
   private Welcome welcome(
