@@ -19,7 +19,7 @@ class TicketsAtOwnerTest {
   private static final String VICTIM = ShardsFixture.idOf(VIEW, "n1", 0);
 
   private final RecordingStore store = new RecordingStore();
-  private final ShardsFixture owner = new ShardsFixture("n1", store);
+  private ShardsFixture owner = new ShardsFixture("n1", store);
   private final ShardsFixture other = new ShardsFixture("n2", store);
   private int session;
 
@@ -51,17 +51,17 @@ class TicketsAtOwnerTest {
   @Test
   void shouldCountOnlyTheClientsOwnEarlyBeats() {
     for (Verdict expected : List.of(Verdict.UNKNOWN, Verdict.ALIVE)) {
-      ShardsFixture heir = new ShardsFixture("n3", store);
+      owner = new ShardsFixture("n3", store);
       store.holding = true;
-      heir.adopt(ShardsFixture.view("n3"));
-      attack(heir);
+      owner.adopt(ShardsFixture.view("n3"));
+      attack(owner);
       if (expected == Verdict.ALIVE) {
-        beat(heir, 1);
+        beat(owner, 1);
       }
-      heir.turn();
+      owner.turn();
       store.answer();
-      heir.turn();
-      assertThat(heir.verdict(VICTIM)).isEqualTo(expected);
+      owner.turn();
+      assertThat(owner.verdict(VICTIM)).isEqualTo(expected);
     }
   }
 
