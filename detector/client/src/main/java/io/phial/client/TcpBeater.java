@@ -275,7 +275,8 @@ final class TcpBeater implements Beater {
       // If the node also closes the connection, wait the requested time before reconnecting.
       retryAfterNanos = Backoff.askedNanos(text);
       wanted |= options.isJob();
-      closeReason = AccessProblems.isRefusal(text) ? text.substring(4) : closeReason;
+      boolean closes = retryAfterNanos > 0 || AccessProblems.isRefusal(text);
+      closeReason = closes ? text.substring(4) : closeReason;
       tally.refused(tally.node(), text.substring(4), retryAfterNanos);
     } else if (closeReason.isEmpty() && !text.isBlank()) {
       closeReason = "not a Phial node, it replied " + text.strip().replaceAll("[^ -~]", "?");
