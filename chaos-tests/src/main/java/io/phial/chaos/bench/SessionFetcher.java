@@ -10,7 +10,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
@@ -36,6 +38,7 @@ final class SessionFetcher implements AutoCloseable {
   private final List<URI> urls;
   private final Supplier<String> token;
   private final HttpClient http;
+  private final Deque<Runnable> waiting = new ConcurrentLinkedDeque<>();
   private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
 
   /**
@@ -62,7 +65,8 @@ final class SessionFetcher implements AutoCloseable {
 
   /** Queues a request. Its outcome arrives on another thread. */
   void fetch(String target, Consumer<Outcome> done) {
-    threads.execute(
+    // Newest first: a request that timed out may have registered its client, so retries are urgent.
+    waiting.push(
         () -> {
           try {
             done.accept(post(target));
@@ -75,6 +79,7 @@ final class SessionFetcher implements AutoCloseable {
             Thread.currentThread().interrupt();
           }
         });
+    threads.execute(() -> waiting.pop().run());
   }
 
   private Outcome post(String target) throws IOException, InterruptedException {
