@@ -2,6 +2,7 @@ package io.phial.node.access;
 
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslHandler;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Authenticator;
@@ -14,6 +15,8 @@ import io.vertx.core.internal.ContextInternal;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HexFormat;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectionGuard {
   private static final String BEARER = "Bearer ";
+  private static final int ACCEPT_BATCH = 64;
   private static final int IPV6_NETWORK_BYTES = 8;
 
   private final Authenticator authenticator;
@@ -61,9 +65,26 @@ public final class ConnectionGuard {
     return Math.max(0, pool.size() - 1);
   }
 
-  /** Limits the connections of a Vert.x server from before their TLS handshake. */
+  /**
+   * Limits the connections of a port from before their TLS handshake. The port accepts them in
+   * batches and waits for this event loop in between, so a flood queues in the kernel and not ahead
+   * of beats.
+   */
   public void limitPort(int port, boolean isTls) {
-    files.beforeFirstRead(port, channel -> limit(channel, isTls));
+    if (isOpen()) {
+      return;
+    }
+    EventLoop loop = ContextInternal.current().nettyEventLoop();
+    AtomicInteger accepted = new AtomicInteger();
+    files.beforeFirstRead(
+        port,
+        channel -> {
+          limit(channel, isTls);
+          if (accepted.incrementAndGet() % ACCEPT_BATCH == 0) {
+            var server = channel.parent().config().setAutoRead(false);
+            var unused = loop.schedule(() -> server.setAutoRead(true), 1, TimeUnit.MILLISECONDS);
+          }
+        });
   }
 
   /** Limits a new connection. Any thread may call this before the channel has an event loop. */

@@ -119,6 +119,7 @@ public final class PlainAndTlsListener {
       plain = bound.channel();
       port = ((InetSocketAddress) bound.channel().localAddress()).getPort();
       OpenFileBudget.of(vertx).addClientPort(port, counters.connectionsRefused);
+      guard.limitPort(port, false);
       opened.complete();
     } else {
       opened.fail(bound.cause());

@@ -27,7 +27,7 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   private static final int READ_BYTES_MIN = 128;
   // Netty keeps reading after the peer has closed, even if it was told to stop.
   private static final int HELD_BYTES_MAX = 131_072;
-  private static final long PROGRESS_NANOS = 2_000_000_000L;
+  private static final long PROGRESS_NANOS = 3_000_000_000L;
 
   final String source;
   // The pool keeps these three. The weight is 0 if the connection is exempt from eviction.
@@ -46,6 +46,7 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   private final long openedNanos = System.nanoTime();
   private final Allowance input = new Allowance(BURST_BYTES, BYTES_PER_SECOND, openedNanos);
   private @Nullable ByteBuf held;
+  private @Nullable Long firstTurnNanos;
   private boolean isDelivering;
   private boolean hasInputEnded;
 
@@ -106,9 +107,18 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** True if the connection is young and has sent something. */
+  /** True if the connection waits for its first turn, or had it a moment ago. */
   boolean isInProgress() {
-    return weightBytes > baseBytes && System.nanoTime() - openedNanos < PROGRESS_NANOS;
+    return firstTurnNanos == null
+        ? held != null
+        : System.nanoTime() - firstTurnNanos < PROGRESS_NANOS;
+  }
+
+  /** True if a TLS handshake has waited so long that it may time out before it is done. */
+  boolean isStale() {
+    return baseBytes == TLS_BYTES
+        && firstTurnNanos == null
+        && System.nanoTime() - openedNanos > PROGRESS_NANOS;
   }
 
   /** Takes the next step after new input, a turn or a check. */
@@ -144,6 +154,9 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
       input.spend(Math.max(READ_BYTES_MIN, chunk.readableBytes()));
       if (chunk.readableBytes() >= BURST_BYTES) {
         channel.config().setAutoRead(true);
+      }
+      if (firstTurnNanos == null) {
+        firstTurnNanos = System.nanoTime();
       }
       isDelivering = true;
       channel.pipeline().context(this).fireChannelRead(chunk).fireChannelReadComplete();

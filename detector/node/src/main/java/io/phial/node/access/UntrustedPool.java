@@ -127,7 +127,11 @@ final class UntrustedPool {
     try {
       while (!waiting.isEmpty() && time.left(nowNanos) > 0 && nowNanos - beganNanos < SLICE_NANOS) {
         UntrustedConnection next = next();
-        next.deliver();
+        if (next.isStale() && waiting.containsKey(next.source)) {
+          expel(next);
+        } else {
+          next.deliver();
+        }
         // The cap keeps class loading or a pause of the JVM from blocking newcomers for long.
         long spentNanos = Math.min(SLICE_NANOS, System.nanoTime() - nowNanos);
         time.spend((double) spentNanos);
