@@ -29,6 +29,7 @@ final class ConnectionFleet implements Fleet {
   private static final long TURN_MILLIS = 10;
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final long BACKOFF_NANOS_MAX = 30 * SECOND_NANOS;
+  private static final int STARTS_PER_TURN_MAX = 500;
   private static final int CONNECT_MILLIS = 10_000;
   private static final int UNANSWERED_MAX = 64;
   private static final int SOURCE_CLIENTS = 20_000;
@@ -160,6 +161,8 @@ final class ConnectionFleet implements Fleet {
   private void turn() {
     long nowNanos = System.nanoTime();
     long due = (long) ((nowNanos - beganNanos) / 1e9 * options.startsPerSecond()) + 1;
+    // Like real clients, ours must send soon after they connect, even if this thread is behind.
+    due = Math.min(due, (long) started + STARTS_PER_TURN_MAX);
     while (!ending && started < Math.min(due, clients.length)) {
       Client client = new Client(started);
       clients[started++] = client;

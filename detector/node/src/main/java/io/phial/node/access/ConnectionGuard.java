@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectionGuard {
   private static final String BEARER = "Bearer ";
-  private static final int ACCEPT_BATCH = 64;
+  private static final int ACCEPT_BATCH_MAX = 256;
   private static final int IPV6_NETWORK_BYTES = 8;
 
   private final Authenticator authenticator;
@@ -75,12 +75,13 @@ public final class ConnectionGuard {
       return;
     }
     EventLoop loop = ContextInternal.current().nettyEventLoop();
+    int batch = Math.min(ACCEPT_BATCH_MAX, untrustedMax / 4);
     AtomicInteger accepted = new AtomicInteger();
     files.beforeFirstRead(
         port,
         channel -> {
           limit(channel, isTls);
-          if (accepted.incrementAndGet() % ACCEPT_BATCH == 0) {
+          if (accepted.incrementAndGet() % batch == 0) {
             var server = channel.parent().config().setAutoRead(false);
             var unused = loop.schedule(() -> server.setAutoRead(true), 1, TimeUnit.MILLISECONDS);
           }
