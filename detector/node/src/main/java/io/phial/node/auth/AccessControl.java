@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The authenticator of a node that has signing keys or a client CA. Thread-safe. */
 public final class AccessControl implements Authenticator {
+  private static final String TOKEN_EXPIRED = "the token has expired";
+
   private final Vertx vertx;
   private final boolean acceptsCertificates;
   private final TokenVerifier tokens;
@@ -72,9 +74,9 @@ public final class AccessControl implements Authenticator {
     }
     Rights known = tokens.cached(token);
     return known != null
-        ? unlessExpired(known, TokenClaims.EXPIRED)
+        ? unlessExpired(known, TOKEN_EXPIRED)
         : Future.fromCompletionStage(tokens.verify(token, host), vertx.getOrCreateContext())
-            .recover(this::refuse);
+            .compose(rights -> unlessExpired(rights, TOKEN_EXPIRED), this::refuse);
   }
 
   private Future<Rights> unlessExpired(Rights rights, String reason) {

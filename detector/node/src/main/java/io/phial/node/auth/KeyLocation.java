@@ -33,7 +33,7 @@ record KeyLocation(String name, @Nullable Path serviceAccount) {
   static KeyLocation inKubernetes(String name) {
     String host = name.startsWith("https://") ? Url.parse(name).host() : "";
     boolean isApiServer =
-        host.matches("kubernetes\\.default(\\.svc(\\..+)?)?")
+        host.matches("kubernetes\\.default(\\.svc(\\.cluster\\.local)?)?")
             || host.equals(System.getenv("KUBERNETES_SERVICE_HOST"));
     return new KeyLocation(
         name, isApiServer ? Path.of("/var/run/secrets/kubernetes.io/serviceaccount") : null);

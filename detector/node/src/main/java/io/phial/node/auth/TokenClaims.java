@@ -8,10 +8,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Turns the claims of a token with a valid signature into rights, or refuses the token. */
+/**
+ * Turns the claims of a token with a valid signature into rights, or refuses the token. The rights
+ * may have expired: a client that is late to renew must not get its address throttled like a
+ * forger.
+ */
 final class TokenClaims {
   static final String AUDIENCE = "phial";
-  static final String EXPIRED = "the token has expired";
 
   /** How far an issuer's clock may be ahead. Expiry has no leeway. */
   private static final long LEEWAY_MILLIS = 60_000;
@@ -51,9 +54,7 @@ final class TokenClaims {
     require(
         !claims.containsKey("nbf") || millis(claims, "nbf") <= nowMillis + LEEWAY_MILLIS,
         "the token is not valid yet");
-    long expiresAtMillis = millis(claims, "exp");
-    require(nowMillis < expiresAtMillis, EXPIRED);
-    return expiresAtMillis;
+    return millis(claims, "exp");
   }
 
   private static long millis(JsonObject claims, String name) {

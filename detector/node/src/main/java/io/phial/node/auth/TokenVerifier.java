@@ -19,7 +19,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Verifies tokens and caches the valid ones. Thread-safe and non-blocking. */
+/**
+ * Verifies tokens and caches the authentic ones, even if they have expired. Thread-safe and
+ * non-blocking.
+ */
 final class TokenVerifier {
   private static final Pattern SIGNED_JWT = Pattern.compile("([\\w-]++)\\.([\\w-]++)\\.[\\w-]++");
   private static final String MALFORMED = "the token must be a signed JWT";
@@ -71,7 +74,7 @@ final class TokenVerifier {
     return known != null && known.source().keys().contains(known.key()) ? known.rights() : null;
   }
 
-  /** Checks a token. Concurrent callers with the same token share one check. */
+  /** Checks all but the expiry. Concurrent callers with the same token share one check. */
   CompletableFuture<Rights> verify(String token, String host) {
     CompletableFuture<Rights> result = new CompletableFuture<>();
     CompletableFuture<Rights> running = pending.putIfAbsent(token, result);

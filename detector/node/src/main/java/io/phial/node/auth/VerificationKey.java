@@ -46,7 +46,7 @@ final class VerificationKey {
     this.id = id;
     this.algorithm = algorithm;
     this.definition = definition;
-    // TokenClaims checks the times, because the library accepts tokens that never expire.
+    // We check the times ourselves, because the library accepts tokens that never expire.
     library =
         JWTAuth.create(null, options.setJWTOptions(new JWTOptions().setIgnoreExpiration(true)));
     // The library skips a key that it cannot read. Without keys, it accepts unsigned tokens.

@@ -131,6 +131,18 @@ class AccessControlTest {
   }
 
   @Test
+  void shouldCheckAnExpiredTokenOnlyOnce() throws Exception {
+    trust(ISSUER.jwks());
+    String token = with("exp", 1);
+
+    assertThat(refusal(token)).hasMessageContaining("expired");
+    assertThat(refusal(token)).hasMessageContaining("expired");
+
+    assertThat(meters.counter("phial.auth.token.checks").count()).isOne();
+    assertThat(meters.counter("phial.auth.failures", "reason", "invalid").count()).isEqualTo(2);
+  }
+
+  @Test
   void shouldConfineAServiceAccountToItsNamespace() throws Exception {
     String file = write(ISSUER.jwks());
     start(List.of(file), List.of(), file);
@@ -142,7 +154,10 @@ class AccessControlTest {
     assertThat(refusal(TOKEN)).hasMessageContaining("service account");
     assertThat(KeyLocation.inKubernetes("https://kubernetes.default.svc/k").serviceAccount())
         .isNotNull();
-    assertThat(KeyLocation.inKubernetes("https://example.org/k").serviceAccount()).isNull();
+    assertThat(
+            KeyLocation.inKubernetes("https://kubernetes.default.svc.example.org/k")
+                .serviceAccount())
+        .isNull();
   }
 
   @Test
