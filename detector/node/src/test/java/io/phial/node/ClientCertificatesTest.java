@@ -4,21 +4,43 @@ import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import io.phial.node.config.ConfigOverride;
+import java.io.File;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Presents certificates from OpenSSL to a node's HTTPS port. */
+/** Presents certificates from OpenSSL to a node's TLS ports. */
 @Timeout(120)
 class ClientCertificatesTest {
   private static final int PORT = NodeFixture.freePort();
+  private static final int TCP_PORT = NodeFixture.freePort();
+  private static final int WEBSOCKET_PORT = NodeFixture.freePort();
+  private static final int MQTT_PORT = NodeFixture.freePort();
+  private static final int GRPC_PORT = NodeFixture.freePort();
+  private static final String SHOP =
+      "/CN=a -addext subjectAltName=URI:phial:beat:shop/,URI:phial:read:shop/";
+
   @TempDir static Path directory;
   private static PhialNode node;
 
@@ -31,6 +53,16 @@ class ClientCertificatesTest {
         Map.of(
             "http.tls-port",
             Integer.toString(PORT),
+            "tcp.tls-port",
+            Integer.toString(TCP_PORT),
+            "websocket.tls-port",
+            Integer.toString(WEBSOCKET_PORT),
+            "mqtt.tls-port",
+            Integer.toString(MQTT_PORT),
+            "grpc.tls-port",
+            Integer.toString(GRPC_PORT),
+            "http.cors-origins",
+            "*",
             "tls.cert",
             directory + "/server.pem",
             "tls.key",
@@ -78,6 +110,113 @@ class ClientCertificatesTest {
         () -> !whoami("-cert client.pem -key client.key").contains("beat:[old]"));
     assertThat(signIn("/CN=new")).contains("beat:[new]");
     assertThat(whoami("")).contains("beat:[]");
+  }
+
+  @Test
+  void shouldLimitACertificateToItsPrefixOnEveryPort() throws Exception {
+    signIn(SHOP);
+
+    until(
+        "the node takes beats",
+        () -> http(PORT, "PUT /v1/clients/shop/0/beat", "x: y").endsWith("200"));
+    assertThat(beatEverywhere("shop"))
+        .containsExactly("HTTP/1.1 200", "ACK", "HTTP/1.1 101", "CONNACK 0");
+    assertThat(beatEverywhere("bank"))
+        .containsExactly("HTTP/1.1 403", "ERR", "HTTP/1.1 403", "CONNACK 5");
+    assertThat(checkOverGrpc("client/shop/h")).endsWith("SERVING");
+    assertThat(http(PORT, "POST /v1/admin/drain", "x: y")).endsWith("403");
+    signIn(SHOP.replace("shop", "bank"));
+    assertThat(checkOverGrpc("client/shop/h")).isEqualTo("NOT_FOUND");
+  }
+
+  @Test
+  void shouldRefuseACertificateOfAnotherCaWithTheSameName() throws Exception {
+    certify("fake", "-subj /CN=ca");
+    certify("client", "-CA fake.pem -CAkey fake.key -subj " + SHOP);
+
+    assertThat(beatEverywhere("shop")).containsOnly("");
+    assertThat(checkOverGrpc("client/shop/h")).isIn("UNAVAILABLE", "UNKNOWN", "INTERNAL");
+  }
+
+  @Test
+  void shouldNotLendACertificateToForeignOrUnencryptedPages() throws Exception {
+    signIn(SHOP);
+
+    for (String page : List.of("http://" + node.info().http(), "https://evil.example")) {
+      assertThat(http(PORT, "POST /v1/clients/shop/1/beat", "origin: " + page)).endsWith("403");
+      assertThat(http(PORT, "GET /v1/clients", "origin: " + page)).endsWith("403");
+      assertThat(upgrade("shop/1", "origin: " + page)).endsWith("403");
+    }
+    assertThat(http(PORT, "GET /v1/clients", "origin: https://127.0.0.1:" + PORT)).endsWith("200");
+  }
+
+  /** Returns the start of the replies over HTTP, TCP, WebSocket and MQTT. */
+  private static List<String> beatEverywhere(String fourLetters) throws Exception {
+    String connAck = exchange(MQTT_PORT, "\020\022\0\4MQTT\4\2\0\074\0\6" + fourLetters + "/m", 4);
+    return List.of(
+        http(PORT, "PUT /v1/clients/" + fourLetters + "/h/beat?interval=5m", "x: y"),
+        exchange(TCP_PORT, "HEARTBEAT " + fourLetters + "/t\n", 3),
+        upgrade(fourLetters + "/w", "x: y"),
+        connAck.isEmpty() ? "" : "CONNACK " + connAck.codePointAt(3));
+  }
+
+  private static String upgrade(String id, String header) throws Exception {
+    return http(
+        WEBSOCKET_PORT,
+        "GET /v1/beat?id=" + id,
+        String.join(
+            "\r\n",
+            header,
+            "connection: upgrade",
+            "upgrade: websocket",
+            "sec-websocket-version: 13",
+            "sec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA=="));
+  }
+
+  private static String http(int port, String line, String headers) throws Exception {
+    return exchange(port, line + " HTTP/1.1\r\nhost: localhost\r\n" + headers + "\r\n\r\n", 12);
+  }
+
+  /** Returns an empty string if the node refuses the handshake. */
+  private static String exchange(int port, String request, int replyBytes) throws Exception {
+    var tls =
+        (JdkSslContext)
+            SslContextBuilder.forClient()
+                .sslProvider(SslProvider.JDK)
+                .trustManager(file("server.pem"))
+                .keyManager(file("client.pem"), file("client.key"))
+                .build();
+    try (Socket socket =
+        tls.context().getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setSoTimeout(30_000);
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      return new String(socket.getInputStream().readNBytes(replyBytes), StandardCharsets.US_ASCII);
+    } catch (SSLException | SocketException refused) {
+      return "";
+    }
+  }
+
+  private static String checkOverGrpc(String service) throws Exception {
+    var tls =
+        TlsChannelCredentials.newBuilder()
+            .trustManager(file("server.pem"))
+            .keyManager(file("client.pem"), file("client.key"))
+            .build();
+    ManagedChannel channel = Grpc.newChannelBuilderForAddress("localhost", GRPC_PORT, tls).build();
+    try {
+      return HealthGrpc.newBlockingStub(channel)
+          .check(HealthCheckRequest.newBuilder().setService(service).build())
+          .getStatus()
+          .name();
+    } catch (StatusRuntimeException e) {
+      return e.getStatus().getCode().name();
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  private static File file(String name) {
+    return directory.resolve(name).toFile();
   }
 
   private static String signIn(String subject) throws Exception {

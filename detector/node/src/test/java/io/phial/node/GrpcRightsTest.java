@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(90)
 class GrpcRightsTest {
   private static final TokenIssuer ISSUER = TokenIssuer.generate();
+  private static final TokenIssuer SPARE = TokenIssuer.generate();
   private static final long HOUR = 3_600_000;
   @TempDir static Path directory;
   private static PhialNode node;
@@ -41,10 +43,11 @@ class GrpcRightsTest {
   static void start() throws Exception {
     int port = NodeFixture.freePort();
     Path keys = Files.writeString(directory.resolve("jwks.json"), ISSUER.jwks());
+    Path spare = Files.writeString(directory.resolve("spare.json"), SPARE.jwks());
     node =
         new PhialNode(
             NodeFixture.config(
-                "n1", Map.of("grpc.port", Integer.toString(port), "auth.jwks", keys.toString())),
+                "n1", Map.of("grpc.port", Integer.toString(port), "auth.jwks", keys + "," + spare)),
             "test");
     NodeFixture.await(node.start());
     channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
@@ -120,6 +123,23 @@ class GrpcRightsTest {
     assertThat(reply.toByteString().toStringUtf8())
         .contains("client/shop/1")
         .doesNotContain("bank");
+  }
+
+  @Test
+  void shouldEndAWatchWhenItsSigningKeyIsRemoved() throws Exception {
+    var shop =
+        client(
+            SPARE.issue(
+                new Rights(
+                    "a", List.of(), List.of("shop/"), false, System.currentTimeMillis() + HOUR)));
+    var watch = shop.withDeadlineAfter(30, TimeUnit.SECONDS).watch(request("client/shop/1"));
+    assertThat(watch.next().getStatus()).isEqualTo(ServingStatus.SERVING);
+
+    Files.writeString(directory.resolve("spare.json"), ISSUER.jwks());
+    // A token of an unknown key makes the node reload its keys at once.
+    assertThat(check(client("e30.e30.AA"), "")).isEqualTo("UNAUTHENTICATED");
+
+    assertThatThrownBy(watch::next).hasMessageContaining("UNAUTHENTICATED");
   }
 
   @Test

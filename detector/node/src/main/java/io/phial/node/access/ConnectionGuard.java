@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * limits nothing. Confined to the protocol's event loop.
  */
 public final class ConnectionGuard {
-  private static final String BEARER = "Bearer ";
   private static final int ACCEPT_BATCH_MAX = 256;
   private static final int IPV6_NETWORK_BYTES = 8;
 
@@ -192,13 +191,6 @@ public final class ConnectionGuard {
 
   private static @Nullable UntrustedConnection untrusted(Channel channel) {
     return channel.pipeline().get(UntrustedConnection.class);
-  }
-
-  /** Returns the token of an Authorization header, or null if it holds none. */
-  public static @Nullable String bearer(@Nullable String header) {
-    return header != null && header.regionMatches(true, 0, BEARER, 0, BEARER.length())
-        ? header.substring(BEARER.length()).strip()
-        : null;
   }
 
   /** Returns a connection's TLS session, or null without TLS. */

@@ -152,7 +152,7 @@ final class HttpRoutes {
 
     room.asked(request.connection());
     try {
-      String foreign = origins.refusal(request, RequestGuard.isRead(request));
+      String foreign = origins.refusal(request, RequestGuard.isHarmless(request));
       if (foreign != null) {
         guard.refuse(request, 403, foreign);
       } else if (!others.test(request)) {

@@ -10,14 +10,12 @@ import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Finds the rights of each request and refuses those that lack one (RFC 6750). One event loop. */
 final class RequestGuard {
   private static final Logger LOG = LoggerFactory.getLogger(RequestGuard.class);
-  private static final String BEARER = "Bearer ";
   private static final String CHALLENGE = "Bearer realm=\"phial\"";
 
   private final Authenticator authenticator;
@@ -35,8 +33,7 @@ final class RequestGuard {
       admitted.accept(Rights.NONE);
       return;
     }
-    Future<Rights> found =
-        authenticator.authenticate(token(request), request.sslSession(), host(request));
+    Future<Rights> found = authenticator.authenticate(request);
     if (found.isComplete()) {
       decide(request, required, found, admitted);
       return;
@@ -76,8 +73,8 @@ final class RequestGuard {
       refuse(request, 403, "web pages cannot administer a node");
     } else if (required == RequiredRight.ADMIN
         && authenticator.isOpen()
-        && !OriginPolicy.isLoopback(host(request))) {
-      refuse(request, 403, "a node without access control can only be administered from loopback");
+        && !OriginPolicy.isLocal(host(request), request::getHeader)) {
+      refuse(request, 403, "an open node can only be administered on loopback, without a proxy");
     } else {
       admitted.accept(rights);
     }
@@ -117,10 +114,10 @@ final class RequestGuard {
     return request.connection().remoteAddress().hostAddress();
   }
 
-  private static @Nullable String token(HttpServerRequest request) {
-    String header = request.getHeader("authorization");
-    return header != null && header.regionMatches(true, 0, BEARER, 0, BEARER.length())
-        ? header.substring(BEARER.length()).strip()
-        : null;
+  /** True for a read that does not rely on a client certificate, which browsers add unasked. */
+  static boolean isHarmless(HttpServerRequest request) {
+    return isRead(request)
+        && (Authenticator.bearer(request.getHeader("authorization")) != null
+            || !OriginPolicy.hasCertificate(request.sslSession()));
   }
 }

@@ -1,6 +1,7 @@
 package io.phial.node.auth;
 
 import io.vertx.core.Future;
+import io.vertx.core.http.HttpServerRequest;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,22 @@ public interface Authenticator {
    * @return fails with {@link AuthenticationException}
    */
   Future<Rights> authenticate(@Nullable String token, @Nullable SSLSession tls, String host);
+
+  /** Returns the rights of an HTTP request's bearer token or client certificate. */
+  default Future<Rights> authenticate(HttpServerRequest request) {
+    return authenticate(
+        bearer(request.getHeader("authorization")),
+        request.sslSession(),
+        request.connection().remoteAddress().hostAddress());
+  }
+
+  /** Returns the token of an Authorization header, or null if it holds none. */
+  static @Nullable String bearer(@Nullable String header) {
+    String scheme = "Bearer ";
+    return header != null && header.regionMatches(true, 0, scheme, 0, scheme.length())
+        ? header.substring(scheme.length()).strip()
+        : null;
+  }
 
   /** Loads the keys. Fails if a key file is unusable. */
   default Future<Void> start() {

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OriginPolicy {
   private static final int REMEMBERED_MAX = 64;
+  private static final List<String> PROXY_HEADERS =
+      List.of("forwarded", "via", "x-forwarded-for", "x-forwarded-proto", "x-real-ip");
   private static final Pattern SCHEME_OR_PORT = Pattern.compile("^https?://|:[0-9]*$");
   private static final Pattern LOOPBACK =
       Pattern.compile("//(127\\.0\\.0\\.1|\\[::1]|\\[0:0:0:0:0:0:0:1]):");
@@ -52,11 +54,19 @@ public final class OriginPolicy {
     return address == null ? host.equals("localhost") : address.isLoopbackAddress();
   }
 
+  /** True if a request comes from loopback, with no sign of a proxy or of DNS rebinding. */
+  public static boolean isLocal(String peer, Function<String, @Nullable String> headers) {
+    String host = headers.apply("host");
+    return isLoopback(peer)
+        && (host == null || isLoopback(hostOf(host)))
+        && PROXY_HEADERS.stream().allMatch(name -> headers.apply(name) == null);
+  }
+
   /**
    * Returns why the request must be answered with 403, or null if it may go on.
    *
-   * @param isHarmless true if a foreign page gains nothing from the visitor: the browser hides the
-   *     response of a read, or the request carries a token that the node will check
+   * @param isHarmless true if a foreign page gains nothing from the visitor: the request is a read
+   *     without a client certificate, or carries a token that the node will check
    */
   public @Nullable String refusal(HttpServerRequest request, boolean isHarmless) {
     return refusal(request::getHeader, request.sslSession(), isHarmless);
@@ -72,14 +82,19 @@ public final class OriginPolicy {
           + ClientIds.printable(host);
     }
     String origin = headers.apply("origin");
+    if (origin == null) {
+      return null;
+    }
+    boolean usesCertificate = !isHarmless && hasCertificate(tls);
     boolean isAllowed =
-        origin == null
-            || (isHarmless && !isOnLoopback)
+        (isHarmless && !isOnLoopback)
             || origin.equalsIgnoreCase((tls != null ? "https://" : "http://") + host)
             // A proxy may have changed the scheme or the host. Pages cannot set this header.
             || "same-origin".equals(headers.apply("sec-fetch-site"))
-            || isNamed(origin)
-            || (origins.contains("*") && (isHarmless || !hasCertificate(tls)));
+            || origins.contains(origin)
+            // Anybody on the network can forge a member's unencrypted page.
+            || (isNamed(origin) && (!usesCertificate || origin.startsWith("https:")))
+            || (origins.contains("*") && !usesCertificate);
     return isAllowed
         ? null
         : "Origin must be listed in http.cors-origins, was " + ClientIds.printable(origin);
@@ -107,14 +122,18 @@ public final class OriginPolicy {
   }
 
   private boolean isOwn(String host) {
-    return isLoopback(host) || hosts.contains(host);
+    // Other nodes forward beats to the advertised address.
+    return isLoopback(host)
+        || hosts.contains(host)
+        || nodeUrls.get().stream().map(OriginPolicy::hostOf).anyMatch(host::equals);
   }
 
   private static String hostOf(String address) {
     return SCHEME_OR_PORT.matcher(address.toLowerCase(Locale.ROOT)).replaceAll("");
   }
 
-  private static boolean hasCertificate(@Nullable SSLSession tls) {
+  /** True if the peer presented a client certificate. */
+  public static boolean hasCertificate(@Nullable SSLSession tls) {
     try {
       return tls != null && tls.getPeerCertificates().length > 0;
     } catch (SSLPeerUnverifiedException e) {

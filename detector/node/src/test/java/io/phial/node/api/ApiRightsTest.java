@@ -31,8 +31,10 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class ApiRightsTest {
+  private volatile boolean isKeyRemoved;
   private final ApiFixture api =
-      new ApiFixture(ApiFixture.SETTINGS, true, (token, tls, host) -> rightsOf(token));
+      new ApiFixture(
+          ApiFixture.SETTINGS, true, (token, tls, host) -> rightsOf(isKeyRemoved ? "bad" : token));
 
   /** A token reads the prefix that it names. The result comes later, as after a signature check. */
   private static Future<Rights> rightsOf(@Nullable String token) {
@@ -96,6 +98,43 @@ class ApiRightsTest {
     assertThat(api.admin.drainRequested().isComplete()).isFalse();
     send("POST", "/v1/admin/drain", "admin");
     ApiFixture.await(api.admin.drainRequested());
+  }
+
+  @Test
+  void shouldRefuseEveryAdminOperationToOtherCallersAndToPages() throws Exception {
+    for (String operation :
+        List.of("POST drain", "GET config", "HEAD config", "GET log-level", "PUT log-level")) {
+      String line = operation.replace(" ", " /v1/admin/");
+      assertThat(status(api, line, "x: y")).contains("401");
+      assertThat(status(api, line, "authorization: Bearer bad")).contains("401");
+      assertThat(status(api, line, "authorization: Bearer *")).contains("403");
+      assertThat(
+              status(
+                  api,
+                  line,
+                  "authorization: Bearer admin\r\nhost: localhost\r\norigin: http://localhost"))
+          .contains("403");
+    }
+    assertThat(api.admin.drainRequested().isComplete()).isFalse();
+  }
+
+  @Test
+  void shouldNotAdministerAnOpenNodeThroughAProxy() throws Exception {
+    try (ApiFixture open = new ApiFixture()) {
+      assertThat(status(open, "GET /v1/admin/config", "host: localhost:1")).contains("200");
+      for (String header : List.of("forwarded", "x-forwarded-for", "x-real-ip", "via")) {
+        assertThat(status(open, "POST /v1/admin/drain", header + ": 192.0.2.1")).contains("403");
+      }
+    }
+  }
+
+  @Test
+  void shouldEndAStreamWhenItsTokenIsNoLongerAccepted() throws Exception {
+    try (Stream<String> lines = stream("", "shop")) {
+      isKeyRemoved = true;
+
+      assertThat(lines.limit(200).toList()).hasSizeLessThan(200);
+    }
   }
 
   @Test
@@ -169,15 +208,24 @@ class ApiRightsTest {
     return new Socket(InetAddress.getLoopbackAddress(), api.port);
   }
 
+  private static String status(ApiFixture node, String line, String header) throws IOException {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port)) {
+      return status(socket, line, header);
+    }
+  }
+
   private static String status(Socket socket, String header) throws IOException {
+    return status(socket, "HEAD /v1/view", header);
+  }
+
+  private static String status(Socket socket, String line, String header) throws IOException {
     socket.setSoTimeout(30_000);
     socket
         .getOutputStream()
-        .write(
-            ("HEAD /v1/view HTTP/1.1\r\n" + header + "\r\n\r\n").getBytes(StandardCharsets.UTF_8));
+        .write((line + " HTTP/1.1\r\n" + header + "\r\n\r\n").getBytes(StandardCharsets.UTF_8));
     var in =
         new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-    return in.lines().takeWhile(line -> !line.isEmpty()).toList().get(0);
+    return in.lines().takeWhile(text -> !text.isEmpty()).toList().get(0);
   }
 
   private String untilLast(String query) throws Exception {

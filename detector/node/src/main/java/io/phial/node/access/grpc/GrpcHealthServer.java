@@ -76,6 +76,7 @@ public final class GrpcHealthServer {
   private final GrpcOptions options;
   private final ServerSocketSetup sockets;
   private final StatusFeed feed;
+  private final Authenticator authenticator;
   private final ConnectionGuard guard;
   private final RateLimitedLog denials =
       new RateLimitedLog(LoggerFactory.getLogger(GrpcHealthServer.class));
@@ -85,6 +86,7 @@ public final class GrpcHealthServer {
 
   // The fields below are confined to the event loop, except for the port.
   private final Map<WatchCall, Watcher> watches = new HashMap<>();
+  private final Map<WatchCall, HttpServerRequest> watchesWithToken = new HashMap<>();
   private final LinkedHashSet<WatchCall> unsure = new LinkedHashSet<>();
   private final ConnectionLimit room;
   private final GrpcServer grpc;
@@ -113,6 +115,7 @@ public final class GrpcHealthServer {
     this.room = new ConnectionLimit(options.connectionsMax(), OpenFileBudget.of(vertx));
     this.grpc = GrpcServer.server(vertx);
     this.feed = feed;
+    this.authenticator = authenticator;
     this.answered = meters.counter("phial_grpc_answered");
     this.refused = meters.counter("phial_grpc_refused");
     this.malformed = meters.counter("phial_grpc_malformed");
@@ -130,7 +133,13 @@ public final class GrpcHealthServer {
 
   private Future<Void> listen() {
     pinging = vertx.setPeriodic(PING_MILLIS, timer -> room.held().forEach(this::ping));
-    asking = vertx.setPeriodic(AGAIN_MILLIS, timer -> askAgain());
+    asking =
+        vertx.setPeriodic(
+            AGAIN_MILLIS,
+            timer -> {
+              endWatchesOfRemovedKeys();
+              askAgain();
+            });
     return Future.all(
             listen(options.port(), false).map(bound -> port = bound),
             listen(options.tlsPort(), true).map(bound -> tlsPort = bound))
@@ -284,7 +293,7 @@ public final class GrpcHealthServer {
     private void authenticate(Buffer message) {
       Channel channel =
           ((HttpServerConnection) request.connection()).channelHandlerContext().channel();
-      String token = ConnectionGuard.bearer(request.getHeader("authorization"));
+      String token = Authenticator.bearer(request.getHeader("authorization"));
       guard.authenticate(
           channel,
           token,
@@ -380,6 +389,9 @@ public final class GrpcHealthServer {
       }
       WatchCall watch = new WatchCall(vertx, name, service(), feed, call.response(), new Calls());
       watches.put(watch, watcher);
+      if (request.getHeader("authorization") != null) {
+        watchesWithToken.put(watch, request);
+      }
       request.response().exceptionHandler(failure -> watch.close());
       request.response().closeHandler(closed -> watch.close());
       watch.start(rights.expiresAtMillis());
@@ -420,10 +432,19 @@ public final class GrpcHealthServer {
     @Override
     public void ended(WatchCall watch) {
       unsure.remove(watch);
+      watchesWithToken.remove(watch);
       Watcher watcher = watches.remove(watch);
       if (watcher != null) {
         room.release(watcher.connection());
       }
+    }
+  }
+
+  private void endWatchesOfRemovedKeys() {
+    for (var watch : Map.copyOf(watchesWithToken).entrySet()) {
+      authenticator
+          .authenticate(watch.getValue())
+          .onFailure(refusal -> watch.getKey().end(GrpcStatus.UNAUTHENTICATED));
     }
   }
 

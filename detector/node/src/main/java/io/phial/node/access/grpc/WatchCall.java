@@ -175,7 +175,9 @@ final class WatchCall {
 
   /** Ends the call, so that the client retries on another node or with a new token. */
   void end(GrpcStatus status) {
-    close();
-    response.status(status).end().otherwiseEmpty();
+    if (!isClosed) {
+      close();
+      response.status(status).end().otherwiseEmpty();
+    }
   }
 }

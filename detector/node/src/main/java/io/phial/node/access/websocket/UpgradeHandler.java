@@ -26,6 +26,7 @@ import io.phial.node.access.ConnectionGuard;
 import io.phial.node.access.Denial;
 import io.phial.node.access.NettyConnection;
 import io.phial.node.access.Problem;
+import io.phial.node.auth.Authenticator;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -98,8 +99,7 @@ final class UpgradeHandler extends NettyConnection {
       return;
     }
     String token = token(request.headers());
-    // With a token, the client certificate is ignored, so a page cannot borrow its visitor's
-    // rights.
+    // A token replaces the client certificate, so the page cannot borrow its visitor's rights.
     boolean hasOwnToken = token != null && !ingress.guard().isOpen();
     String foreign =
         ingress
@@ -124,7 +124,7 @@ final class UpgradeHandler extends NettyConnection {
             .filter(name -> name.startsWith(TOKEN_SUBPROTOCOL))
             .map(name -> name.substring(TOKEN_SUBPROTOCOL.length()))
             .findFirst()
-            .orElse(ConnectionGuard.bearer(headers.get(HttpHeaderNames.AUTHORIZATION)));
+            .orElse(Authenticator.bearer(headers.get(HttpHeaderNames.AUTHORIZATION)));
     return token == null || token.isBlank() ? null : token;
   }
 
