@@ -137,7 +137,7 @@ topologySpread:
   keys: [topology.kubernetes.io/zone, kubernetes.io/hostname]
   whenUnsatisfiable: ScheduleAnyway
 
-# Keep this on: Hazelcast has no authentication. The policy does not limit egress. If another policy does, let the nodes
+# Keep this on: Hazelcast has no TLS. The policy does not limit egress. If another policy does, let the nodes
 # reach each other, DNS, the API server, and your key sets, webhooks, broker and probe targets.
 networkPolicy:
   enabled: true

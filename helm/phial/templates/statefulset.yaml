@@ -90,7 +90,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: PHIAL_NODE_BIND
               value: {{ .Values.node.bind | quote }}
-            # Hazelcast has no authentication, so it listens only on this address.
+            # Hazelcast has no TLS, so it listens only on this address.
             - name: PHIAL_NODE_ADVERTISE
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: PHIAL_GOSSIP_KEYS_FILE
