@@ -120,7 +120,7 @@ class GrpcRightsTest {
             .build();
     var reply =
         ClientCalls.blockingUnaryCall(shop.getChannel(), list, shop.getCallOptions(), request(""));
-    assertThat(reply.toByteString().toStringUtf8())
+    assertThat(reply.getUnknownFields().toString())
         .contains("client/shop/1")
         .doesNotContain("bank");
   }

@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -28,13 +29,13 @@ final class UntrustedPool {
   private final int connectionsMax;
   private final Counter expelled;
   private final Allowance time = new Allowance(SLICE_NANOS, NANOS_PER_SECOND, System.nanoTime());
-  private final Map<String, TreeSet<UntrustedConnection>> bySource = new HashMap<>();
-  private final TreeSet<TreeSet<UntrustedConnection>> largestFirst =
+  private final Map<String, NavigableSet<UntrustedConnection>> bySource = new HashMap<>();
+  private final NavigableSet<NavigableSet<UntrustedConnection>> largestFirst =
       new TreeSet<>(
-          Comparator.<TreeSet<UntrustedConnection>>comparingInt(group -> -group.size())
+          Comparator.<NavigableSet<UntrustedConnection>>comparingInt(group -> -group.size())
               .thenComparingLong(group -> group.first().number));
   // Connections with unread input, in the order in which their addresses get a turn.
-  private final Map<String, TreeSet<UntrustedConnection>> waiting = new LinkedHashMap<>();
+  private final Map<String, NavigableSet<UntrustedConnection>> waiting = new LinkedHashMap<>();
   private long added;
   private long bytes;
   private int size;
@@ -80,7 +81,7 @@ final class UntrustedPool {
     }
   }
 
-  private void regroup(String source, Consumer<TreeSet<UntrustedConnection>> change) {
+  private void regroup(String source, Consumer<NavigableSet<UntrustedConnection>> change) {
     var group = bySource.computeIfAbsent(source, key -> oldestFirst());
     if (!group.isEmpty()) {
       largestFirst.remove(group);
@@ -93,7 +94,7 @@ final class UntrustedPool {
     }
   }
 
-  private static TreeSet<UntrustedConnection> oldestFirst() {
+  private static NavigableSet<UntrustedConnection> oldestFirst() {
     return new TreeSet<>(Comparator.comparingLong(connection -> connection.number));
   }
 
