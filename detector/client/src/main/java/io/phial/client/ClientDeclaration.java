@@ -2,7 +2,6 @@ package io.phial.client;
 
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientTraits;
-import io.phial.core.wire.LineParser;
 
 /**
  * Builds the lines in which a TCP client declares its id, interval and NAT timeout. Not
@@ -36,7 +35,7 @@ final class ClientDeclaration {
    * @param payload empty for none
    * @param silenceMillis to announce, 0 for none
    */
-  String first(String payload, int silenceMillis) {
+  byte[] first(String payload, int silenceMillis) {
     due = false;
     int limitSeconds = pace.limitSeconds();
     toldLimitSeconds = limitSeconds;
@@ -55,13 +54,15 @@ final class ClientDeclaration {
             pace.follows(),
             known.after(options.usage()),
             silenceMillis);
-    return line.encode();
+    return ClientLines.of(line.encode());
   }
 
   /** Builds a subsequent line, including any pending declaration. */
-  String next(int silenceMillis) {
-    String line = due ? changed() : "HEARTBEAT";
-    return silenceMillis == 0 ? line : line + " quiet=" + silenceMillis + "ms";
+  byte[] next(int silenceMillis) {
+    if (!due) {
+      return silenceMillis == 0 ? ClientLines.beat("") : ClientLines.quiet(silenceMillis);
+    }
+    return ClientLines.of(changed() + (silenceMillis == 0 ? "" : " quiet=" + silenceMillis + "ms"));
   }
 
   /** Declares the interval and mode, and the NAT timeout if that changed too. */
@@ -75,11 +76,5 @@ final class ClientDeclaration {
     }
     toldLimitSeconds = limitSeconds;
     return line + " nat=" + limitSeconds + "s";
-  }
-
-  /** Builds the line that reports how the watched program ended. */
-  static String ended(String word, String how) {
-    int length = Math.min(how.length(), LineParser.GONE_CHARACTERS_MAX);
-    return word + " " + how.substring(0, length).replaceAll("[^ -~]", "?");
   }
 }

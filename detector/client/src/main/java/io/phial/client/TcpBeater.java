@@ -5,7 +5,6 @@ import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 import io.phial.client.access.AccessProblems;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.IntervalLine;
-import java.nio.charset.StandardCharsets;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -32,8 +31,6 @@ final class TcpBeater implements Beater {
   private static final long LAST_WORD_NANOS_MAX = 1_500 * MILLI;
   private static final long LAST_WORD_PAUSE_NANOS = 50 * MILLI;
   private static final int LINE_BYTES_MAX = 512;
-
-  private static final byte[] BEAT = "HEARTBEAT\n".getBytes(StandardCharsets.US_ASCII);
 
   private final BeaterOptions options;
   private final RandomGenerator random;
@@ -196,14 +193,10 @@ final class TcpBeater implements Beater {
     wanted = true;
     wantedNanos = nowNanos;
     if (state == State.OPEN && !waiting.isFull()) {
-      send(text.isEmpty() ? BEAT : ascii("HEARTBEAT payload=" + text + "\n"), nowNanos);
+      send(ClientLines.beat(text), nowNanos);
     } else if (state == State.PAUSING && nowNanos - dueNanos >= 0) {
       connect(nowNanos);
     }
-  }
-
-  private static byte[] ascii(String text) {
-    return text.getBytes(StandardCharsets.US_ASCII);
   }
 
   private void connect(long nowNanos) {
@@ -236,7 +229,7 @@ final class TcpBeater implements Beater {
     schedule.interval(pace.intervalNanos(), nowNanos);
     schedule.startAtRandom(random, nowNanos);
     writtenNanos = nowNanos;
-    send(ascii(declaration.first(payload, silenceToSay()) + "\n"), nowNanos);
+    send(declaration.first(payload, silenceToSay()), nowNanos);
     if (lastWord != null) {
       end(lastWord, nowNanos);
     }
@@ -324,11 +317,7 @@ final class TcpBeater implements Beater {
     }
   }
 
-  /**
-   * Handles a closed connection or a failed attempt.
-   *
-   * @param why a short reason
-   */
+  /** Handles a closed connection or a failed attempt, with a short reason. */
   void onDisconnected(String why, long nowNanos) {
     if (state == State.CLOSING) {
       state = State.DONE;
@@ -364,7 +353,7 @@ final class TcpBeater implements Beater {
     if (leaving && silence != null && silence.isOver()) {
       // The client is closing and its silence expired unacknowledged.
       silence = null;
-      end(ascii("BYE\n"), nowNanos);
+      end(ClientLines.goodbye(), nowNanos);
     }
     boolean ending = state == State.PAUSING || state == State.CONNECTING;
     if (ending && lastWord != null && nowNanos - lastWordDueNanos >= 0) {
@@ -415,15 +404,9 @@ final class TcpBeater implements Beater {
       // Any beat after the announcement would end the silence.
       boolean waits = !isSilent() && silence != null && waiting.isAnnouncing();
       if (!options.manual() && !waits && !waiting.isFull()) {
-        sendNext(nowNanos);
+        send(declaration.next(silenceToSay()), nowNanos);
       }
     }
-  }
-
-  private void sendNext(long nowNanos) {
-    int millis = silenceToSay();
-    boolean isBare = millis == 0 && !declaration.isDue();
-    send(isBare ? BEAT : ascii(declaration.next(millis) + "\n"), nowNanos);
   }
 
   private void unanswered(long nowNanos) {
@@ -452,22 +435,22 @@ final class TcpBeater implements Beater {
       }
       return;
     }
-    end(ascii("BYE\n"), nowNanos);
+    end(ClientLines.goodbye(), nowNanos);
   }
 
   @Override
   public void gone(String how, long nowNanos) {
-    end(ascii(ClientDeclaration.ended("GONE", how) + "\n"), nowNanos);
+    end(ClientLines.ended("GONE", how), nowNanos);
   }
 
   @Override
   public void left(String how, long nowNanos) {
-    end(ascii(ClientDeclaration.ended("BYE", how) + "\n"), nowNanos);
+    end(ClientLines.ended("BYE", how), nowNanos);
   }
 
   @Override
   public void handOver(int millis, long nowNanos) {
-    end(ascii("HEARTBEAT quiet=" + millis + "ms\n"), nowNanos);
+    end(ClientLines.quiet(millis), nowNanos);
   }
 
   private void end(byte[] word, long nowNanos) {
