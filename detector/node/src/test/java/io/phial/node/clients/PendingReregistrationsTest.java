@@ -2,6 +2,7 @@ package io.phial.node.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class PendingReregistrationsTest {
@@ -42,6 +43,15 @@ class PendingReregistrationsTest {
     reregistrations.sweep(begin + 25 * HOUR + SECOND);
     assertThat(reregistrations.contains(5)).isFalse();
     assertThat(reregistrations.contains(6)).isTrue();
+  }
+
+  @Test
+  void shouldTellAClientAfterOthersFilledTheTable() {
+    IntStream.rangeClosed(1, 1 << 18).forEach(session -> reregistrations.add(session, 0));
+    reregistrations.add(-5, 0);
+    assertThat(reregistrations.tell(-5)).isTrue();
+    assertThat(reregistrations.tell(-5)).isFalse();
+    assertThat(reregistrations.tell(-6)).isFalse();
   }
 
   @Test
