@@ -25,9 +25,13 @@ final class TicketSender {
     bare = null;
   }
 
+  boolean hasTicket() {
+    return ticket != Tickets.NONE;
+  }
+
   /** Sends an ordinary beat. */
   void send(int node, byte[] datagram) {
-    if (ticket == Tickets.NONE || (informed & (1L << node)) == 0) {
+    if (!hasTicket() || (informed & (1L << node)) == 0) {
       sendWithTicket(node, datagram);
     } else {
       bare = datagram.clone();

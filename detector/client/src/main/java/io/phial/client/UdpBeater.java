@@ -8,6 +8,7 @@ import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.IntervalCode;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
+import io.phial.core.wire.Tickets;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -113,12 +114,11 @@ final class UdpBeater implements Beater {
     }
   }
 
-  /**
-   * A datagram arrived.
-   *
-   * @param node the index of the node whose address it came from, or -1
-   */
+  /** Handles a datagram from the node with this index, which is -1 for an unknown address. */
   void onDatagram(int node, byte[] data, int length, long nowNanos) {
+    if (!tickets.hasTicket() && Tickets.isRequest(data, length, session, counter)) {
+      rejoin(tally.node(), nowNanos); // An open node restarted with a new secret.
+    }
     tickets.onDatagram(data, length);
     if (done || length < BeatCodec.ACK_BYTES) {
       return;
@@ -296,8 +296,7 @@ final class UdpBeater implements Beater {
       tally.redirect(tally.after(tally.node()));
     }
     if (ack.registerAgain()) {
-      tally.unregistered();
-      registration.start(nowNanos);
+      rejoin(tally.node(), nowNanos);
     }
   }
 
@@ -353,8 +352,7 @@ final class UdpBeater implements Beater {
     long answersNanos = options.answerEvery() * schedule.intervalNanos();
     long lostNanos = Math.max(3 * answersNanos, LOST_NANOS_MIN);
     if (nowNanos - answeredNanos > lostNanos && !registration.isRunning()) {
-      tally.unregistered();
-      registration.start(nowNanos);
+      rejoin(tally.node(), nowNanos);
     }
     tally.beat();
     beatsSinceWelcome++;

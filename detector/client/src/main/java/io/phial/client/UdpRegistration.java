@@ -256,7 +256,7 @@ final class UdpRegistration {
         cookiesLeft = quick ? COOKIES - 1 : 0;
         dueNanos = nowNanos + (quick ? cookieNanos : ACK_TIMEOUT_NANOS_MAX);
       }
-      // The cookie is also valid at other nodes that see the same address.
+      // The cookie of an open node is also valid at others that see the same address.
       hello = hello.withCookie(challenge.cookie());
       out.datagram(answerer, encodedHello());
     } else if (requests != null && isTokenRequired(answer)) {

@@ -6,6 +6,7 @@ import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.RegistrationMessage.Hello;
 import io.phial.core.wire.RegistrationMessage.Refused;
 import io.phial.core.wire.RegistrationMessage.Welcome;
@@ -88,6 +89,16 @@ class ProtectedSessionTest implements UdpBeaterActions {
     receive(Tickets.request(bare));
     assertThat(sent).hasSize(3);
     assertThat(last()).isEqualTo(Tickets.attach(9, bare));
+  }
+
+  @Test
+  void shouldRegisterAgainWhenAskedForATicketThatItNeverHad() {
+    grant(KEY, Tickets.NONE);
+    wake();
+    receive(Tickets.request(BeatCodec.beat(KEY, SESSION, 2)));
+    assertThat(sent).as("the request is for another beat").hasSize(1);
+    receive(Tickets.request(last()));
+    assertThat(RegistrationMessage.decode(last(), last().length)).isInstanceOf(Hello.class);
   }
 
   @Test

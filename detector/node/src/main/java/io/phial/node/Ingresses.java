@@ -94,7 +94,12 @@ final class Ingresses {
     ValueSeal seal =
         HttpIngress.seal(config.cluster().name(), cluster.keys(), authenticator.isOpen());
     SessionIssuer sessions =
-        new SessionIssuer(clients.secrets(), authenticator.isOpen(), config.clients().max(), beats);
+        new SessionIssuer(
+            clients.secrets(),
+            authenticator.isOpen(),
+            config.clients().secret().isGenerated(),
+            config.clients().max(),
+            beats);
     udp = new UdpIngress(udpOptions(), sessions, beats, meters);
     http =
         new HttpIngress(

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class DatagramHandler implements DatagramPort.Receiver {
   private static final int AUTHENTIC = -1;
   private static final int QUIET = -2;
-  private static final int NOTHING = -3;
+  private static final int BAD_MAC = -3;
   private static final int RENEW_MASK = 15;
 
   private final SessionIssuer issuer;
@@ -85,9 +85,9 @@ final class DatagramHandler implements DatagramPort.Receiver {
 
   /**
    * Verifies the MAC. Returns an announced quiet period in milliseconds, AUTHENTIC, QUIET, or
-   * NOTHING if the MAC is invalid.
+   * BAD_MAC.
    */
-  private static int said(BeatCodec.Kind kind, SessionKey key, byte[] data, int length) {
+  private static int verify(BeatCodec.Kind kind, SessionKey key, byte[] data, int length) {
     if (BeatCodec.isAuthentic(kind, key, data, length)) {
       return AUTHENTIC;
     }
@@ -95,7 +95,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
       return QUIET;
     }
     int silenceMillis = BeatCodec.silenceMillis(key, data, length);
-    return silenceMillis < 0 ? NOTHING : silenceMillis;
+    return silenceMillis < 0 ? BAD_MAC : silenceMillis;
   }
 
   /** Handles a hello, or a datagram that comes with its ticket. */
@@ -117,6 +117,11 @@ final class DatagramHandler implements DatagramPort.Receiver {
     if (issuer.isOpen()) {
       if (!accept(from, kind, data, length, Tickets.NONE)) {
         counters.badMac.increment();
+        // Not while starting: the registration would be refused, and the client would back off.
+        if (issuer.isSecretNew() && datagrams.canRoute(BeatCodec.session(data))) {
+          // The key may be from before a restart. A client without a ticket then registers again.
+          from.answer(Tickets.request(data));
+        }
       }
       return;
     }
@@ -137,13 +142,13 @@ final class DatagramHandler implements DatagramPort.Receiver {
     int session = BeatCodec.session(data);
     SessionMasterSecret first = issuer.secret();
     SessionKey key = key(first, session, ticket);
-    int said = said(kind, key, data, length);
-    boolean isOldKey = said == NOTHING;
-    for (int i = 0; said == NOTHING && i < first.others().size(); i++) {
+    int meaning = verify(kind, key, data, length);
+    boolean isOldKey = meaning == BAD_MAC;
+    for (int i = 0; meaning == BAD_MAC && i < first.others().size(); i++) {
       key = key(first.others().get(i), session, ticket);
-      said = said(kind, key, data, length);
+      meaning = verify(kind, key, data, length);
     }
-    if (said == NOTHING) {
+    if (meaning == BAD_MAC) {
       return false;
     }
     if (!datagrams.canRoute(session)) {
@@ -153,16 +158,16 @@ final class DatagramHandler implements DatagramPort.Receiver {
     int counter = BeatCodec.counter(data);
     int flags = draining.getAsBoolean() ? BeatCodec.GO_ELSEWHERE : 0;
     // Skip announcements, because registering would end the silence.
-    if (isOldKey && said < 0 && kind != BeatCodec.Kind.GOODBYE) {
+    if (isOldKey && meaning < 0 && kind != BeatCodec.Kind.GOODBYE) {
       counters.oldKey.increment();
       flags |= renewal(session, counter);
     }
-    if (!deliver(kind, data, length, ticket, said)) {
+    if (!deliver(kind, data, length, ticket, meaning)) {
       counters.unknownSession.increment();
       flags |= BeatCodec.REGISTER_AGAIN;
     }
     int intervalMillis = sink.ackIntervalMillis(session, counter);
-    if (said != QUIET || flags != 0 || intervalMillis != 0) {
+    if (meaning != QUIET || flags != 0 || intervalMillis != 0) {
       from.answer(BeatCodec.ack(key, session, counter, flags, intervalMillis));
     }
     return true;
@@ -182,7 +187,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
   }
 
   /** Passes an authentic datagram on. Returns false if its client must register again. */
-  private boolean deliver(BeatCodec.Kind kind, byte[] data, int length, long ticket, int said) {
+  private boolean deliver(BeatCodec.Kind kind, byte[] data, int length, long ticket, int meaning) {
     int session = BeatCodec.session(data);
     int counter = BeatCodec.counter(data);
     if (kind == BeatCodec.Kind.GOODBYE) {
@@ -191,8 +196,8 @@ final class DatagramHandler implements DatagramPort.Receiver {
       return true;
     }
     beats++;
-    if (said >= 0) {
-      return datagrams.silent(session, ticket, counter, said);
+    if (meaning >= 0) {
+      return datagrams.silent(session, ticket, counter, meaning);
     }
     if (kind == BeatCodec.Kind.BEAT) {
       return datagrams.beat(session, ticket, counter);

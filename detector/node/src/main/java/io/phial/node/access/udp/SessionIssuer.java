@@ -20,6 +20,7 @@ public final class SessionIssuer {
 
   private final Supplier<SessionMasterSecret> secrets;
   private final boolean isOpen;
+  private final boolean isSecretNew;
   private final BeatSink sink;
   private final TicketCache tickets;
 
@@ -27,12 +28,18 @@ public final class SessionIssuer {
    * Creates the issuer.
    *
    * @param isOpen false under access control, which binds keys to ids
+   * @param isSecretNew true if this process generated the secret
    * @param clientsMax how many clients' tickets to remember
    */
   public SessionIssuer(
-      Supplier<SessionMasterSecret> secrets, boolean isOpen, int clientsMax, BeatSink sink) {
+      Supplier<SessionMasterSecret> secrets,
+      boolean isOpen,
+      boolean isSecretNew,
+      int clientsMax,
+      BeatSink sink) {
     this.secrets = secrets;
     this.isOpen = isOpen;
+    this.isSecretNew = isSecretNew;
     this.sink = sink;
     this.tickets = new TicketCache(isOpen ? 0 : clientsMax);
   }
@@ -40,6 +47,10 @@ public final class SessionIssuer {
   /** True without access control. */
   public boolean isOpen() {
     return isOpen;
+  }
+
+  boolean isSecretNew() {
+    return isSecretNew;
   }
 
   SessionMasterSecret secret() {

@@ -44,7 +44,7 @@ public final class UdpIngress {
   /** Creates an ingress without access control, and does not open the port. */
   public UdpIngress(
       UdpIngressOptions options, SessionMasterSecret fixed, BeatSink sink, MeterRegistry meters) {
-    this(options, new SessionIssuer(() -> fixed, true, 0, sink), sink, meters);
+    this(options, new SessionIssuer(() -> fixed, true, false, 0, sink), sink, meters);
   }
 
   /** Creates the ingress without opening the port. */

@@ -56,7 +56,10 @@ class UdpAccessControlTest {
     secrets = new ClientSecrets(ConfigLoader.load(null, Map.of(), flags).config().clients());
     key = secrets.get().keyOfId(HELLO.id());
     ticket = secrets.get().ticket(HELLO.id(), SESSION);
-    SessionIssuer issuer = new SessionIssuer(secrets, false, 1, sink);
+    listen(new SessionIssuer(secrets, false, false, 1, sink));
+  }
+
+  private void listen(SessionIssuer issuer) throws Exception {
     ingress = new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), issuer, sink, meters);
     NodeFixture.await(ingress.start(List.of(vertx.getOrCreateContext())));
     socket = new DatagramSocket(0, InetAddress.getLoopbackAddress());
@@ -69,6 +72,16 @@ class UdpAccessControlTest {
     socket.close();
     NodeFixture.await(ingress.stop());
     NodeFixture.await(vertx.close());
+  }
+
+  @Test
+  void shouldReportAnUnknownKeyWhenOpenWithAGeneratedSecret() throws Exception {
+    socket.close();
+    NodeFixture.await(ingress.stop());
+    listen(new SessionIssuer(secrets, true, true, 1, sink));
+    byte[] beat = BeatCodec.beat(key, SESSION, 1);
+    assertThat(ask(beat)).isEqualTo(Tickets.request(beat));
+    assertThat(sink.calls).isEmpty();
   }
 
   @Test
