@@ -113,6 +113,13 @@ public final class SessionAllocator {
     return row != Shard.NONE && !shard.table().hasTicket(row, session, ticket, secret);
   }
 
+  /** True for a DEAD client whose last sequence number is unknown, as after a takeover. */
+  public static boolean isDeadWithoutCounter(Shard shard, int row) {
+    return shard.verdict(row) == Verdict.DEAD
+        && (!shard.isSessionUsed(row)
+            || shard.table().records().sequence(row) == BeatHandler.UNKNOWN);
+  }
+
   /** Returns whether this beat should trigger a session renewal. Staggered across clients. */
   public static boolean isToRenew(int session, int sequence) {
     return sequence >= COUNTER_TO_RENEW && (sequence - (session >>> 12) & RENEW_AGAIN_MASK) == 0;

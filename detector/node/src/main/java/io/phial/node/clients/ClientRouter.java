@@ -10,6 +10,7 @@ import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.Tickets;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.BeatSink.Connected;
 import io.phial.node.access.BeatSink.Listener;
@@ -348,11 +349,21 @@ final class ClientRouter implements BeatSink {
     return answer(shard, row, session, sequence, nowNanos);
   }
 
-  /** A session that now belongs to another client counts as unknown. */
+  /**
+   * Under access control, a session counts as unknown if it now belongs to another client. So does
+   * that of a DEAD client without a counter here, because its datagram may be a recording.
+   */
   private int rowOf(ClientShard shard, int session, long ticket) {
-    return SessionAllocator.isForeign(shard.shard(), session, ticket, secrets.get())
-        ? Shard.NONE
-        : SessionAllocator.rowOf(shard.shard(), session);
+    Shard table = shard.shard();
+    if (SessionAllocator.isForeign(table, session, ticket, secrets.get())) {
+      return Shard.NONE;
+    }
+    int row = SessionAllocator.rowOf(table, session);
+    boolean mayBeReplayed =
+        ticket != Tickets.NONE
+            && row != Shard.NONE
+            && SessionAllocator.isDeadWithoutCounter(table, row);
+    return mayBeReplayed ? Shard.NONE : row;
   }
 
   /** Returns the result of {@link #takeDatagram} for a known client. */

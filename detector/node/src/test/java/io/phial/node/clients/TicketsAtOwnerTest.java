@@ -32,6 +32,7 @@ class TicketsAtOwnerTest {
 
   @Test
   void shouldChangeNothingForAnEarlierHolderOfTheSession() {
+    beat(owner, 1);
     attack(owner);
     attack(other);
     owner.pass(Duration.ofMinutes(1));
@@ -41,9 +42,9 @@ class TicketsAtOwnerTest {
         .containsExactly("UNKNOWN ALIVE", "ALIVE SUSPECT", "SUSPECT DEAD");
     assertThat(owner.reregistrations.contains(session)).as("the sender is told").isTrue();
 
-    beat(owner, 1);
+    beat(owner, 2);
     assertThat(owner.verdict(VICTIM)).isEqualTo(Verdict.ALIVE);
-    other.datagrams().goodbye(session, ticket(VICTIM, session), 2);
+    other.datagrams().goodbye(session, ticket(VICTIM, session), 3);
     deliver();
     assertThat(owner.verdict(VICTIM)).isEqualTo(Verdict.LEFT);
   }
@@ -63,6 +64,23 @@ class TicketsAtOwnerTest {
       owner.turn();
       assertThat(owner.verdict(VICTIM)).isEqualTo(expected);
     }
+  }
+
+  @Test
+  void shouldNotReviveADeadClientWithRecordedDatagramsAfterATakeover() {
+    beat(owner, 5);
+    owner = new ShardsFixture("n3", store);
+    owner.adopt(ShardsFixture.view("n3"));
+    owner.pass(Duration.ofMinutes(1));
+    assertThat(owner.verdict(VICTIM)).isEqualTo(Verdict.DEAD);
+
+    owner.datagrams().silent(session, ticket(VICTIM, session), 4, 3_600_000);
+    beat(owner, 5);
+    assertThat(owner.verdict(VICTIM)).isEqualTo(Verdict.DEAD);
+
+    assertThat(owner.reregistrations.contains(session)).as("a live client is told").isTrue();
+    owner.register(ShardsFixture.udp(VICTIM));
+    assertThat(owner.verdict(VICTIM)).isEqualTo(Verdict.ALIVE);
   }
 
   @Test
