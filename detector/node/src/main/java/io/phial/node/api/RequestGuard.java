@@ -43,7 +43,8 @@ final class RequestGuard {
     found.onComplete(
         done -> {
           try {
-            if (!request.response().closed()) {
+            // A job may send its beat and close without waiting for the response.
+            if (required == RequiredRight.BEAT || !request.response().closed()) {
               decide(request, required, found, admitted);
             }
           } catch (RuntimeException e) {

@@ -62,6 +62,12 @@ public final class ApiFixture implements AutoCloseable {
 
   /** Starts an API that takes beats, and returns its port. It stops with Vert.x. */
   public static int serve(Vertx vertx, HttpIngress beats, Metrics metrics) {
+    return serve(vertx, beats, Authenticator.OPEN, metrics);
+  }
+
+  /** The same with access control. */
+  public static int serve(
+      Vertx vertx, HttpIngress beats, Authenticator authenticator, Metrics metrics) {
     var api =
         new HttpApi(
             vertx,
@@ -69,7 +75,7 @@ public final class ApiFixture implements AutoCloseable {
             SETTINGS,
             new FakeQueries(),
             new EventJournal(EVENTS),
-            Authenticator.OPEN,
+            authenticator,
             metrics);
     api.beats(beats);
     return await(api.start());

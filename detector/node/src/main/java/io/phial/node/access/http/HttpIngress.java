@@ -24,6 +24,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
@@ -203,8 +204,8 @@ public final class HttpIngress {
 
   private void body(HttpServerRequest request, int bytesMax, Consumer<Buffer> whole) {
     Buffer body = Buffer.buffer();
-    boolean[] tooLong = {declaredLength(request) > bytesMax};
-    if (tooLong[0]) {
+    boolean[] isDropped = {declaredLength(request) > bytesMax};
+    if (isDropped[0]) {
       tooLong(request);
     } else if (request.version() != HttpVersion.HTTP_1_0
         && "100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
@@ -212,10 +213,10 @@ public final class HttpIngress {
     }
     request.handler(
         chunk -> {
-          if (!tooLong[0] && body.length() + chunk.length() > bytesMax) {
-            tooLong[0] = true;
+          if (!isDropped[0] && body.length() + chunk.length() > bytesMax) {
+            isDropped[0] = true;
             tooLong(request);
-          } else if (!tooLong[0]) {
+          } else if (!isDropped[0]) {
             body.appendBuffer(chunk);
           }
         });
@@ -223,7 +224,7 @@ public final class HttpIngress {
         vertx.setTimer(
             BODY_MILLIS_MAX,
             late -> {
-              tooLong[0] = true;
+              isDropped[0] = true;
               counters.connectionsExpelled.increment();
               if (!request.response().headWritten()) {
                 problem(request, 408, "request body must arrive within 10 s");
@@ -234,7 +235,7 @@ public final class HttpIngress {
     request.endHandler(
         end -> {
           vertx.cancelTimer(timer);
-          if (!tooLong[0]) {
+          if (!isDropped[0]) {
             whole.accept(body);
           }
         });
@@ -242,7 +243,8 @@ public final class HttpIngress {
     request.exceptionHandler(
         failure -> {
           vertx.cancelTimer(timer);
-          tooLong[0] = true;
+          // A complete body may still be queued, if the request waited for its token check.
+          isDropped[0] |= !(failure instanceof HttpClosedException);
         });
   }
 

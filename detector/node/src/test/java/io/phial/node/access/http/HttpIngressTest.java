@@ -236,6 +236,26 @@ class HttpIngressTest {
   }
 
   @Test
+  void shouldTakeABeatWhoseSenderLeftWhileItsTokenWasChecked() throws Exception {
+    var beats =
+        new HttpIngress(
+            vertx, second, 16, 8, HttpIngress.seal("test", null, false), metrics.registry());
+    int port =
+        ApiFixture.serve(
+            vertx, beats, (token, tls, host) -> vertx.timer(200).map(Rights.ALL), metrics);
+
+    for (String payload : List.of("", "ok")) {
+      String head = "PUT /v1/clients/job/beat HTTP/1.1\r\ncontent-length: " + payload.length();
+      try (Socket job = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        job.getOutputStream()
+            .write((head + "\r\n\r\n" + payload).getBytes(StandardCharsets.US_ASCII));
+      }
+      NodeFixture.until(
+          "the beat " + payload, () -> second.calls.contains("job 0 http " + payload));
+    }
+  }
+
+  @Test
   void shouldHideAForwardedBeatAndRefuseItsReplayOrForgery() throws Exception {
     List<Buffer> wire = new CopyOnWriteArrayList<>();
     HttpServer tap =
