@@ -49,6 +49,11 @@ public record AuthSettings(
     if (exposed.isEmpty()) {
       return;
     }
+    if (rules.of(Settings.GOSSIP_SEAL) != SealKind.SEALED && (isEnabled() || !mayBeOpen)) {
+      rules.violated(
+          Settings.GOSSIP_SEAL,
+          "sealed because " + exposed + " (only a node that runs with auth.open may differ)");
+    }
     boolean hasSecret =
         rules.of(Settings.CLIENTS_SECRET).length > 0
             || !rules.of(Settings.CLIENTS_SECRET_FILE).isEmpty();
