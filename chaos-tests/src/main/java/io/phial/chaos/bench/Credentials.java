@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -16,7 +18,7 @@ final class Credentials {
   @Option(
       names = "--token-file",
       paramLabel = "FILE",
-      description = "File with the token of all clients. It is re-read every second.")
+      description = "File with one token per line, used in turn. It is re-read when it changes.")
   private @Nullable Path tokenFile;
 
   @Option(
@@ -25,7 +27,9 @@ final class Credentials {
       description = "PEM file with trusted certificates. Makes connections use TLS.")
   private @Nullable Path caFile;
 
-  private String token = "";
+  private List<String> tokens = List.of();
+  private @Nullable FileTime modified;
+  private int next;
   private long readNanos = System.nanoTime() - REREAD_NANOS;
 
   @Nullable Path tokenFile() {
@@ -36,20 +40,24 @@ final class Credentials {
     return caFile;
   }
 
-  /** Returns the latest token, or an empty string. Keeps it while its file is being replaced. */
+  /** Returns the next token, or an empty string. Keeps the tokens while the file is replaced. */
   synchronized String token() {
     if (tokenFile != null && System.nanoTime() - readNanos >= REREAD_NANOS) {
       readNanos = System.nanoTime();
       try {
-        String read = Files.readString(tokenFile).strip();
-        token = read.isEmpty() ? token : read;
+        FileTime now = Files.getLastModifiedTime(tokenFile);
+        String read = now.equals(modified) ? "" : Files.readString(tokenFile).strip();
+        if (!read.isEmpty()) {
+          tokens = read.lines().toList();
+          modified = now;
+        }
       } catch (IOException e) {
-        if (token.isEmpty()) {
+        if (tokens.isEmpty()) {
           throw new UncheckedIOException("cannot read --token-file " + tokenFile, e);
         }
       }
     }
-    return token;
+    return tokens.isEmpty() ? "" : tokens.get(Math.floorMod(next++, tokens.size()));
   }
 
   /** Returns the TLS context for connections, or null if they are plain. */

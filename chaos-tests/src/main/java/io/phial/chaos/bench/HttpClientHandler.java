@@ -67,6 +67,9 @@ final class HttpClientHandler extends ClientHandler {
           welcome = true;
           role.listener().onWelcome();
         }
+      } else if (!welcome) {
+        // Beats start only after a welcome, so a refused client must connect again.
+        var unused = context.close();
       }
     } finally {
       ReferenceCountUtil.release(message);
