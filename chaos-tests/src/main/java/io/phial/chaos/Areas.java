@@ -9,6 +9,7 @@ import io.phial.chaos.job.JobArea;
 import io.phial.chaos.membership.MembershipArea;
 import io.phial.chaos.outage.OutageArea;
 import io.phial.chaos.phi.PhiArea;
+import io.phial.chaos.security.SecurityArea;
 import io.phial.chaos.view.ViewArea;
 import io.phial.chaos.watcher.WatcherArea;
 import java.util.List;
@@ -26,6 +27,7 @@ final class Areas {
           new ClientsArea(),
           new BrokerArea(),
           new WatcherArea(),
+          new SecurityArea(),
           new KubernetesArea());
 
   private Areas() {}

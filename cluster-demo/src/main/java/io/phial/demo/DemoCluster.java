@@ -34,6 +34,7 @@ public final class DemoCluster implements AutoCloseable {
   private static final Duration HEAD_START_LIMIT = Duration.ofSeconds(2);
 
   private final ClusterSpec spec;
+  private final String token;
   private final VerdictLog verdicts = new VerdictLog();
   private final HealthBook health = new HealthBook();
   private final SplittableRandom random;
@@ -54,6 +55,12 @@ public final class DemoCluster implements AutoCloseable {
 
   /** Creates the cluster without starting it. */
   public DemoCluster(ClusterSpec spec) {
+    this(spec, "");
+  }
+
+  /** Creates a cluster whose API needs this token. */
+  public DemoCluster(ClusterSpec spec, String token) {
+    this.token = token;
     this.spec = spec;
     this.random = new SplittableRandom(spec.seed());
   }
@@ -99,7 +106,8 @@ public final class DemoCluster implements AutoCloseable {
     }
     List<DemoNode> all = new ArrayList<>();
     for (String id : nodeIds(spec.nodes())) {
-      all.add(new DemoNode(id, NodePorts.from(block.first() + all.size() * NodePorts.COUNT)));
+      all.add(
+          new DemoNode(id, NodePorts.from(block.first() + all.size() * NodePorts.COUNT), token));
     }
     nodes = List.copyOf(all);
     beforeLaunch.run();

@@ -15,9 +15,13 @@ public final class DemoNode {
   private volatile List<String> extraArgs = List.of();
 
   DemoNode(String id, NodePorts ports) {
+    this(id, ports, "");
+  }
+
+  DemoNode(String id, NodePorts ports, String token) {
     this.id = id;
     this.ports = ports;
-    this.api = new NodeApi(ports.url());
+    this.api = new NodeApi(ports.url(), token);
   }
 
   /** Returns the node id: {@code n1}, {@code n2} and so on. */

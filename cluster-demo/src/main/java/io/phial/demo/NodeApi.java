@@ -21,8 +21,10 @@ public final class NodeApi {
   private static final int PAGES_MAX = 1_000;
 
   private final String base;
+  private final String token;
 
-  NodeApi(String base) {
+  NodeApi(String base, String token) {
+    this.token = token;
     this.base = base;
   }
 
@@ -100,6 +102,12 @@ public final class NodeApi {
     return json("/v1/clients/" + path).map(NodeApi::readClient);
   }
 
+  /** Returns the metrics in Prometheus's text format. */
+  public String metrics() throws IOException, InterruptedException {
+    byte[] text = get("/metrics").orElseThrow(() -> new IOException(base + "/metrics failed"));
+    return new String(text, StandardCharsets.UTF_8);
+  }
+
   private static NodesView readNodes(JsonNode json) {
     List<NodesView.Row> rows = new ArrayList<>();
     for (JsonNode row : json.path("nodes")) {
@@ -150,7 +158,10 @@ public final class NodeApi {
       var request = (HttpURLConnection) URI.create(base + path).toURL().openConnection();
       request.setConnectTimeout(CONNECT_MILLIS);
       request.setReadTimeout((int) ANSWER_LIMIT.toMillis());
-      request.setRequestProperty("accept", "application/json");
+      request.setRequestProperty("accept", "application/json, text/plain");
+      if (!token.isEmpty()) {
+        request.setRequestProperty("authorization", "Bearer " + token);
+      }
       boolean isOk = request.getResponseCode() == 200;
       try (InputStream body = isOk ? request.getInputStream() : request.getErrorStream()) {
         return isOk ? Optional.of(body.readAllBytes()) : Optional.empty();

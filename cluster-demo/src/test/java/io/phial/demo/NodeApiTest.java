@@ -36,7 +36,7 @@ class NodeApiTest {
           exchange.close();
         });
     server.start();
-    api = new NodeApi("http://127.0.0.1:" + server.getAddress().getPort());
+    api = new NodeApi("http://127.0.0.1:" + server.getAddress().getPort(), "");
   }
 
   @AfterEach

@@ -18,6 +18,7 @@ public final class ClientsArea implements Area {
   private static final Duration RUN_LIMIT = Duration.ofMinutes(5);
   private static final Duration FULL_LIMIT = Duration.ofMinutes(45);
 
+  private static final StormClaims STORM = new StormClaims(ClientsClaims.AREA, "");
   private static final Duration FUZZED = Duration.ofMinutes(1);
   private static final Duration FUZZED_QUICK = Duration.ofSeconds(5);
 
@@ -37,7 +38,7 @@ public final class ClientsArea implements Area {
     claims.addAll(VirtualClients.claims(plan.quick()));
     if (!plan.quick()) {
       claims.addAll(RoughPath.claims());
-      claims.addAll(StormClaims.all());
+      claims.addAll(STORM.all());
       claims.addAll(IdleConnections.claims());
       claims.addAll(BeatCost.claims());
       claims.addAll(MillionClients.claims());
@@ -65,7 +66,7 @@ public final class ClientsArea implements Area {
           VirtualClients.claims(plan.quick()), new VirtualClients(seed, plan.quick())::measure);
       if (!plan.quick()) {
         steps.script(RoughPath.claims(), new RoughPath(seed)::measure);
-        steps.script(StormClaims.all(), new Storm(seed)::measure);
+        steps.script(STORM.all(), new Storm(seed, STORM, null)::measure);
         steps.script(IdleConnections.claims(), new IdleConnections(seed)::measure);
         steps.script(BeatCost.claims(), new BeatCost(seed)::measure);
         steps.script(MillionClients.claims(), new MillionClients(seed)::measure);

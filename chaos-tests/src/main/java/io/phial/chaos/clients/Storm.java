@@ -22,12 +22,13 @@ import java.util.Locale;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tests a reconnect storm with three nodes and two fleets. Kills one node and simultaneously forces
  * every client of both fleets to register again.
  */
-final class Storm {
+public final class Storm {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration COME_LIMIT = Duration.ofMinutes(3);
   private static final Duration BACK_LIMIT = Duration.ofMinutes(2);
@@ -51,17 +52,35 @@ final class Storm {
   private static final String QUIET = "events.print=false";
 
   private final ClusterSpec spec;
+  private final StormClaims claims;
+  private final @Nullable Access access;
 
-  Storm(long seed) {
+  /**
+   * The files that turn access control on.
+   *
+   * @param jwks the public keys
+   * @param token a token that may beat for and read all ids
+   * @param tcpTokens one token per line, for the TCP clients
+   */
+  public record Access(Path jwks, Path token, Path tcpTokens) {}
+
+  /** Prepares a storm, on open nodes if {@code access} is null. */
+  public Storm(long seed, StormClaims claims, @Nullable Access access) {
+    this.claims = claims;
+    this.access = access;
     this.spec =
         ClusterSpec.defaults()
             .withSeed(seed)
             .withJvmArgs("-Xmx512m")
-            .withSettings(List.of(QUIET, "clients.max=1000000"));
+            .withSettings(
+                List.of(
+                    "auth.jwks=" + (access == null ? "" : access.jwks()),
+                    QUIET,
+                    "clients.max=1000000"));
   }
 
   /** A fleet and its latest status. */
-  private static final class Load {
+  private final class Load {
     private final int clients;
     private final ChildProcess process;
     private volatile JsonNode status = JSON.createObjectNode();
@@ -92,7 +111,11 @@ final class Storm {
               name);
       process =
           BenchLauncher.start(
-              cluster, name + "load", nodes.stream().map(port).toList(), args, this::take);
+              cluster,
+              name + "load",
+              nodes.stream().map(port).toList(),
+              Stream.concat(args.stream(), credentials(protocol, nodes)).toList(),
+              this::take);
     }
 
     private void take(String line) {
@@ -122,8 +145,20 @@ final class Storm {
     }
   }
 
-  void measure(Sheet sheet) throws Exception {
-    try (DemoCluster cluster = new DemoCluster(spec)) {
+  private Stream<String> credentials(String protocol, List<DemoNode> nodes) {
+    if (access == null) {
+      return Stream.empty();
+    }
+    String urls = String.join(",", nodes.stream().map(node -> node.ports().url()).toList());
+    return protocol.equals("tcp")
+        ? Stream.of("--token-file=" + access.tcpTokens())
+        : Stream.of("--token-file=" + access.token(), "--sessions-url=" + urls);
+  }
+
+  /** Runs the storm. */
+  public void measure(Sheet sheet) throws Exception {
+    try (DemoCluster cluster =
+        new DemoCluster(spec, access == null ? "" : Files.readString(access.token()))) {
       cluster.start();
       List<DemoNode> nodes = cluster.nodes();
       Load udp =
@@ -162,21 +197,21 @@ final class Storm {
                 && tcp.isWhole()
                 && udp.registrations() - udpBefore >= udp.clients
                 && tcp.registrations() - tcpBefore >= tcp.clients);
-    sheet.put(StormClaims.BACK, System.currentTimeMillis() - killed);
+    sheet.put(claims.back, System.currentTimeMillis() - killed);
     JsonNode othersAfter = others.next();
     sheet.note("others: " + othersAfter);
-    sheet.put(StormClaims.OTHERS, othersAfter.path("roundTripMs").path("p99").asDouble());
+    sheet.put(claims.others, othersAfter.path("roundTripMs").path("p99").asDouble());
     Thread.sleep(AFTERWARDS.toMillis());
     // By now, no ack for a beat sent during the storm is still in flight.
     long lost = Math.max(0, unanswered(others.next()) - unanswered(othersBefore));
     double beats = othersAfter.path("beats").asDouble() - othersBefore.path("beats").asDouble();
-    sheet.put(StormClaims.ANSWERED, 100 * (1 - lost / beats));
-    sheet.put(StormClaims.OVERFLOWED, sum(cluster, OVERFLOW) - overflowed);
+    sheet.put(claims.answered, 100 * (1 - lost / beats));
+    sheet.put(claims.overflowed, sum(cluster, OVERFLOW) - overflowed);
     noteOverflows(sheet, cluster);
     sheet.note("datagrams dropped by the kernel: " + (unread(cluster) - unread));
-    sheet.put(StormClaims.DEAD, sum(cluster, TOLD_DEAD) - dead);
+    sheet.put(claims.dead, sum(cluster, TOLD_DEAD) - dead);
     long alive = cluster.nodes().get(0).api().count("ALIVE").orElse(0);
-    sheet.put(StormClaims.LOST, udp.clients + tcp.clients + others.clients - alive);
+    sheet.put(claims.lost, udp.clients + tcp.clients + others.clients - alive);
     sheet.note("killed at " + killed);
     noteDead(sheet, cluster);
     sheet.note("after: udp " + udp.status + " tcp " + tcp.status);
@@ -198,7 +233,7 @@ final class Storm {
   private static void noteOverflows(Sheet sheet, DemoCluster cluster)
       throws IOException, InterruptedException {
     for (DemoNode node : cluster.nodes().subList(0, LOST)) {
-      Scrape.of(node.ports().url()).samples().entrySet().stream()
+      Scrape.parse(node.api().metrics()).samples().entrySet().stream()
           .filter(sample -> sample.getValue() > 0 && OVERFLOW.matcher(sample.getKey()).find())
           .forEach(sample -> sheet.note(node.id() + ": " + sample));
     }
@@ -208,7 +243,7 @@ final class Storm {
       throws IOException, InterruptedException {
     double sum = 0;
     for (DemoNode node : cluster.nodes().subList(0, LOST)) {
-      sum += Scrape.of(node.ports().url()).sum(names);
+      sum += Scrape.parse(node.api().metrics()).sum(names);
     }
     return sum;
   }

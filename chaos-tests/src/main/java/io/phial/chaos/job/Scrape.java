@@ -37,7 +37,7 @@ public record Scrape(Map<String, Double> samples) {
   }
 
   /** Reads the Prometheus text format; lines that are no sample are skipped. */
-  static Scrape parse(String text) {
+  public static Scrape parse(String text) {
     Map<String, Double> samples = new HashMap<>();
     for (String line : text.split("\n", -1)) {
       Matcher sample = SAMPLE.matcher(line.strip());

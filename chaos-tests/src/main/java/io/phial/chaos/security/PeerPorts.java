@@ -1,0 +1,112 @@
+package io.phial.chaos.security;
+
+import com.hazelcast.config.Config;
+import com.hazelcast.core.Hazelcast;
+import io.phial.core.wire.AesGcmSeal;
+import io.phial.core.wire.CurrentKeyRing;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.Frame;
+import io.phial.core.wire.FrameCodec;
+import io.phial.core.wire.GossipRefusalReply;
+import io.phial.core.wire.KeyRing;
+import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.ReplayGuard;
+import io.phial.core.wire.ValueSeal;
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** Attacks on the ports between nodes: gossip, Hazelcast and the bus. */
+final class PeerPorts {
+  private static final String CLUSTER = "phial";
+  private static final String HAZELCAST_GREETING = "HZC";
+  private static final String HUGE_LENGTH = Wire.bytes(0x7f, 0, 0, 0);
+
+  /** Length, version, codec, mode, address, no reply address, sender, no headers. */
+  private static final String BUS_PING =
+      Wire.bytes(0, 0, 0, 21, 2, 1, 0, 0, 0, 0, 1, 'a', 0, 0, 0, 0, 0, 0, 0, 1, 's', 0, 0, 0, 4);
+
+  private PeerPorts() {}
+
+  /** True if Hazelcast or the bus answers a peer with these keys, or with none. */
+  static boolean answers(Wire wire, int port, @Nullable KeyRing keys) {
+    String proof = "";
+    if (keys != null) {
+      byte[] sealed =
+          new ValueSeal(CLUSTER, new CurrentKeyRing(keys, System::nanoTime))
+              .seal("connection to " + wire.node() + " port " + port, 0, new byte[0]);
+      proof = new String(sealed, StandardCharsets.ISO_8859_1);
+    }
+    // The unfinished packet makes the greeting longer than a proof, so a refusal comes at once.
+    String hazelcast = hazelcastPacket(Wire.bytes(0, 0, 1, 0));
+    return !wire.talk(port, proof + (port == Wire.BUS ? BUS_PING.repeat(2) : hazelcast)).isEmpty();
+  }
+
+  private static String hazelcastPacket(String length) {
+    return HAZELCAST_GREETING + Wire.bytes(4, 0, 0, 0, 0, 0, 0) + length + "x".repeat(64);
+  }
+
+  /** True if gossip answers an inquiry that is sealed with these keys, or is plain. */
+  static boolean gossips(Wire wire, @Nullable KeyRing keys) {
+    Endpoint nowhere = new Endpoint("127.0.0.1", 9);
+    Frame inquiry =
+        new Frame.Inquiry(
+            new Frame.Speaker("intruder", 1, 1),
+            new NodeInfo("intruder", "", nowhere, nowhere, nowhere, nowhere, 1));
+    try (DatagramSocket socket = new DatagramSocket()) {
+      return GossipRefusalReply.decode(wire.ask(socket, Wire.GOSSIP, encode(inquiry, keys)))
+          == null;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static byte[] encode(Frame frame, @Nullable KeyRing keys) {
+    FrameCodec codec =
+        keys == null
+            ? new FrameCodec(CLUSTER)
+            : new FrameCodec(
+                CLUSTER, new AesGcmSeal(CLUSTER, keys, System::nanoTime, new ReplayGuard()));
+    ByteBuffer buffer = ByteBuffer.allocate(FrameCodec.DATAGRAM_BYTES_MAX);
+    return Arrays.copyOf(buffer.array(), codec.encode(frame, buffer));
+  }
+
+  /** Announces frames of 2 GB, and says goodbye in the name of a node. */
+  static void damage(Wire wire) {
+    wire.talk(Wire.HAZELCAST, hazelcastPacket(HUGE_LENGTH));
+    wire.talk(Wire.BUS, HUGE_LENGTH + "x".repeat(1 << 20));
+    wire.talk(Wire.GOSSIP, HUGE_LENGTH + "x".repeat(1 << 20));
+    long incarnation = System.currentTimeMillis() / 1_000;
+    wire.send(
+        Wire.GOSSIP,
+        encode(new Frame.Leave(new Frame.Speaker("n1", incarnation, incarnation)), null));
+  }
+
+  /** True if a real Hazelcast member with this cluster name gets in. */
+  static boolean joins(String name, String ownAddress) {
+    Config config =
+        new Config()
+            .setClusterName(name)
+            .setProperty("hazelcast.local.localAddress", ownAddress)
+            .setProperty("hazelcast.phone.home.enabled", "false")
+            .setProperty("hazelcast.logging.type", "none")
+            .setProperty("hazelcast.max.join.seconds", "10");
+    config
+        .getAdvancedNetworkConfig()
+        .setEnabled(true)
+        .getJoin()
+        .getTcpIpConfig()
+        .setEnabled(true)
+        .setMembers(Wire.NODES.stream().map(node -> node + ":" + Wire.HAZELCAST).toList());
+    try {
+      return Hazelcast.newHazelcastInstance(config).getCluster().getMembers().size() > 1;
+    } catch (IllegalStateException e) {
+      return false; // it gave up
+    } finally {
+      Hazelcast.shutdownAll();
+    }
+  }
+}
