@@ -108,7 +108,7 @@ final class BeatHandler {
     if (!RowFlags.isQuickBeat(flags)
         || (sequence >= 0 && !isNext(counters, sequence))
         || clock.isSettling()
-        || !cohorts.model(flags).onArrivalAtRest(page, at, clock.localNanos())) {
+        || !cohorts.model(row, flags).onArrivalAtRest(page, at, clock.localNanos())) {
       return false;
     }
     long beat = (counters & RowStorage.BEATS_MAX) < RowStorage.BEATS_MAX ? 1 : 0;
@@ -134,7 +134,7 @@ final class BeatHandler {
     int at = records.at(row);
     long counters = page[at + RowStorage.COUNTERS];
     int flags = (int) (counters >>> RowStorage.FLAGS_SHIFT);
-    CalibratedModel model = cohorts.model(flags);
+    CalibratedModel model = cohorts.model(row, flags);
     long gap = clock.localNanos() - model.lastArrivalNanos(page, at);
     if (RowFlags.isQuickBeat(flags) && gap >= 0 && gap < model.intervalNanos(page, at)) {
       observe(row, false);
@@ -155,7 +155,7 @@ final class BeatHandler {
       repeated++;
       return false;
     }
-    CalibratedModel model = cohorts.model(flags);
+    CalibratedModel model = cohorts.model(row, flags);
     long localNanos = clock.localNanos();
     boolean quiet = model.lastArrivalNanos(page, at) - localNanos > 0;
     if (RowFlags.isQuickBeat(flags) && !clock.isSettling() && !quiet) {

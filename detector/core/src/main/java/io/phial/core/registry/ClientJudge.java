@@ -43,7 +43,7 @@ final class ClientJudge {
     this.wheel = wheel;
     this.clock = clock;
     this.profiles = options.allProfiles();
-    this.cohorts = new CohortModels(profiles);
+    this.cohorts = new CohortModels(profiles, clients);
     this.probes = new ProbeFailures(clients, this::lastArrivalNanos);
     this.commonCause =
         new CommonCauseDelays(profiles, clients, CROWD_GRACES * options.reconnectGraceNanos());
@@ -93,7 +93,7 @@ final class ClientJudge {
   }
 
   ArrivalModel model(int row) {
-    return cohorts.model(records.flags(row));
+    return cohorts.model(row, records.flags(row));
   }
 
   long lastArrivalNanos(int row) {
@@ -132,6 +132,7 @@ final class ClientJudge {
 
   /** Counts a row after it was added or its spec changed. */
   void added(int row) {
+    cohorts.assign(row);
     count(row, 1);
   }
 
@@ -166,6 +167,7 @@ final class ClientJudge {
   /** A row is about to be freed. */
   void freed(int row) {
     probes.remove(row);
+    cohorts.remove(row);
     count(row, -1);
     wheel.remove(row);
     if (isRetired(verdict(row))) {
@@ -175,6 +177,7 @@ final class ClientJudge {
 
   /** A client moved to another row; its old one is about to be freed. */
   void moved(int from, int to) {
+    cohorts.moved(from, to);
     wheel.moved(from, to);
     if (isRetired(verdict(to))) {
       retired.moved(from, to);

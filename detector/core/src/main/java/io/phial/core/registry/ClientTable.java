@@ -60,6 +60,15 @@ final class ClientTable {
     }
   }
 
+  SharedCapacity capacity() {
+    return capacity;
+  }
+
+  /** Returns a client's tenant; empty if it has none or tenants are not kept apart. */
+  String separateTenant(int row) {
+    return capacity.tenantCohortsMax() == 0 ? "" : ClientIds.tenant(id(row));
+  }
+
   JobTable jobs() {
     return jobs;
   }
@@ -129,7 +138,7 @@ final class ClientTable {
     int reference = records.idReference(row);
     ids.incarnation(reference, spec.incarnation());
     int before = ids.zone(reference);
-    ids.zone(reference, zones.enter(spec.zone()));
+    ids.zone(reference, zones.enter(spec.zone(), separateTenant(row)));
     ids.terms(reference, spec.terms());
     zones.leave(before);
     changeSession(row, spec.session());

@@ -18,8 +18,12 @@ final class ShardFixture {
   }
 
   ShardFixture(ShardOptions options, long start) {
+    this(options, SharedCapacity.OWN, start);
+  }
+
+  ShardFixture(ShardOptions options, SharedCapacity capacity, long start) {
     now = start;
-    shard = new Shard(options, (row, change) -> changes.add(change), start);
+    shard = new Shard(options, capacity, (row, change) -> changes.add(change), start);
   }
 
   static ShardOptions withClientsMax(int clientsMax) {

@@ -87,6 +87,7 @@ public final class ClientMonitor {
         new ClientShards(
             config.node().eventLoops(),
             CoreOptionsMapper.shard(config.clients()),
+            config.auth().isEnabled(),
             config.protocols().payloads().clientsMax(),
             config.clients().queueMax(),
             publisher,

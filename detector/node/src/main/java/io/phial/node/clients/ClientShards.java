@@ -24,6 +24,12 @@ final class ClientShards {
   /** Further clients per shard that are traced on request. */
   private static final int TRACED_ON_REQUEST_MAX = 32;
 
+  /** The size of a cohort that uses all of its tables. */
+  private static final int COHORT_BYTES_MAX = 70_000;
+
+  /** More per shard than one tenant can take with the built-in profiles. */
+  private static final int TENANT_COHORTS_MIN = 16;
+
   private final List<ClientShard> shards = new ArrayList<>();
   private final Profiles profiles;
 
@@ -31,24 +37,28 @@ final class ClientShards {
    * Creates the shards without starting them.
    *
    * @param options shard options; the client limit applies to all shards together
+   * @param separatesTenants whether tenants get their own statistics, in 1/16 of the heap
    * @param payloadsMax how many clients' payloads to keep across all shards
    * @param queueMax queue capacity per shard
    */
   ClientShards(
       int count,
       ShardOptions options,
+      boolean separatesTenants,
       int payloadsMax,
       int queueMax,
       ClientShard.Sinks sinks,
       MeterRegistry meters) {
     this.profiles = options.allProfiles();
+    long cohortsFitting = Runtime.getRuntime().maxMemory() / 16 / COHORT_BYTES_MAX / count;
+    int cohorts = separatesTenants ? (int) Math.max(TENANT_COHORTS_MIN, cohortsFitting) : 0;
     IdQuotas quotas = new IdQuotas(options.clientsMax(), new SecureRandom().nextLong(), meters);
     for (int i = 0; i < count; i++) {
       int share = Math.max(1, payloadsMax / count);
       long historyBytes = Runtime.getRuntime().maxMemory() / VerdictHistories.HEAP_DIVISOR / count;
       shards.add(
           new ClientShard(
-              options, quotas.forShard(), share, historyBytes, queueMax, sinks, meters));
+              options, quotas.forShard(cohorts), share, historyBytes, queueMax, sinks, meters));
     }
     long fitting = Runtime.getRuntime().maxMemory() / 16 / ClientTraces.BYTES_MAX;
     int traced = (int) Math.min(TRACED_MAX, fitting) / count;

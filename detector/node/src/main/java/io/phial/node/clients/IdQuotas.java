@@ -48,6 +48,7 @@ final class IdQuotas {
   private final int totalMax;
   private final long seed;
   private final Counter refused;
+  private final Counter withoutCohort;
 
   /** Keeps a reserve above {@code clientsMax}, so that two full nodes can take over a third. */
   IdQuotas(int clientsMax, long seed, MeterRegistry meters) {
@@ -55,6 +56,7 @@ final class IdQuotas {
     this.totalMax = clientsMax + clientsMax / 2;
     this.seed = seed;
     this.refused = meters.counter("phial.registrations.over.quota");
+    this.withoutCohort = meters.counter("phial.registrations.sharing.cohort");
   }
 
   private static final class Quota {
@@ -102,16 +104,21 @@ final class IdQuotas {
     takenOver.addAndGet(tag < TAKEN_OVER ? 0 : change);
   }
 
-  ShardQuotas forShard() {
-    return new ShardQuotas();
+  ShardQuotas forShard(int tenantCohortsMax) {
+    return new ShardQuotas(tenantCohortsMax);
   }
 
   /** Remembers who holds each client of one shard, in four bytes. Shard thread only. */
   final class ShardQuotas implements SharedCapacity {
+    private final int tenantCohortsMax;
     private int[] tags = new int[0];
 
     /** The tag for the next client. A client that does not pass {@link #register} is taken over. */
     private int nextTag = TAKEN_OVER;
+
+    private ShardQuotas(int tenantCohortsMax) {
+      this.tenantCohortsMax = tenantCohortsMax;
+    }
 
     /**
      * Registers a client, or returns why not. An id that the shard lists is never refused.
@@ -165,6 +172,16 @@ final class IdQuotas {
     @Override
     public int rowsMax(int clientsMax) {
       return totalMax;
+    }
+
+    @Override
+    public int tenantCohortsMax() {
+      return tenantCohortsMax;
+    }
+
+    @Override
+    public void onNoTenantCohort() {
+      withoutCohort.increment();
     }
 
     @Override

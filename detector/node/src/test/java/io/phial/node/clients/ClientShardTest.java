@@ -95,7 +95,7 @@ class ClientShardTest {
     ClientShard alone =
         new ClientShard(
             ShardOptions.defaults(),
-            new IdQuotas(1_000_000, 7, new SimpleMeterRegistry()).forShard(),
+            new IdQuotas(1_000_000, 7, new SimpleMeterRegistry()).forShard(0),
             1,
             4_096,
             1_024,

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class IdQuotasTest {
   private final RecordingStore store = new RecordingStore();
   private final ShardsFixture node = new ShardsFixture("n1", store, ShardsFixture.roomFor(100));
-  private final IdQuotas.ShardQuotas quotas = new IdQuotas(100, 7, node.meters).forShard();
+  private final IdQuotas.ShardQuotas quotas = new IdQuotas(100, 7, node.meters).forShard(0);
   private final Shard shard = new Shard(ShardsFixture.roomFor(100), quotas, (row, change) -> {}, 0);
 
   private String register(String id, String address, String subject) {

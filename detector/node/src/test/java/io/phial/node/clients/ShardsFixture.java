@@ -108,7 +108,7 @@ public final class ShardsFixture {
               }
             },
             meters);
-    clients = new ClientShards(SHARDS, options, 100, 1 << 16, publisher, meters);
+    clients = new ClientShards(SHARDS, options, false, 100, 1 << 16, publisher, meters);
     forwarder =
         new BeatForwarder(id, (to, frame) -> frames.add(new Sent(to, frame)), flushes::add, meters);
     ClusterBackend links = new ClusterBackend(store, bus, null);
