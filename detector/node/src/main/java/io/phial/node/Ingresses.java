@@ -87,7 +87,9 @@ final class Ingresses {
     BeatSink beats = clients.beats();
     SessionlessBeatSink sessionless = clients.sessionlessBeats();
     StatusFeed status = clients.status();
-    sockets = ServerSocketSetup.of(vertx, protocols.sockets(), meters);
+    sockets =
+        ServerSocketSetup.of(vertx, protocols.sockets(), meters)
+            .withTlsWeight(config.clients().tlsWeight());
     tcp =
         new TcpIngress(
             vertx, tcpOptions(), sockets, config.tcp().tlsPort(), authenticator, beats, meters);

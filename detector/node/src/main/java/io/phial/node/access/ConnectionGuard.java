@@ -34,16 +34,31 @@ public final class ConnectionGuard {
   private final OpenFileBudget files;
   private final int untrustedMax;
   private final UntrustedPool pool;
+  private final ConnectionQuotas quotas;
+  private final int tlsWeight;
+
+  /** Creates a guard that counts a TLS connection like a plain one. */
+  public ConnectionGuard(
+      Vertx vertx, Authenticator authenticator, int connectionsMax, Counter expelled) {
+    this(vertx, authenticator, connectionsMax, 1, expelled);
+  }
 
   /**
    * Creates a guard. Untrusted connections get a sixteenth of the heap and an eighth of the files.
    *
    * @param connectionsMax the protocol's limit; untrusted connections get a quarter on top of it
+   * @param tlsWeight how much of the limit an admitted TLS connection takes
    * @param expelled counts untrusted connections that were evicted or sent too much
    */
   public ConnectionGuard(
-      Vertx vertx, Authenticator authenticator, int connectionsMax, Counter expelled) {
+      Vertx vertx,
+      Authenticator authenticator,
+      int connectionsMax,
+      int tlsWeight,
+      Counter expelled) {
     this.authenticator = authenticator;
+    this.quotas = new ConnectionQuotas(connectionsMax);
+    this.tlsWeight = tlsWeight;
     this.files = OpenFileBudget.of(vertx);
     this.untrustedMax = (int) Math.max(8, Math.min(connectionsMax / 4, files.clientsMax() / 8));
     this.pool = new UntrustedPool(untrustedMax, Runtime.getRuntime().maxMemory() / 16, expelled);
@@ -161,8 +176,15 @@ public final class ConnectionGuard {
     if (!caller.rights.mayBeat(id)) {
       return new Denial(Denial.Kind.FORBIDDEN, "no beat right for " + ClientIds.printable(id), 0);
     }
-    caller.isTrusted = true;
-    return null;
+    String subject = caller.rights.subject();
+    String tenant = ClientIds.tenant(id);
+    int weight = tlsSession(channel) == null ? 1 : tlsWeight;
+    Denial overQuota = quotas.take(subject, tenant, weight, files.clientsLeft());
+    if (overQuota == null) {
+      channel.closeFuture().addListener(closed -> quotas.release(subject, tenant, weight));
+      caller.isTrusted = true;
+    }
+    return overQuota;
   }
 
   /** Returns the subject of a connection that is being admitted, or an empty string. */

@@ -387,6 +387,7 @@ final class ConfigRules {
     return new NodeConfig.Clients(
         DerivedLimits.clientsMax(of(Settings.CLIENTS_MAX), DerivedLimits.HEAP_BYTES),
         connections > 0 ? connections : DerivedLimits.connectionsMax(this),
+        connections > 0 ? 1 : DerivedLimits.TLS_WEIGHT,
         of(Settings.CLIENTS_SUSPECT_PHI),
         of(Settings.CLIENTS_DEAD_PHI),
         of(Settings.CLIENTS_GRACE_INTERVALS),

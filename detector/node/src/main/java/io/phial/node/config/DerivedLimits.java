@@ -18,6 +18,9 @@ final class DerivedLimits {
   static final int EVENT_READERS = byProcessors(64);
   static final int PAYLOAD_BYTES = 256;
 
+  /** A TLS connection needs as much memory as this many plain ones. */
+  static final int TLS_WEIGHT = 10;
+
   /** Heap for the node itself, the event log and the garbage collector. */
   private static final long BASE_BYTES = 64L << 20;
 
@@ -39,7 +42,9 @@ final class DerivedLimits {
     boolean tls =
         Stream.of(Settings.TCP_TLS_PORT, Settings.WEBSOCKET_TLS_PORT, Settings.MQTT_TLS_PORT)
             .anyMatch(port -> values.of(port) != ClientProtocolSettings.OFF);
-    return fitting(HEAP_BYTES, 3 * (tls ? 30_000 : 3_000), 1_000_000);
+    // Access control weighs each connection. An open node must assume that all use TLS.
+    int weight = tls && !AuthSettings.read(values).isEnabled() ? TLS_WEIGHT : 1;
+    return fitting(HEAP_BYTES, 3 * 3_000 * weight, 1_000_000);
   }
 
   private static int fitting(long heapBytes, int bytesEach, int max) {

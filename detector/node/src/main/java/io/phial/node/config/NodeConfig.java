@@ -229,6 +229,7 @@ public record NodeConfig(
    *
    * @param max maximum number of clients on this node; further registrations are rejected
    * @param connectionsMax for each of TCP, WebSocket and MQTT
+   * @param tlsWeight how much of that limit one TLS connection takes under access control
    * @param suspectPhi threshold of SUSPECT
    * @param deadPhi threshold of DEAD, at least {@code suspectPhi}
    * @param graceIntervals minimum number of silent intervals before DEAD
@@ -250,6 +251,7 @@ public record NodeConfig(
   public record Clients(
       int max,
       int connectionsMax,
+      int tlsWeight,
       double suspectPhi,
       double deadPhi,
       double graceIntervals,

@@ -103,6 +103,11 @@ public final class OpenFileBudget implements Shareable {
     return files - 2 * reserve;
   }
 
+  /** Returns how many more connections the client ports accept; may be negative. */
+  public long clientsLeft() {
+    return clientsMax() - open.get();
+  }
+
   /** Returns whether connections have begun to use the reserve. */
   boolean isShort() {
     return open.get() > files - reserve;

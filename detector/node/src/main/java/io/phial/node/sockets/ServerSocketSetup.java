@@ -24,21 +24,33 @@ public final class ServerSocketSetup {
   private static final int KEEP_ALIVE_PROBES = 5;
 
   private final @Nullable TlsFiles tls;
+  private final int tlsWeight;
 
-  private ServerSocketSetup(@Nullable TlsFiles tls) {
+  private ServerSocketSetup(@Nullable TlsFiles tls, int tlsWeight) {
     this.tls = tls;
+    this.tlsWeight = tlsWeight;
   }
 
   /** Creates a setup from the settings. */
   public static ServerSocketSetup of(
       Vertx vertx, ClientProtocolSettings.Sockets config, MeterRegistry meters) {
     boolean encrypted = !config.tlsCert().isEmpty() && !config.tlsKey().isEmpty();
-    return new ServerSocketSetup(encrypted ? new TlsFiles(vertx, config, meters) : null);
+    return new ServerSocketSetup(encrypted ? new TlsFiles(vertx, config, meters) : null, 1);
   }
 
   /** Creates a setup without TLS. */
   public static ServerSocketSetup plain() {
-    return new ServerSocketSetup(null);
+    return new ServerSocketSetup(null, 1);
+  }
+
+  /** Returns a copy with this {@link #tlsWeight()}. */
+  public ServerSocketSetup withTlsWeight(int weight) {
+    return new ServerSocketSetup(tls, weight);
+  }
+
+  /** Returns how much of a protocol's connection limit one TLS connection takes. */
+  public int tlsWeight() {
+    return tlsWeight;
   }
 
   /** Returns how long a new connection has to identify its client, in nanoseconds. */

@@ -53,6 +53,7 @@ class ConnectionRightsTest {
   private static Rights rightsOf(String token) {
     return switch (token) {
       case "shop" -> new Rights("till", List.of("shop/"), List.of(), false, Long.MAX_VALUE);
+      case "bank" -> new Rights("teller", List.of("bank/"), List.of(), false, Long.MAX_VALUE);
       case "old" -> new Rights("till", List.of("shop/"), List.of(), false, 1);
       default -> throw new AuthenticationException("forged", token.equals("busy") ? 1_500 : 0);
     };
@@ -130,6 +131,21 @@ class ConnectionRightsTest {
         .endsWith("does not serve HTTP\n");
     assertThat(sink.calls).isEmpty();
     assertThat(exchange("AUTH " + "x".repeat(4_096) + "\nHEARTBEAT a\n")).isEqualTo("ACK\n");
+  }
+
+  @Test
+  void shouldLeaveConnectionsForOtherTokens() throws Exception {
+    startTcp();
+    for (int i = 0; i < 26; i++) {
+      assertThat(read(open("AUTH shop\nHEARTBEAT shop/" + i + "\n"), 4)).isEqualTo("ACK\n");
+    }
+
+    assertThat(exchange("AUTH shop\nHEARTBEAT shop/more\n"))
+        .isEqualTo("ERR connection quota of this subject is used up, retry after 5000 ms\n");
+    assertThat(exchange("AUTH bank\nHEARTBEAT bank/1\n")).isEqualTo("ACK\n");
+    sockets.get(0).shutdownOutput();
+    assertThat(read(sockets.get(0), 1)).isEmpty();
+    assertThat(exchange("AUTH shop\nHEARTBEAT shop/more\n")).isEqualTo("ACK\n");
   }
 
   @Test

@@ -27,6 +27,17 @@ class DerivedLimitsTest {
   }
 
   @Test
+  void shouldWeighTlsConnectionsOnlyAgainstTheDefaultLimit() throws Exception {
+    var flags = Map.of("tcp.tls-port", "7443", "tls.cert", "c", "tls.key", "k", "auth.jwks", "j");
+    var clients = ConfigLoader.load(null, Map.of(), flags).config().clients();
+
+    assertThat(clients.connectionsMax())
+        .isEqualTo(with("node.id", "n1").clients().connectionsMax());
+    assertThat(clients.tlsWeight()).isEqualTo(10);
+    assertThat(with("clients.connections-max", "7").clients().tlsWeight()).isOne();
+  }
+
+  @Test
   void shouldDeriveTheNumberOfClientsFromTheHeap() {
     assertThat(DerivedLimits.clientsMax(0, 32L << 20)).isEqualTo(1000);
     assertThat(DerivedLimits.clientsMax(0, 164L << 20)).isEqualTo(12_800);

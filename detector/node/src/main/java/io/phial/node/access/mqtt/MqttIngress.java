@@ -76,7 +76,11 @@ public final class MqttIngress {
     this.counters = new IngressCounters(meters, "mqtt");
     this.guard =
         new ConnectionGuard(
-            vertx, authenticator, options.connectionsMax(), counters.connectionsExpelled);
+            vertx,
+            authenticator,
+            options.connectionsMax(),
+            sockets.tlsWeight(),
+            counters.connectionsExpelled);
     this.ports =
         new PlainAndTlsListener(
             vertx, sockets, options.host(), counters, guard, this::onConnection);

@@ -89,7 +89,11 @@ public final class TcpIngress {
     this.counters = new IngressCounters(meters, "tcp");
     this.guard =
         new ConnectionGuard(
-            vertx, authenticator, options.connectionsMax(), counters.connectionsExpelled);
+            vertx,
+            authenticator,
+            options.connectionsMax(),
+            sockets.tlsWeight(),
+            counters.connectionsExpelled);
     this.anonymous = new AnonymousQuota<>(guard.untrustedMax(), System.nanoTime());
     this.ports =
         new PlainAndTlsListener(

@@ -121,7 +121,11 @@ public final class WebSocketIngress {
     this.counters = new IngressCounters(meters, "websocket");
     this.guard =
         new ConnectionGuard(
-            vertx, authenticator, options.connectionsMax(), counters.connectionsExpelled);
+            vertx,
+            authenticator,
+            options.connectionsMax(),
+            sockets.tlsWeight(),
+            counters.connectionsExpelled);
     this.ports =
         new PlainAndTlsListener(
             vertx, sockets, options.host(), counters, guard, this::onConnection);
