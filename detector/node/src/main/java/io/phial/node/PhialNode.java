@@ -73,7 +73,9 @@ public final class PhialNode implements NodeHandle {
             events.journal(),
             authenticator,
             metrics);
-    health = new HealthApi(vertx, bind, config.health().port(), clients.queries(), metrics);
+    health =
+        new HealthApi(
+            vertx, bind, config.health().port(), clients.queries(), authenticator, metrics);
     ingresses = new Ingresses(vertx, config, clients, cluster, authenticator, meters);
     ingresses.attachTo(api);
     admin = new AdminApi(config.log().level());

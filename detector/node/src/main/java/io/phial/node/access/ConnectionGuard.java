@@ -2,7 +2,6 @@ package io.phial.node.access;
 
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.Channel;
-import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslHandler;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Authenticator;
@@ -14,9 +13,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.HexFormat;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * limits nothing. Confined to the protocol's event loop.
  */
 public final class ConnectionGuard {
-  private static final int ACCEPT_BATCH_MAX = 256;
-  private static final int IPV6_NETWORK_BYTES = 8;
+  // Setting up TLS takes longer, so those ports accept in smaller batches.
+  private static final int TLS_ACCEPT_ROOM = 128;
 
   private final Authenticator authenticator;
   private final OpenFileBudget files;
@@ -79,27 +75,12 @@ public final class ConnectionGuard {
     return Math.max(0, pool.size() - 1);
   }
 
-  /**
-   * Limits the connections of a port from before their TLS handshake. The port accepts them in
-   * batches and waits for this event loop in between, so a flood queues in the kernel and not ahead
-   * of beats.
-   */
+  /** Limits the connections of a port from before their TLS handshake. */
   public void limitPort(int port, boolean isTls) {
-    if (isOpen()) {
-      return;
+    if (!isOpen()) {
+      int room = isTls ? Math.min(untrustedMax, TLS_ACCEPT_ROOM) : untrustedMax;
+      files.acceptInBatches(port, room, channel -> limit(channel, isTls));
     }
-    EventLoop loop = ContextInternal.current().nettyEventLoop();
-    int batch = Math.min(ACCEPT_BATCH_MAX, untrustedMax / 4);
-    AtomicInteger accepted = new AtomicInteger();
-    files.beforeFirstRead(
-        port,
-        channel -> {
-          limit(channel, isTls);
-          if (accepted.incrementAndGet() % batch == 0) {
-            var server = channel.parent().config().setAutoRead(false);
-            var unused = loop.schedule(() -> server.setAutoRead(true), 1, TimeUnit.MILLISECONDS);
-          }
-        });
   }
 
   /** Limits a new connection. Any thread may call this before the channel has an event loop. */
@@ -193,11 +174,28 @@ public final class ConnectionGuard {
     return caller == null ? "" : caller.rights.subject();
   }
 
-  /** Lifts a connection's limits. Call from the callback of {@link #authenticate}. */
+  /** Lifts a connection's limits. */
   public void trust(Channel channel) {
     UntrustedConnection caller = untrusted(channel);
     if (caller != null) {
       caller.isTrusted = true;
+      caller.proceed();
+    }
+  }
+
+  /** Reports that a connection uses at least this much memory, however little it has sent. */
+  public void usesMemory(Channel channel, int bytes) {
+    UntrustedConnection caller = untrusted(channel);
+    if (caller != null && caller.weightBytes > 0) {
+      pool.grow(caller, Math.max(0, bytes - caller.weightBytes));
+    }
+  }
+
+  /** Lets a connection send as much as a new one. Call once its earlier input uses no memory. */
+  public void renewInput(Channel channel) {
+    UntrustedConnection caller = untrusted(channel);
+    if (caller != null) {
+      caller.renewInput();
     }
   }
 
@@ -219,12 +217,6 @@ public final class ConnectionGuard {
   public static @Nullable SSLSession tlsSession(Channel channel) {
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     return tls == null ? null : tls.engine().getSession();
-  }
-
-  /** Returns a key for the peer's IPv4 address or IPv6 /64, since one host can use a whole /64. */
-  public static String sourceOf(Channel channel) {
-    byte[] address = addressOf(channel).getAddress();
-    return HexFormat.of().formatHex(address, 0, Math.min(address.length, IPV6_NETWORK_BYTES));
   }
 
   private static InetAddress addressOf(Channel channel) {

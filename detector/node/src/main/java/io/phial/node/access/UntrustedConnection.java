@@ -1,6 +1,7 @@
 package io.phial.node.access;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -9,6 +10,7 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.util.ReferenceCountUtil;
 import io.phial.node.auth.Rights;
 import io.phial.node.sockets.ConnectionCloser;
+import io.phial.node.sockets.SourceAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,13 +27,17 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   // These two allow 32 beats per second.
   private static final int BYTES_PER_SECOND = 4_096;
   private static final int READ_BYTES_MIN = 128;
+  // Keeps a turn short, also if the input is a run of tiny HTTP/2 frames or TLS records.
+  private static final int TURN_BYTES_MAX = 2_048;
   // Netty keeps reading after the peer has closed, even if it was told to stop.
   private static final int HELD_BYTES_MAX = 131_072;
   private static final long PROGRESS_NANOS = 3_000_000_000L;
 
   final String source;
-  // The pool keeps these three. The weight is 0 if the connection is exempt from eviction.
+  // The pool keeps these five. The weight is 0 if the connection is exempt from eviction.
   long number;
+  long placeInQueue;
+  long turns;
   int weightBytes;
   long spentNanos;
   // The guard keeps these four.
@@ -53,7 +59,7 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   UntrustedConnection(Channel channel, boolean isTls, UntrustedPool pool) {
     this.channel = channel;
     this.pool = pool;
-    this.source = ConnectionGuard.sourceOf(channel);
+    this.source = SourceAddress.of(channel);
     this.baseBytes = isTls ? TLS_BYTES : PLAIN_BYTES;
   }
 
@@ -139,20 +145,31 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
       if (hasInputEnded) {
         var unused = channel.close();
       }
-    } else if (input.left(System.nanoTime()) > 0) {
+    } else if (input.left(System.nanoTime()) > 0 && channel.isWritable()) {
       pool.enqueue(this, channel.eventLoop());
     } else {
       pool.expel(this);
     }
   }
 
-  /** Passes the held input on as one chunk. */
+  void renewInput() {
+    input.spend(-BURST_BYTES);
+  }
+
+  /** Passes on the input of one turn, or all of it once the connection is trusted. */
   void deliver() {
     ByteBuf chunk = held;
     if (chunk != null && channel.isOpen()) {
-      held = null;
+      boolean wasFull = chunk.readableBytes() >= BURST_BYTES;
+      if (isTrusted || chunk.readableBytes() <= TURN_BYTES_MAX) {
+        held = null;
+      } else {
+        ByteBuf first = Unpooled.copiedBuffer(chunk.readSlice(TURN_BYTES_MAX));
+        chunk.discardSomeReadBytes();
+        chunk = first;
+      }
       input.spend(Math.max(READ_BYTES_MIN, chunk.readableBytes()));
-      if (chunk.readableBytes() >= BURST_BYTES) {
+      if (wasFull && (held == null || held.readableBytes() < BURST_BYTES)) {
         channel.config().setAutoRead(true);
       }
       if (firstTurnNanos == null) {

@@ -2,6 +2,7 @@ package io.phial.node.access;
 
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.EventLoop;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -10,20 +11,30 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Bounds the memory, files and time that one protocol spends on connections that have shown no
  * right yet. Confined to their event loop.
  *
  * <p>There is no limit per address, because a whole fleet may sit behind one. Instead, addresses
- * take turns at being read, and the address with the most connections loses one when room is short.
- * Time spent on a connection that proves its right is refunded, so good clients are not slowed.
+ * take turns at being read, and the address that holds the most loses a connection when room is
+ * short. Time spent on a connection that proves its right is refunded, so good clients are not
+ * slowed. When a flood has used up the shared time, an address that has wasted none can still go on
+ * credit.
  */
 final class UntrustedPool {
   // A quarter of the event loop, in slices of at most 25 ms.
   private static final long NANOS_PER_SECOND = 250_000_000;
   private static final long SLICE_NANOS = 25_000_000;
   private static final long PAUSE_MILLIS = 2;
+  // The credit of one address, and how far all addresses together may overdraw the shared time.
+  private static final long CREDIT_NANOS = 50_000_000;
+  private static final long CREDIT_NANOS_PER_SECOND = 10_000_000;
+  private static final long OVERDRAFT_NANOS = 100_000_000;
+  private static final int CREDITS_MAX = 4_096;
+  // Enough for a TLS handshake and a token.
+  private static final int OPENING_TURNS = 6;
 
   private final long bytesMax;
   private final int connectionsMax;
@@ -36,6 +47,8 @@ final class UntrustedPool {
               .thenComparingLong(group -> group.first().number));
   // Connections with unread input, in the order in which their addresses get a turn.
   private final Map<String, NavigableSet<UntrustedConnection>> waiting = new LinkedHashMap<>();
+  private final Map<String, Allowance> credits = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, Long> bytesBySource = new HashMap<>();
   private long added;
   private long bytes;
   private int size;
@@ -54,6 +67,7 @@ final class UntrustedPool {
 
   void add(UntrustedConnection connection, int weightBytes) {
     connection.number = added++;
+    connection.placeInQueue = connection.number;
     size++;
     regroup(connection.source, group -> group.add(connection));
     grow(connection, weightBytes);
@@ -61,6 +75,8 @@ final class UntrustedPool {
 
   void grow(UntrustedConnection connection, int moreBytes) {
     connection.weightBytes += moreBytes;
+    bytesBySource.merge(connection.source, (long) moreBytes, Long::sum);
+    bytesBySource.remove(connection.source, 0L);
     bytes += moreBytes;
   }
 
@@ -101,7 +117,11 @@ final class UntrustedPool {
   /** Evicts connections until the rest fit. */
   void trim() {
     while (size > connectionsMax || bytes > bytesMax) {
-      var group = largestFirst.first();
+      var group =
+          size > connectionsMax
+              ? largestFirst.first()
+              : bySource.get(
+                  Collections.max(bytesBySource.entrySet(), Map.Entry.comparingByValue()).getKey());
       // If a storm always evicted the oldest, no handshake would ever finish.
       expel(group.first().isInProgress() ? group.last() : group.first());
     }
@@ -115,7 +135,11 @@ final class UntrustedPool {
 
   /** Delivers a connection's input now, or when its address has a turn. */
   void enqueue(UntrustedConnection connection, EventLoop loop) {
-    waiting.computeIfAbsent(connection.source, key -> oldestFirst()).add(connection);
+    waiting
+        .computeIfAbsent(
+            connection.source,
+            key -> new TreeSet<>(Comparator.comparingLong(one -> one.placeInQueue)))
+        .add(connection);
     if (!isServing) {
       serve(loop);
     }
@@ -126,18 +150,26 @@ final class UntrustedPool {
     long beganNanos = System.nanoTime();
     long nowNanos = beganNanos;
     try {
-      while (!waiting.isEmpty() && time.left(nowNanos) > 0 && nowNanos - beganNanos < SLICE_NANOS) {
-        UntrustedConnection next = next();
+      while (nowNanos - beganNanos < SLICE_NANOS) {
+        UntrustedConnection next = next(nowNanos);
+        if (next == null) {
+          break;
+        }
         if (next.isStale() && waiting.containsKey(next.source)) {
           expel(next);
         } else {
           next.deliver();
         }
         // The cap keeps class loading or a pause of the JVM from blocking newcomers for long.
-        long spentNanos = Math.min(SLICE_NANOS, System.nanoTime() - nowNanos);
+        long spentNanos = Math.min(CREDIT_NANOS, System.nanoTime() - nowNanos);
         time.spend((double) spentNanos);
+        Allowance credit = creditOf(next.source, nowNanos);
+        if (credit.left(nowNanos) > -CREDIT_NANOS) {
+          credit.spend((double) spentNanos);
+        }
         next.spentNanos += spentNanos;
         next.proceed();
+        trim();
         nowNanos = System.nanoTime();
       }
     } finally {
@@ -148,17 +180,44 @@ final class UntrustedPool {
     }
   }
 
-  private UntrustedConnection next() {
-    String source = waiting.keySet().iterator().next();
+  private @Nullable UntrustedConnection next(long nowNanos) {
+    double shared = time.left(nowNanos);
+    for (var group : waiting.values()) {
+      UntrustedConnection first = group.first();
+      // Only a finished handshake is refunded, so finishing one goes before starting another.
+      long extra = first.turns > 0 && first.turns < OPENING_TURNS ? CREDIT_NANOS : 0;
+      if (shared > 0
+          || (shared + OVERDRAFT_NANOS + extra > 0
+              && creditOf(first.source, nowNanos).left(nowNanos) + extra > 0)) {
+        return takeTurn(first.source);
+      }
+    }
+    return null;
+  }
+
+  private Allowance creditOf(String source, long nowNanos) {
+    if (credits.size() > CREDITS_MAX) {
+      credits.remove(credits.keySet().iterator().next());
+    }
+    return credits.computeIfAbsent(
+        source, key -> new Allowance(CREDIT_NANOS, CREDIT_NANOS_PER_SECOND, nowNanos));
+  }
+
+  private UntrustedConnection takeTurn(String source) {
     var group = waiting.remove(source);
     UntrustedConnection oldest = group.pollFirst();
     if (!group.isEmpty()) {
       waiting.put(source, group);
+    }
+    if (++oldest.turns >= OPENING_TURNS) {
+      // Otherwise a few old connections could take every turn of their address.
+      oldest.placeInQueue = added++;
     }
     return oldest;
   }
 
   void refund(UntrustedConnection connection) {
     time.spend((double) -connection.spentNanos);
+    creditOf(connection.source, System.nanoTime()).spend((double) -connection.spentNanos);
   }
 }

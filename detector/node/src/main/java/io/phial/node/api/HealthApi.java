@@ -10,6 +10,7 @@ import io.phial.node.sockets.OpenFileBudget;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerOptions;
 import java.time.Duration;
 import java.util.List;
@@ -32,6 +33,7 @@ public final class HealthApi {
   private static final int LINE_BYTES_MAX = 1024;
   private static final int HEADER_BYTES_MAX = 4096;
   private static final int CONNECTIONS_MAX = 64;
+  private static final long SCRAPE_PAUSE_MILLIS = 100;
 
   private final Vertx vertx;
   private final String bind;
@@ -39,14 +41,23 @@ public final class HealthApi {
   private final HttpRoutes routes;
   private @Nullable Context context;
   private @Nullable Context apiLoop;
+  private Future<Buffer> scrape = Future.succeededFuture();
+  private boolean isScrapePlanned;
 
   /**
    * Creates the server without opening the port.
    *
    * @param bind numeric address to listen on
    * @param port the port, or 0 to disable the server
+   * @param authenticator only decides whether floods are limited; this port needs no credentials
    */
-  public HealthApi(Vertx vertx, String bind, int port, NodeQueries queries, Metrics metrics) {
+  public HealthApi(
+      Vertx vertx,
+      String bind,
+      int port,
+      NodeQueries queries,
+      Authenticator authenticator,
+      Metrics metrics) {
     this.vertx = vertx;
     this.bind = bind;
     this.port = port;
@@ -58,9 +69,30 @@ public final class HealthApi {
             meters,
             answers,
             new ConnectionLimit(CONNECTIONS_MAX, OpenFileBudget.of(vertx)),
-            Authenticator.OPEN,
+            authenticator,
+            true,
             new OriginPolicy(bind, List.of(), List::of));
-    routes.addMonitoring(queries, metrics, () -> live(queries), LIVE_TIMEOUT);
+    routes.addMonitoring(
+        queries,
+        () -> authenticator.isOpen() ? routes.scrape(metrics) : sharedScrape(metrics),
+        () -> live(queries),
+        LIVE_TIMEOUT);
+  }
+
+  /** Callers share the next scrape, so that a flood cannot occupy the worker threads. */
+  private Future<Buffer> sharedScrape(Metrics metrics) {
+    if (!isScrapePlanned) {
+      isScrapePlanned = true;
+      scrape =
+          scrape
+              .transform(previous -> vertx.timer(SCRAPE_PAUSE_MILLIS))
+              .compose(
+                  paused -> {
+                    isScrapePlanned = false;
+                    return routes.scrape(metrics);
+                  });
+    }
+    return scrape;
   }
 
   private Future<HealthReport> live(NodeQueries queries) {
@@ -79,8 +111,7 @@ public final class HealthApi {
     context = DedicatedEventLoop.of(vertx);
     return DedicatedEventLoop.call(
         context,
-        () ->
-            routes.load().compose(loaded -> routes.server(options).listen(port, bind)).mapEmpty());
+        () -> routes.load().compose(loaded -> routes.listen(options, port, bind)).mapEmpty());
   }
 
   /** Closes the port. */

@@ -15,7 +15,6 @@ import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.FairShares;
 import io.phial.node.sockets.OpenFileBudget;
-import io.phial.node.sockets.PendingHandshakes;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -56,12 +55,11 @@ public final class HttpApi {
   private final HttpResponses answers;
   private final HttpRoutes routes;
   private ServerSocketSetup sockets = ServerSocketSetup.plain();
-  private final ConnectionLimit room;
-  private final HttpMeters meters;
   private final FairShares<HttpServerRequest> lists = new FairShares<>();
   private volatile int port;
   private volatile int tlsPort;
   private @Nullable Context context;
+  private @Nullable Future<Buffer> document;
 
   /**
    * Creates the API without opening its ports.
@@ -81,12 +79,12 @@ public final class HttpApi {
     this.bind = bind;
     this.http = http;
     this.queries = queries;
-    this.meters = new HttpMeters(metrics.registry(), "phial.http");
-    this.room = new ConnectionLimit(http.connectionsMax(), OpenFileBudget.of(vertx));
+    HttpMeters meters = new HttpMeters(metrics.registry(), "phial.http");
+    ConnectionLimit room = new ConnectionLimit(http.connectionsMax(), OpenFileBudget.of(vertx));
     this.events = new EventStreams(vertx, http, journal, room, authenticator, metrics.registry());
     this.answers = new HttpResponses(vertx, meters, http.queryTimeout());
     OriginPolicy origins = new OriginPolicy(bind, http.corsOrigins(), this::pageOrigins);
-    this.routes = new HttpRoutes(vertx, meters, answers, room, authenticator, origins);
+    this.routes = new HttpRoutes(vertx, meters, answers, room, authenticator, false, origins);
     CrossOriginReads crossOrigin = new CrossOriginReads(http.corsOrigins(), origins);
     PageHandler page = new PageHandler(queries::nodeUrls, null);
     PageHandler securePage = new PageHandler(this::secureNodeUrls, null);
@@ -104,7 +102,7 @@ public final class HttpApi {
     routes.add("getTrace", (request, parameters, rights) -> trace(request, parameters));
     routes.add("streamEvents", events::open);
     routes.add("getOpenApi", (request, none, rights) -> document(request));
-    routes.addMonitoring(queries, metrics, queries::live, http.queryTimeout());
+    routes.addMonitoring(queries, () -> routes.scrape(metrics), queries::live, http.queryTimeout());
   }
 
   /** Accepts beats and goodbyes too. Call before starting. */
@@ -112,7 +110,7 @@ public final class HttpApi {
     for (String operation : List.of("putBeat", "postBeat", "sayGoodbye")) {
       routes.add(operation, ingress::take, ingress::refuseInvalid);
     }
-    routes.others(request -> ingress.takeForwarded(request, room));
+    routes.others(request -> ingress.takeForwarded(request, routes::identified));
   }
 
   /** Serves the endpoints for administrators too. Call before starting. */
@@ -151,7 +149,7 @@ public final class HttpApi {
   }
 
   private Future<HttpServer> listen(HttpServerOptions options, int wanted) {
-    return routes.server(options).listen(wanted, bind);
+    return routes.listen(options, wanted, bind);
   }
 
   private Future<Void> secure() {
@@ -162,7 +160,6 @@ public final class HttpApi {
         .map(
             listening -> {
               tlsPort = listening.actualPort();
-              PendingHandshakes.limit(vertx, tlsPort, http.connectionsMax(), meters::evicted);
               sockets.follow(listening::updateSSLOptions);
               return null;
             });
@@ -183,10 +180,10 @@ public final class HttpApi {
   }
 
   private void document(HttpServerRequest request) {
-    answers.later(
-        request,
-        vertx.executeBlocking(ApiDocument::json, false),
-        json -> answers.send(request, 200, HttpResponses.JSON, Buffer.buffer(json)));
+    if (document == null) {
+      document = vertx.executeBlocking(() -> Buffer.buffer(ApiDocument.json()), false);
+    }
+    answers.later(request, document, json -> answers.send(request, 200, HttpResponses.JSON, json));
   }
 
   private void nodes(HttpServerRequest request) {

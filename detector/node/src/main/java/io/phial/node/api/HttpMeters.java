@@ -41,9 +41,9 @@ final class HttpMeters {
     }
   }
 
-  /** Counts a connection that was closed to make room. */
-  void evicted() {
-    refused.increment();
+  /** Returns the counter of connections that were closed to make room. */
+  Counter evicted() {
+    return refused;
   }
 
   /** Counts a request for a known route. */

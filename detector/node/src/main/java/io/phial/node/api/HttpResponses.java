@@ -79,6 +79,10 @@ final class HttpResponses {
    * built on another thread, such as a shard's event loop.
    */
   private <T> Future<T> inTime(Future<T> future) {
+    if (future.succeeded()) {
+      // Answer at once, so that the time counts against a caller without credentials.
+      return Future.succeededFuture(future.result());
+    }
     Context own = vertx.getOrCreateContext();
     Promise<T> promise = Promise.promise();
     future

@@ -1,8 +1,10 @@
 package io.phial.node.api;
 
+import io.netty.channel.Channel;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.access.ConnectionGuard;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
@@ -18,6 +20,7 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -62,24 +65,34 @@ final class HttpRoutes {
   private final HttpResponses answers;
   private final ConnectionLimit room;
   private final RequestGuard guard;
+  private final ConnectionGuard connections;
   private final OriginPolicy origins;
   private final Map<String, Handlers> operations = new HashMap<>();
   private final List<HttpServer> servers = new ArrayList<>();
   private Predicate<HttpServerRequest> others = request -> false;
   private Handler<HttpServerRequest> routing = this::notFound;
 
+  /**
+   * Creates the routes of one port.
+   *
+   * @param isPublic whether the port ignores credentials. Its callers then stay untrusted.
+   */
   HttpRoutes(
       Vertx vertx,
       HttpMeters meters,
       HttpResponses answers,
       ConnectionLimit room,
       Authenticator authenticator,
+      boolean isPublic,
       OriginPolicy origins) {
     this.vertx = vertx;
     this.meters = meters;
     this.answers = answers;
     this.room = room;
-    this.guard = new RequestGuard(authenticator, answers);
+    this.guard = new RequestGuard(isPublic ? Authenticator.OPEN : authenticator, answers);
+    // The guard allows a quarter of this. HTTP connections are short, so all may be untrusted.
+    this.connections =
+        new ConnectionGuard(vertx, authenticator, 4 * room.connectionsMax(), meters.evicted());
     this.origins = origins;
   }
 
@@ -95,13 +108,19 @@ final class HttpRoutes {
   /** Adds {@code /livez} with its own timeout, {@code /readyz} and {@code /metrics}. */
   void addMonitoring(
       NodeQueries queries,
-      Metrics metrics,
+      Supplier<Future<Buffer>> scrape,
       Supplier<Future<HealthReport>> liveCheck,
       Duration liveTimeout) {
     HttpResponses live = new HttpResponses(vertx, meters, liveTimeout);
     add("getLiveness", (request, none, rights) -> live.health(request, liveCheck));
     add("getReadiness", (request, none, rights) -> answers.health(request, queries::ready));
-    add("getMetrics", (request, none, rights) -> scrape(request, metrics));
+    add(
+        "getMetrics",
+        (request, none, rights) ->
+            answers.later(
+                request,
+                scrape.get(),
+                text -> answers.send(request, 200, Metrics.CONTENT_TYPE, text)));
   }
 
   /** Adds a handler that sees each request before the router, and returns true to keep it. */
@@ -127,11 +146,11 @@ final class HttpRoutes {
         .andThen(built -> routing = built.result());
   }
 
-  /** A new server for these routes; it does not listen yet. */
-  HttpServer server(HttpServerOptions options) {
+  /** Serves these routes on a port. */
+  Future<HttpServer> listen(HttpServerOptions options, int port, String bind) {
     HttpServer server = vertx.createHttpServer(options);
     servers.add(server);
-    HttpBacklogLimit backlog = new HttpBacklogLimit(meters::evicted);
+    HttpBacklogLimit backlog = new HttpBacklogLimit(meters.evicted()::increment);
     return server
         .requestHandler(this::handle)
         .invalidRequestHandler(request -> malformed(request, options))
@@ -140,7 +159,19 @@ final class HttpRoutes {
               meters.connected(connection, room);
               backlog.watch(connection);
             })
-        .exceptionHandler(cause -> meters.broken());
+        .exceptionHandler(cause -> meters.broken())
+        .listen(port, bind)
+        .onSuccess(bound -> connections.limitPort(bound.actualPort(), options.isSsl()));
+  }
+
+  /** Counts a request's connection for the subject that it has proved, and lifts its limits. */
+  void identified(HttpServerRequest request, String subject) {
+    room.identified(request.connection(), subject);
+    connections.trust(channelOf(request));
+  }
+
+  private static Channel channelOf(HttpServerRequest request) {
+    return ((ConnectionBase) request.connection()).channel();
   }
 
   /** Closes all servers. Pending responses may finish within the grace period. */
@@ -151,6 +182,8 @@ final class HttpRoutes {
   private void handle(HttpServerRequest request) {
 
     room.asked(request.connection());
+    // HTTP/1 serves one request at a time, so the one before has been answered.
+    connections.renewInput(channelOf(request));
     try {
       String foreign = origins.refusal(request, RequestGuard.isHarmless(request));
       if (foreign != null) {
@@ -216,7 +249,10 @@ final class HttpRoutes {
           request,
           required,
           rights -> {
-            room.identified(request.connection(), rights.subject());
+            // Callers without credentials get one of these two.
+            if (!rights.equals(Rights.NONE) && !rights.equals(Rights.ALL)) {
+              identified(request, rights.subject());
+            }
             try {
               act(
                   request,
@@ -279,10 +315,8 @@ final class HttpRoutes {
     request.connection().close();
   }
 
-  private void scrape(HttpServerRequest request, Metrics metrics) {
-    answers.later(
-        request,
-        vertx.executeBlocking(metrics::scrape, false),
-        text -> answers.send(request, 200, Metrics.CONTENT_TYPE, Buffer.buffer(text)));
+  /** Renders the metrics on a worker thread. */
+  Future<Buffer> scrape(Metrics metrics) {
+    return vertx.executeBlocking(() -> Buffer.buffer(metrics.scrape()), false);
   }
 }

@@ -2,13 +2,12 @@ package io.phial.node.auth;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.netty.util.NetUtil;
+import io.phial.node.sockets.SourceAddress;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +58,7 @@ final class SignatureQueue {
 
   /** Queues a check, which fails by throwing. If the queue is full, asks the caller to retry. */
   synchronized <T> CompletableFuture<T> submit(String host, Supplier<T> work) {
-    String address = network(host);
+    String address = SourceAddress.of(host);
     boolean isThrottled =
         throttled.containsKey(address) || failedRecently.getIfPresent(address) != null;
     if (waiting >= (isThrottled ? THROTTLED_WAITING_MAX : WAITING_MAX)) {
@@ -79,12 +78,6 @@ final class SignatureQueue {
 
   static AuthenticationException busy() {
     return new AuthenticationException("too many tokens are waiting to be checked", RETRY_MILLIS);
-  }
-
-  /** One IPv6 host can use a whole /64, so that counts as one address. */
-  private static String network(String host) {
-    byte[] bytes = host.contains(".") ? null : NetUtil.createByteArrayFromIpAddressString(host);
-    return bytes == null ? host : HexFormat.of().formatHex(bytes, 0, 8);
   }
 
   private void run() {

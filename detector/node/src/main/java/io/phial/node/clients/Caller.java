@@ -2,9 +2,8 @@ package io.phial.node.clients;
 
 import io.netty.util.NetUtil;
 import io.phial.core.wire.Xxh64;
-import java.net.Inet6Address;
+import io.phial.node.sockets.SourceAddress;
 import java.net.InetAddress;
-import java.util.HexFormat;
 
 /**
  * Who registers a client.
@@ -27,9 +26,6 @@ record Caller(String address, long subjectHash) {
     if (parsed == null) {
       return host;
     }
-    int bytes = parsed instanceof Inet6Address ? 8 : 4;
-    return parsed.isLoopbackAddress()
-        ? ""
-        : HexFormat.of().formatHex(parsed.getAddress(), 0, bytes);
+    return parsed.isLoopbackAddress() ? "" : SourceAddress.of(parsed);
   }
 }

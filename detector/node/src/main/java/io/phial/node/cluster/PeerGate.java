@@ -5,14 +5,12 @@ import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.ReplayGuard;
 import io.phial.core.wire.ValueSeal;
 import io.phial.node.logging.RateLimitedLog;
+import io.phial.node.sockets.FairShares;
+import io.phial.node.sockets.SourceAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.Objects;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -70,7 +68,7 @@ final class PeerGate {
 
   /** The connections of one port whose proof has not arrived yet. */
   final class Waiting {
-    private final Map<Runnable, InetAddress> connections = new LinkedHashMap<>();
+    private final FairShares<Runnable> connections = new FairShares<>();
     private final int connectionsMax;
 
     Waiting(int connectionsMax) {
@@ -79,14 +77,9 @@ final class PeerGate {
 
     /** Adds a connection. Over the limit, closes the oldest of the address that has the most. */
     synchronized void add(Runnable close, InetAddress from) {
-      connections.put(close, from);
+      connections.add(close, SourceAddress.of(from));
       if (connections.size() > connectionsMax) {
-        Map<InetAddress, Integer> counts = new HashMap<>();
-        connections.values().forEach(address -> counts.merge(address, 1, Integer::sum));
-        Runnable evicted =
-            Collections.max(
-                connections.keySet(),
-                Comparator.comparingInt(one -> counts.getOrDefault(connections.get(one), 0)));
+        Runnable evicted = Objects.requireNonNull(connections.oldestOfLargest(0));
         connections.remove(evicted);
         meters.connectionsRefused.increment();
         evicted.run();

@@ -1,5 +1,6 @@
 package io.phial.node.gossip;
 
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.phial.core.member.ProbeResult;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
@@ -8,6 +9,9 @@ import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.core.wire.UnknownSessions;
 import io.phial.node.sockets.ConnectFailures;
+import io.phial.node.sockets.FairShares;
+import io.phial.node.sockets.OpenFileBudget;
+import io.phial.node.sockets.SourceAddress;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -17,8 +21,8 @@ import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -31,12 +35,16 @@ import org.jspecify.annotations.Nullable;
  * <p>An inbound connection is closed if it sends no authentic frame within {@value
  * #STRANGER_MILLIS} ms, sends an invalid frame or idles too long. Unauthenticated connections share
  * a buffer limit of {@value #STRANGERS_BYTES_MAX} bytes. At that limit or the connection limit, the
- * oldest of them is closed, since real nodes authenticate within milliseconds.
+ * address with the most of them loses its oldest, since real nodes authenticate within
+ * milliseconds. An address that has wasted {@value #WASTED_BYTES_MAX} bytes may start connections
+ * only with a small frame, for ten seconds.
  */
 final class GossipStreams {
   static final long STRANGER_MILLIS = 10_000;
 
   private static final int STRANGERS_BYTES_MAX = 8 * 1024 * 1024;
+  private static final int WASTED_BYTES_MAX = 1024 * 1024;
+  private static final int SMALL_FRAME_BYTES = 4096;
   private static final int CONNECT_TIMEOUT_MILLIS = 500;
   private static final int STREAMS_MAX = 64;
   private static final int KEEP_ALIVES_PER_IDLE = 3;
@@ -53,7 +61,14 @@ final class GossipStreams {
   private final BiConsumer<String, Boolean> onLost;
   private final NetClient client;
   private final Map<String, CrashDetectionConnection> crashConnections = new HashMap<>();
-  private final LinkedHashSet<Reader> unauthenticated = new LinkedHashSet<>();
+  private final FairShares<Reader> unauthenticated = new FairShares<>();
+  private final Map<String, Long> wastedBytes =
+      Caffeine.newBuilder()
+          .maximumSize(4096)
+          .expireAfterWrite(Duration.ofSeconds(10))
+          .executor(Runnable::run)
+          .<String, Long>build()
+          .asMap();
   private int strangersBytes;
   private @Nullable NetServer server;
   private int inbound;
@@ -99,7 +114,13 @@ final class GossipStreams {
             .setIdleTimeoutUnit(TimeUnit.MILLISECONDS);
     NetServer opening = vertx.createNetServer(options).connectHandler(this::onConnect);
     server = opening;
-    return opening.listen(bind.port(), bind.host());
+    return opening
+        .listen(bind.port(), bind.host())
+        .onSuccess(
+            bound ->
+                OpenFileBudget.of(vertx)
+                    .acceptInBatches(
+                        bound.actualPort(), Math.min(connectionsMax, STREAMS_MAX), channel -> {}));
   }
 
   Future<Void> stop() {
@@ -192,7 +213,7 @@ final class GossipStreams {
     }
     inbound++;
     Reader reader = new Reader(connection);
-    unauthenticated.add(reader);
+    unauthenticated.add(reader, reader.source);
     long timer = vertx.setTimer(STRANGER_MILLIS, id -> reader.closeStranger());
     connection.handler(reader::read);
     connection.exceptionHandler(e -> connection.close().otherwiseEmpty());
@@ -204,11 +225,12 @@ final class GossipStreams {
   }
 
   private boolean closeEldestStranger() {
-    if (unauthenticated.isEmpty()) {
+    Reader eldest = unauthenticated.oldestOfLargest(0);
+    if (eldest == null) {
       return false;
     }
     meters.refused();
-    unauthenticated.iterator().next().close();
+    eldest.close();
     return true;
   }
 
@@ -216,6 +238,7 @@ final class GossipStreams {
   private final class Reader {
     private final NetSocket connection;
     private final Endpoint from;
+    private final String source;
     private Buffer pending = Buffer.buffer();
     private int unproven;
     private int unknownFrames;
@@ -225,6 +248,7 @@ final class GossipStreams {
       this.connection = connection;
       this.from =
           new Endpoint(connection.remoteAddress().hostAddress(), connection.remoteAddress().port());
+      this.source = SourceAddress.of(from.host());
     }
 
     void closeStranger() {
@@ -243,13 +267,17 @@ final class GossipStreams {
       if (!closed) {
         closed = true;
         inbound--;
+        if (unproven > SMALL_FRAME_BYTES && unauthenticated.contains(this)) {
+          wastedBytes.merge(source, (long) unproven, Long::sum);
+        }
         pending = Buffer.buffer();
         noStranger();
       }
     }
 
     private void noStranger() {
-      if (unauthenticated.remove(this)) {
+      if (unauthenticated.contains(this)) {
+        unauthenticated.remove(this);
         strangersBytes -= unproven;
       }
     }
@@ -271,6 +299,11 @@ final class GossipStreams {
         int length = pending.getInt(0);
         if (length < 1 || length > FrameCodec.STREAM_BYTES_MAX) {
           meters.dropped(length < 1 ? Kind.MALFORMED : Kind.TOO_BIG);
+          close();
+        } else if (length > SMALL_FRAME_BYTES
+            && unauthenticated.contains(this)
+            && wastedBytes.getOrDefault(source, 0L) > WASTED_BYTES_MAX) {
+          meters.refused();
           close();
         } else if (pending.length() < LENGTH_BYTES + length) {
           return;

@@ -18,7 +18,7 @@ public final class ConnectionLimit {
   /**
    * Allowed even when files are short, so that concurrent health checks do not evict each other.
    */
-  static final int IDLE_MIN = 8;
+  private static final int IDLE_MIN = 8;
 
   private final OpenFileBudget files;
   private final int connectionsMax;
@@ -48,7 +48,7 @@ public final class ConnectionLimit {
    */
   public boolean opened(HttpConnection connection) {
     SocketAddress from = connection.remoteAddress();
-    addresses.put(connection, from == null ? "" : from.hostAddress());
+    addresses.put(connection, from == null ? "" : SourceAddress.of(from.hostAddress()));
     asked(connection);
     int idle = idleByAddress.size() + idleBySubject.size();
     if (idle + held.size() <= connectionsMax && (idle <= IDLE_MIN || !files.isShort())) {
@@ -119,6 +119,11 @@ public final class ConnectionLimit {
     addresses.remove(connection);
     subjects.remove(connection);
     held.remove(connection);
+  }
+
+  /** Returns the limit. */
+  public int connectionsMax() {
+    return connectionsMax;
   }
 
   /** Returns the connections with a long-running call. */

@@ -40,6 +40,11 @@ public final class FairShares<T> {
     }
   }
 
+  /** True if the item has a place. */
+  public boolean contains(T item) {
+    return oldestFirst.containsKey(item);
+  }
+
   /** Returns the number of items. */
   public int size() {
     return oldestFirst.size();

@@ -43,7 +43,7 @@ public final class HttpBacklogLimit {
           .addBefore(
               open.channelHandlerContext().name(),
               null,
-              new Backlog(connection.remoteAddress().hostAddress()));
+              new Backlog(SourceAddress.of(open.channel())));
     }
   }
 

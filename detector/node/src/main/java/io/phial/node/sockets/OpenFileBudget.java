@@ -6,8 +6,10 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoop;
 import io.netty.channel.ServerChannel;
 import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.shareddata.Shareable;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -33,13 +35,13 @@ public final class OpenFileBudget implements Shareable {
   private static final String ADVICE =
       "raise the limit on open files (ulimit -n, LimitNOFILE, --ulimit nofile)";
   private static final int RESERVE_FILES = 512;
+  private static final int ACCEPT_BATCH_MAX = 256;
   private static final long PAUSE_MILLIS = 50;
   private static final long WARNING_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final AtomicInteger open = new AtomicInteger();
   private final ChannelFutureListener onClosed = closed -> open.decrementAndGet();
   private final Map<Integer, Counter> clientPorts = new ConcurrentHashMap<>();
-  private final Map<Integer, Consumer<Channel>> listeners = new ConcurrentHashMap<>();
   private final Map<Integer, Consumer<Channel>> hooks = new ConcurrentHashMap<>();
   private volatile long files = Long.MAX_VALUE;
   private volatile long reserve;
@@ -86,16 +88,26 @@ public final class OpenFileBudget implements Shareable {
     clientPorts.put(port, refused);
   }
 
-  /** Reports each connection of a port once it has an event loop, on the accepting thread. */
-  void onAccepted(int port, Consumer<Channel> listener) {
-    listeners.put(port, listener);
-  }
-
   /**
-   * Shows a port's connections to a hook on the accepting thread, before they have an event loop.
+   * Makes a port wait for its event loop after each batch of connections, so that a flood queues in
+   * the kernel and not ahead of beats. Call on that event loop.
+   *
+   * @param room how many connections the port keeps; one batch must not evict its own members
+   * @param hook sees each connection on the accepting thread, before it has an event loop
    */
-  public void beforeFirstRead(int port, Consumer<Channel> hook) {
-    hooks.put(port, hook);
+  public void acceptInBatches(int port, int room, Consumer<Channel> hook) {
+    int batch = Math.max(1, Math.min(ACCEPT_BATCH_MAX, room / 4));
+    EventLoop loop = ContextInternal.current().nettyEventLoop();
+    AtomicInteger accepted = new AtomicInteger();
+    hooks.put(
+        port,
+        channel -> {
+          hook.accept(channel);
+          if (accepted.incrementAndGet() % batch == 0) {
+            var server = channel.parent().config().setAutoRead(false);
+            var unused = loop.schedule(() -> server.setAutoRead(true), 1, TimeUnit.MILLISECONDS);
+          }
+        });
   }
 
   /** Returns how many connections may be open before the client ports refuse more. */
@@ -148,10 +160,6 @@ public final class OpenFileBudget implements Shareable {
       }
       hooks.getOrDefault(port(server), none -> {}).accept(connection);
       server.fireChannelRead(connection);
-      Consumer<Channel> listener = listeners.isEmpty() ? null : listeners.get(port(server));
-      if (listener != null && connection.isOpen()) {
-        listener.accept(connection);
-      }
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.metrics.Metrics;
+import io.phial.node.sockets.BudgetedTransport;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -35,7 +36,7 @@ public final class ApiFixture implements AutoCloseable {
           .build();
   final AdminApi admin = new AdminApi(LogLevel.INFO);
   final int port;
-  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
+  private final Vertx vertx = BudgetedTransport.open(new VertxOptions().setEventLoopPoolSize(2));
   private final HttpApi api;
 
   ApiFixture() {

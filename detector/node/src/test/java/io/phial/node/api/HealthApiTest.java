@@ -2,6 +2,7 @@ package io.phial.node.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.node.auth.Authenticator;
 import io.phial.node.metrics.Metrics;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
@@ -32,7 +33,7 @@ class HealthApiTest {
     try (ServerSocket free = new ServerSocket(0)) {
       port = free.getLocalPort();
     }
-    health = new HealthApi(vertx, "127.0.0.1", port, queries, metrics);
+    health = new HealthApi(vertx, "127.0.0.1", port, queries, Authenticator.OPEN, metrics);
     ApiFixture.await(health.start());
   }
 
@@ -86,7 +87,7 @@ class HealthApiTest {
   @Test
   void shouldNotOpenAPortWhenNoneIsGiven() {
     try (Metrics own = new Metrics("test", "n2")) {
-      HealthApi none = new HealthApi(vertx, "127.0.0.1", 0, queries, own);
+      HealthApi none = new HealthApi(vertx, "127.0.0.1", 0, queries, Authenticator.OPEN, own);
       ApiFixture.await(none.start());
       ApiFixture.await(none.stop());
       assertThat(own.registry().get("phial.health.connections").gauge().value()).isZero();

@@ -99,6 +99,22 @@ class GossipStreamsTest {
   }
 
   @Test
+  void shouldRefuseLargeFramesFromAnAddressThatSentGarbage() throws Exception {
+    byte[] garbage = ByteBuffer.allocate(400_004).putInt(400_000).array();
+    for (int i = 0; i < 10 && refused() == 0; i++) {
+      try (Socket socket = connect()) {
+        socket.getOutputStream().write(garbage);
+        socket.shutdownOutput();
+        assertThat(socket.getInputStream().read()).isNegative();
+      } catch (IOException e) {
+        // The connection closed during the write.
+      }
+    }
+    assertThat(refused()).isPositive();
+    shouldHearANode();
+  }
+
+  @Test
   void shouldKeepLittleOfWhatStrangersSend() throws Exception {
     byte[] half = new byte[FrameCodec.STREAM_BYTES_MAX / 2];
     ByteBuffer.wrap(half).putInt(FrameCodec.STREAM_BYTES_MAX);

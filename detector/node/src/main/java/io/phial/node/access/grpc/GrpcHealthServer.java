@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.phial.node.access.ConnectionGuard;
 import io.phial.node.access.Denial;
 import io.phial.node.access.Problem;
@@ -69,6 +70,8 @@ public final class GrpcHealthServer {
   // Budget for one round of repeated queries: 256 clients or 4 groups.
   private static final int AGAIN_COST_MAX = 256;
   private static final int PING_BYTES = 8;
+  // An estimate. A call stays in memory for as long as the client does not take its answer.
+  private static final int CALL_BYTES = 4096;
 
   private static final Denial NO_READ_RIGHT = new Denial(Denial.Kind.FORBIDDEN, "no read right", 0);
 
@@ -218,7 +221,16 @@ public final class GrpcHealthServer {
     connection.ping(Buffer.buffer(new byte[PING_BYTES])).otherwiseEmpty();
   }
 
+  private void countCalls(HttpConnection connection) {
+    Channel channel = ((HttpServerConnection) connection).channelHandlerContext().channel();
+    Http2ConnectionHandler http2 = channel.pipeline().get(Http2ConnectionHandler.class);
+    if (http2 != null) {
+      guard.usesMemory(channel, CALL_BYTES * http2.connection().numActiveStreams());
+    }
+  }
+
   private void onRequest(HttpServerRequest request) {
+    countCalls(request.connection());
     room.asked(request.connection());
     String type = request.getHeader("content-type");
     if (request.version() != HttpVersion.HTTP_2

@@ -18,7 +18,6 @@ import io.phial.node.access.SessionlessBeatSink.Owner;
 import io.phial.node.access.http.HttpBeat.Answer;
 import io.phial.node.auth.Rights;
 import io.phial.node.sockets.ConnectionCloser;
-import io.phial.node.sockets.ConnectionLimit;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -32,6 +31,7 @@ import io.vertx.core.http.HttpVersion;
 import io.vertx.core.json.JsonObject;
 import java.security.SecureRandom;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -146,24 +146,25 @@ public final class HttpIngress {
   }
 
   /** Answers and returns true if the request claims to be a beat that another node forwarded. */
-  public boolean takeForwarded(HttpServerRequest request, ConnectionLimit room) {
+  public boolean takeForwarded(
+      HttpServerRequest request, BiConsumer<HttpServerRequest, String> identified) {
     if (!HttpBeatForwarder.PATH.equals(request.path())
         || !request.method().equals(HttpMethod.POST)) {
       return false;
     }
-    body(request, HttpBeatForwarder.SEALED_BYTES_MAX, bytes -> receive(request, bytes, room));
+    body(request, HttpBeatForwarder.SEALED_BYTES_MAX, bytes -> receive(request, bytes, identified));
     return true;
   }
 
-  private void receive(HttpServerRequest request, Buffer sealed, ConnectionLimit room) {
+  private void receive(
+      HttpServerRequest request, Buffer sealed, BiConsumer<HttpServerRequest, String> identified) {
     Context own = vertx.getOrCreateContext();
     try {
       hop.receive(
               sealed.getBytes(),
               beat -> {
-                room.identified(
-                    request.connection(),
-                    "node at " + request.connection().remoteAddress().hostAddress());
+                identified.accept(
+                    request, "node at " + request.connection().remoteAddress().hostAddress());
                 Promise<Answer> answer = Promise.promise();
                 // Seal the reply here, not on the shard's event loop.
                 forwarded(beat)

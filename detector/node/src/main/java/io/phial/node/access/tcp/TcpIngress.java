@@ -17,6 +17,7 @@ import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
+import io.phial.node.sockets.SourceAddress;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -212,7 +213,7 @@ public final class TcpIngress {
     if (guard.isOpen()) {
       return null;
     }
-    Denial denial = anonymous.charge(channel, ConnectionGuard.sourceOf(channel), System.nanoTime());
+    Denial denial = anonymous.charge(channel, SourceAddress.of(channel), System.nanoTime());
     if (denial == null) {
       guard.keep(channel);
     }
