@@ -8,6 +8,7 @@ import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import io.phial.node.config.ConfigLoader;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -125,7 +126,8 @@ class PageAccessIT {
   void shouldLetAForeignPageNeitherReadNorBeatAtAnOpenNode() throws Exception {
     String websocketPort = freePort();
     String url = start("websocket.port", websocketPort);
-    HttpServer foreign = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    HttpServer foreign =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     foreign.start();
     try {
       // The server's "not found" page is enough to run a script in its origin.
