@@ -125,7 +125,8 @@ public final class Phial implements AutoCloseable {
    * <p>Waits up to two seconds for an acknowledgement, unless called from a listener. The client
    * repeats the announcement with every beat until it is acknowledged.
    *
-   * @param until at most 24 h from now
+   * @param until at most 24 h from now. Keep it within the nodes' {@code silence-max} too: they
+   *     acknowledge the beat of a longer announcement, but declare the client DEAD before its end
    * @return true if the cluster acknowledged the silence, so the device may sleep
    * @throws IllegalArgumentException if {@code until} is too far ahead
    * @throws IllegalStateException if the client uses manual beats
