@@ -77,7 +77,8 @@ final class HazelcastClusterHangTest {
       long begun = System.nanoTime();
       nodes.get(0).memberDead("n3", ClusterFixture.INCARNATION);
       // The new master must wait for a survivor that learns of the death later.
-      vertx.setTimer(1_500, id -> nodes.get(1).memberDead("n3", ClusterFixture.INCARNATION));
+      await(vertx.timer(masterHangs ? 1_500 : 1));
+      nodes.get(1).memberDead("n3", ClusterFixture.INCARNATION);
       for (HazelcastCluster node : nodes) {
         until("reads without the hung member", 20, () -> readsAll(node));
         until("usable", 20, node::isUsable);
