@@ -186,7 +186,9 @@ final class HazelcastClusterMembersTest {
   void shouldAnswerNothingToAHazelcastClient() throws Exception {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), ports.get(0))) {
       socket.setSoTimeout(10_000);
-      socket.getOutputStream().write("CP2".getBytes(StandardCharsets.US_ASCII));
+      socket
+          .getOutputStream()
+          .write(("CP2" + " ".repeat(PeerGate.PROOF_BYTES)).getBytes(StandardCharsets.US_ASCII));
       socket.getOutputStream().flush();
       InputStream input = socket.getInputStream();
       assertThat(readAll(input)).isIn("", "UNX", "HZX");
