@@ -2,8 +2,6 @@ package io.phial.core.wire;
 
 import io.phial.core.wire.RegistrationMessage.Hello;
 import io.phial.core.wire.RegistrationMessage.Welcome;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -13,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Encodes a hello as {@code POST /v1/sessions} and a welcome as its response. Thread-safe. */
 public final class SessionRequest {
   private static final HexFormat HEX = HexFormat.of();
+  private static final Pattern RESERVED = Pattern.compile("[^\\w.-]");
   private static final Pattern SESSION = field("session", "\"([0-9a-f]{8})\"");
   private static final Pattern KEY = field("key", "\"([0-9a-f]{32})\"");
   private static final Pattern TICKET = field("ticket", "\"([0-9a-f]{16})\"");
@@ -27,7 +26,7 @@ public final class SessionRequest {
     String mode = traits.mode().name().toLowerCase(Locale.ROOT);
     int nat = traits.natLimitSeconds();
     return "/v1/sessions?id="
-        + URLEncoder.encode(hello.id(), StandardCharsets.UTF_8)
+        + percentEncode(hello.id())
         + (hello.intervalMillis() == 0 ? "" : "&interval=" + hello.intervalMillis() + "ms")
         + (hello.incarnation() == 0 ? "" : "&incarnation=" + hello.incarnation())
         + (traits.profile().isEmpty() ? "" : "&profile=" + traits.profile())
@@ -67,6 +66,13 @@ public final class SessionRequest {
         millis,
         Math.min(millis, Integer.parseInt(find(FIRST_BEAT, json, "-1"))),
         HexFormat.fromHexDigitsToLong(find(TICKET, json, "0")));
+  }
+
+  // The id of a hello is ASCII.
+  private static String percentEncode(String id) {
+    return RESERVED
+        .matcher(id)
+        .replaceAll(found -> "%" + HEX.withUpperCase().toHexDigits((byte) found.group().charAt(0)));
   }
 
   private static Pattern field(String name, String value) {
