@@ -105,11 +105,11 @@ class PageAccessIT {
     browser.await("[data-count=ALIVE]", "1");
     assertThat(browser.texts("body").get(0)).doesNotContain("bank", "null", "NaN");
     assertThat(browser.inspect("signed-in")).isEmpty();
+    assertThat(browser.takeErrors()).isEmpty();
 
     browser.tabToAndType("#caller button", Keys.ENTER);
     browser.await("h1", "Sign in");
     assertThat(browser.number("sessionStorage.length + localStorage.length")).isZero();
-    assertThat(browser.takeErrors()).isEmpty();
 
     signIn("for.ged.token");
     browser.await(ALERT, "refused your token");
