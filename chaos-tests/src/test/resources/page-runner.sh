@@ -6,7 +6,7 @@ trap 'find . -maxdepth 1 -type l -delete' EXIT
 cp -r "$ROOT/helm" .
 
 # Maven cannot rebuild the jars that are under test, so CI must run the command instead.
-mvn() { grep -qF "mvn $* " "$ROOT/.ci/run"; }
+mvn() { grep -qF "mvn $* " "$ROOT/.ci/run" "$ROOT/.ci/rebuild"; }
 
 # As root, Mosquitto switches to its own user, which this namespace lacks. So run it as an unmapped user.
 mosquitto() { unshare --user mosquitto "$@"; }
