@@ -355,8 +355,11 @@ public final class Attacker {
 
   private void invent(int number) {
     String node = Wire.NODES.get(number % Wire.NODES.size());
-    new Wire(node, shop.token(), null).beat("shop/invented-" + number, "interval=10m");
-    Wire wire = new Wire(node, number % 2 == 0 ? "" : shop.token(), null);
+    if (number % 2 == 0) {
+      new Wire(node, shop.token(), null).beat("shop/invented-" + number, "interval=10m");
+      return;
+    }
+    Wire wire = new Wire(node, number % 4 == 1 ? "" : shop.token(), null);
     String id = "bank/invented-" + number;
     switch (number % 5) {
       case 0 -> wire.beat(id, "interval=10m");

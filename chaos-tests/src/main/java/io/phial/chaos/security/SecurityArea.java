@@ -32,7 +32,7 @@ public final class SecurityArea implements Area {
       zero("control attacks with a shop/ token that had no effect on shop/ clients", "attacks");
   static final Claim SHUT_OUT =
       zero(
-          "nodes that refuse another tenant's new client after an attack with invented ids (100,000 at 300/s; quick: 1,000)",
+          "nodes that refuse another tenant's new client after an attack with invented ids (100,000 at 300/s, half of them under shop/; quick: 1,000)",
           "nodes");
   static final Claim SLOWED =
       new Claim(
@@ -94,7 +94,10 @@ public final class SecurityArea implements Area {
         plan,
         ledger,
         (steps, seed) -> {
-          steps.script(inLab(plan), sheet -> SecurityScript.measure(plan, sheet));
+          for (List<Claim> claims :
+              plan.quick() ? List.of(inLab(plan)) : List.of(attacks(plan), ROTATION)) {
+            steps.script(claims, sheet -> SecurityScript.measure(plan, claims, sheet));
+          }
           if (!plan.quick()) {
             steps.script(STORM.all(), sheet -> storm(seed, sheet));
           }

@@ -71,7 +71,10 @@ final class SecurityScript {
     this.warden = warden;
   }
 
-  static void measure(Plan plan, Sheet sheet) throws Exception {
+  /** Measures the given claims in one lab. Only the full rotation needs 5,000 clients. */
+  static void measure(Plan plan, List<Claim> claims, Sheet sheet) throws Exception {
+    List<Claim> wanted = claims.stream().filter(plan::wants).toList();
+    boolean rotates = SecurityArea.ROTATION.stream().anyMatch(wanted::contains);
     Optional<String> obstacle = NetLab.obstacle();
     if (obstacle.isPresent()) {
       throw new DemoException(obstacle.get());
@@ -81,13 +84,13 @@ final class SecurityScript {
         Warden warden = Warden.start()) {
       SecurityScript script = new SecurityScript(plan.quick(), sheet, keys, lab, warden);
       try {
-        script.start();
+        script.start(plan.quick() ? 20 : rotates ? 1_000 : 100);
         // The first step of the rotation takes effect during the attacks, which saves time.
         keys.accept(KeyFiles.OLD, KeyFiles.NEW);
-        if (SecurityArea.attacks(plan).stream().anyMatch(plan::wants)) {
+        if (SecurityArea.attacks(plan).stream().anyMatch(wanted::contains)) {
           script.attack();
         }
-        if (SecurityArea.ROTATION.stream().anyMatch(plan::wants)) {
+        if (rotates) {
           script.rotate();
         }
       } finally {
@@ -96,7 +99,7 @@ final class SecurityScript {
     }
   }
 
-  private void start() throws Exception {
+  private void start(int clients) throws Exception {
     keys.accept(KeyFiles.OLD);
     keys.write("shop.token", keys.token(KeyFiles.OLD, "shop", "shop/"));
     for (int i = 0; i < Wire.NODES.size(); i++) {
@@ -104,7 +107,6 @@ final class SecurityScript {
     }
     awaitMetric("phial_cluster_members", 3);
     await("ready nodes", () -> failures("", "GET", "/readyz") == 0);
-    int clients = quick ? 20 : 1_000;
     for (String protocol : PROTOCOLS) {
       startFleet(protocol, clients);
     }
