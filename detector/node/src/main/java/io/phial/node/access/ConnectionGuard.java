@@ -14,6 +14,7 @@ import io.vertx.core.internal.ContextInternal;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +41,8 @@ public final class ConnectionGuard {
   }
 
   /**
-   * Creates a guard. Untrusted connections get a sixteenth of the heap and an eighth of the files.
+   * Creates a guard. Untrusted connections get 1/32 of the heap and an eighth of the files, or as
+   * many files as are still free.
    *
    * @param connectionsMax the protocol's limit; untrusted connections get a quarter on top of it
    * @param tlsWeight how much of the limit an admitted TLS connection takes
@@ -57,7 +59,10 @@ public final class ConnectionGuard {
     this.tlsWeight = tlsWeight;
     this.files = OpenFileBudget.of(vertx);
     this.untrustedMax = (int) Math.max(8, Math.min(connectionsMax / 4, files.clientsMax() / 8));
-    this.pool = new UntrustedPool(untrustedMax, Runtime.getRuntime().maxMemory() / 16, expelled);
+    // In a storm, thousands of good clients have connected but not sent their tokens yet.
+    LongSupplier room =
+        () -> Math.max(untrustedMax, Math.min(connectionsMax / 4, files.clientsLeft()));
+    this.pool = new UntrustedPool(room, Runtime.getRuntime().maxMemory() / 32, expelled);
   }
 
   /** True if this node checks nothing. */

@@ -11,6 +11,7 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +38,7 @@ final class UntrustedPool {
   private static final int OPENING_TURNS = 6;
 
   private final long bytesMax;
-  private final int connectionsMax;
+  private final LongSupplier connectionsMax;
   private final Counter expelled;
   private final Allowance time = new Allowance(SLICE_NANOS, NANOS_PER_SECOND, System.nanoTime());
   private final Map<String, NavigableSet<UntrustedConnection>> bySource = new HashMap<>();
@@ -54,7 +55,7 @@ final class UntrustedPool {
   private int size;
   private boolean isServing;
 
-  UntrustedPool(int connectionsMax, long bytesMax, Counter expelled) {
+  UntrustedPool(LongSupplier connectionsMax, long bytesMax, Counter expelled) {
     this.connectionsMax = connectionsMax;
     this.bytesMax = bytesMax;
     this.expelled = expelled;
@@ -116,9 +117,10 @@ final class UntrustedPool {
 
   /** Evicts connections until the rest fit. */
   void trim() {
-    while (size > connectionsMax || bytes > bytesMax) {
+    long sizeMax = connectionsMax.getAsLong();
+    while (size > sizeMax || bytes > bytesMax) {
       var group =
-          size > connectionsMax
+          size > sizeMax
               ? largestFirst.first()
               : bySource.get(
                   Collections.max(bytesBySource.entrySet(), Map.Entry.comparingByValue()).getKey());
