@@ -45,8 +45,7 @@ public final class Storm {
 
   private static final Pattern TOLD_DEAD =
       Pattern.compile("^phial_client_verdicts_total\\{.*to=\"DEAD\".*$");
-  private static final Pattern LOGGED_DEAD =
-      Pattern.compile(".*\"message\":\"client verdict\".*\"to\":\"DEAD\".*");
+  private static final Pattern LOGGED_DEAD = Pattern.compile(".* client verdict .* to=DEAD .*");
 
   /** Reading about 200,000 printed verdicts would take CPU time from the nodes. */
   private static final String QUIET = "events.print=false";
