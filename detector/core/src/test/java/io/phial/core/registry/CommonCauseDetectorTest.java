@@ -159,6 +159,22 @@ class CommonCauseDetectorTest {
   }
 
   @Test
+  void shouldWaitOnceMoreForACrowdThatIsStillReturning() {
+    for (int n = 0; n < 100; n++) {
+      rows[n] = f.register(ShardFixture.tcp("c" + n, false, SECOND));
+    }
+    for (int n = 0; n < 50; n++) {
+      f.shard.onClosed(rows[n], f.now);
+    }
+    halfBeats(10, n -> n >= 50);
+    halfBeats(10, n -> n >= 40);
+    halfBeats(6, n -> n >= 30);
+    assertThat(f.shard.count(DEAD)).isZero();
+    halfBeats(5, n -> n >= 30);
+    assertThat(f.shard.count(DEAD)).isPositive();
+  }
+
+  @Test
   void shouldConvictACrowdThatDoesNotConnectAgain() {
     for (int n = 0; n < 100; n++) {
       rows[n] = f.register(ShardFixture.tcp("c" + n, false, SECOND));
