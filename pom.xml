@@ -80,7 +80,6 @@
     <!-- Hazelcast needs these. Netty needs the last one on newer JDKs. -->
     <jvm.opens>--add-modules java.se --add-exports java.base/jdk.internal.ref=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --add-opens java.management/sun.management=ALL-UNNAMED --add-opens jdk.management/com.sun.management.internal=ALL-UNNAMED --enable-native-access=ALL-UNNAMED</jvm.opens>
     <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR</errorprone.arg>
-    <surefire.jit/>
     <surefire.jvm/>
     <!-- Otherwise a second build shades the shaded jar, which keeps old classes of other modules. -->
     <maven.jar.forceCreation>true</maven.jar.forceCreation>
@@ -465,7 +464,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>${jvm.opens} -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 ${surefire.jit} ${surefire.jvm}</argLine>
+            <argLine>${jvm.opens} -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 ${surefire.jvm}</argLine>
             <!-- Some tests read the operating system's error messages. -->
             <environmentVariables>
               <LANGUAGE>C</LANGUAGE>

@@ -13,8 +13,6 @@
   <name>Phial node</name>
 
   <properties>
-    <!-- These tests run much code a few times, which does not repay the optimising compiler. -->
-    <surefire.jit>-XX:TieredStopAtLevel=1</surefire.jit>
     <surefire.rerun>1</surefire.rerun>
     <main.class>io.phial.node.cli.Main</main.class>
   </properties>
