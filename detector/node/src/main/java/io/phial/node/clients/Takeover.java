@@ -353,7 +353,7 @@ final class Takeover {
       return;
     }
     store
-        .readRecords(slots, homes)
+        .readRecords(slots, Set.of())
         .onSuccess(
             records -> {
               Map<String, String> homeOf = new HashMap<>();

@@ -94,22 +94,14 @@ final class ClusterSeal {
   byte[] pack(ClientRecord record) {
     String id = record.spec().id();
     byte[] bytes = ClientRecordCodec.encode(record);
-    return pack(HazelcastSettings.CLIENTS_MAP, id, record.lastSeenEpochMillis(), bytes);
-  }
-
-  /**
-   * Decrypts and decodes a client record.
-   *
-   * @throws IllegalArgumentException if the record is invalid
-   */
-  ClientRecord unpackRecord(String id, byte[] packed) {
-    return SharedValueDecoder.decode(unpack(HazelcastSettings.CLIENTS_MAP, id, packed));
+    return pack(HazelcastSettings.CLIENTS_MAP, id, RecordFilter.version(record), bytes);
   }
 
   /** Reads a client record. On failure, counts it and returns empty. */
   Optional<ClientRecord> record(String id, byte[] packed) {
     try {
-      return Optional.of(unpackRecord(id, packed));
+      return Optional.of(
+          SharedValueDecoder.decode(unpack(HazelcastSettings.CLIENTS_MAP, id, packed)));
     } catch (IllegalArgumentException e) {
       malformed(e);
       return Optional.empty();

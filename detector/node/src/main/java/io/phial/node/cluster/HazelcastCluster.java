@@ -271,7 +271,7 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
 
   @Override
   public Future<List<ClientRecord>> readRecords(BitSet slots, Collection<String> homes) {
-    RecordFilter filter = new RecordFilter(seal, slots, homes);
+    RecordFilter filter = new RecordFilter(slots, homes);
     return operations.run(
         "read records", joined -> reader.read(joined.scan(), filter), records -> records);
   }

@@ -73,7 +73,7 @@ final class HazelcastSettings {
             port ->
                 port.setSocketInterceptorConfig(
                     new SocketInterceptorConfig().setEnabled(seal.gate() != null)));
-    serialization(config, seal);
+    serialization(config);
     maps(config, hints);
     events(config, options);
     properties(config, options);
@@ -102,7 +102,7 @@ final class HazelcastSettings {
     join.getDiscoveryConfig().setDiscoveryServiceProvider(settings -> names);
   }
 
-  private static void serialization(Config config, ClusterSeal seal) {
+  private static void serialization(Config config) {
     JavaSerializationFilterConfig filter = new JavaSerializationFilterConfig();
     filter.setDefaultsDisabled(true);
     // Hazelcast reports a failed operation as a Java-serialised exception made of these classes.
@@ -121,7 +121,7 @@ final class HazelcastSettings {
         .getSerializationConfig()
         .setAllowUnsafe(false)
         .setJavaSerializationFilterConfig(filter)
-        .addDataSerializableFactory(SerializableFactory.FACTORY, new SerializableFactory(seal));
+        .addDataSerializableFactory(SerializableFactory.FACTORY, new SerializableFactory());
   }
 
   private static void maps(Config config, MapListener viewListener) {

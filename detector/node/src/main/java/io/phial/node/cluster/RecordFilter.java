@@ -13,22 +13,34 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Filters records by slot or home on the member that stores them, so that only matches cross the
- * network. Unreadable records match, so that the requester can check and count them.
+ * Filters records by slot or home on the member that stores them, so that few others cross the
+ * network. It reads only the key and the {@linkplain #version version}, because decrypting every
+ * record for every takeover is slow. The requester then checks the result with {@link #matches}.
  */
 final class RecordFilter implements Predicate<String, byte[]>, SerializableFactory.Identified {
-  private final transient ClusterSeal seal;
+  private static final int HOME_HASH_MAX = 0xFF;
+
   private BitSet slots = new BitSet();
   private Set<String> homes = Set.of();
 
-  RecordFilter(ClusterSeal seal) {
-    this.seal = seal;
-  }
+  RecordFilter() {}
 
-  RecordFilter(ClusterSeal seal, BitSet slots, Collection<String> homes) {
-    this.seal = seal;
+  RecordFilter(BitSet slots, Collection<String> homes) {
     this.slots = (BitSet) slots.clone();
     this.homes = Set.copyOf(homes);
+  }
+
+  /**
+   * Returns the version under which a record is stored: the time when its client was last seen,
+   * followed by one byte. That byte is a hash of the home if the client has a connection, else 0.
+   */
+  static long version(ClientRecord record) {
+    int hash = record.spec().transport() == Transport.TCP ? hash(record.home()) : 0;
+    return record.lastSeenEpochMillis() << Byte.SIZE | hash;
+  }
+
+  private static int hash(String home) {
+    return 1 + Math.floorMod(home.hashCode(), HOME_HASH_MAX);
   }
 
   @Override
@@ -36,14 +48,12 @@ final class RecordFilter implements Predicate<String, byte[]>, SerializableFacto
     if (slots.get(Slots.slotOf(entry.getKey()))) {
       return true;
     }
-    if (homes.isEmpty()) {
-      return false;
+    for (String home : homes) {
+      if (hash(home) == (VersionedBytes.version(entry.getValue()) & HOME_HASH_MAX)) {
+        return true;
+      }
     }
-    try {
-      return isAtHome(seal.unpackRecord(entry.getKey(), entry.getValue()), homes);
-    } catch (IllegalArgumentException e) {
-      return true;
-    }
+    return false;
   }
 
   boolean matches(ClientRecord record) {

@@ -15,8 +15,6 @@ final class SerializableFactory implements DataSerializableFactory {
   static final int VALUE_SWAP = 4;
   static final int VIEW_EPOCH = 5;
 
-  private final ClusterSeal seal;
-
   /** An object that this factory creates. */
   interface Identified extends IdentifiedDataSerializable {
     @Override
@@ -25,16 +23,12 @@ final class SerializableFactory implements DataSerializableFactory {
     }
   }
 
-  SerializableFactory(ClusterSeal seal) {
-    this.seal = seal;
-  }
-
   @Override
   @SuppressWarnings("NullAway") // Hazelcast treats null as an unknown type
   public IdentifiedDataSerializable create(int typeId) {
     return switch (typeId) {
       case VIEW_SWAP -> new ViewCompareAndSet();
-      case RECORD_FILTER -> new RecordFilter(seal);
+      case RECORD_FILTER -> new RecordFilter();
       case MERGE_POLICY -> new HigherVersionMergePolicy();
       case VALUE_SWAP -> new ResealEntryProcessor();
       case VIEW_EPOCH -> new ViewEpochReader();

@@ -9,7 +9,9 @@ import io.phial.core.wire.ValueSeal;
 import io.phial.testkit.Fuzz;
 import io.vertx.core.buffer.Buffer;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -82,6 +84,16 @@ final class ClusterValuesTest {
     assertThat(seal.renew(HazelcastSettings.CLIENTS_MAP, "a", bytes).isPresent()).isEqualTo(same);
     assertThat(meters.get("phial_cluster_records_malformed").counter().count())
         .isEqualTo(same ? 0 : 1);
+  }
+
+  @Example
+  void shouldFilterRecordsByHomeWithoutDecryptingThem() {
+    ClusterMeters meters = new ClusterMeters(new SimpleMeterRegistry());
+    ClusterSeal seal = new ClusterSeal("test", ClusterFixture.KEYS, meters);
+    byte[] sealed = seal.pack(ClusterFixture.record("a", "n1", 5));
+    var versionOnly = Map.entry("a", Arrays.copyOf(sealed, Long.BYTES));
+    assertThat(new RecordFilter(new BitSet(), List.of("n1")).apply(versionOnly)).isTrue();
+    assertThat(new RecordFilter(new BitSet(), List.of("n2")).apply(versionOnly)).isFalse();
   }
 
   @Property(tries = 20)
