@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,23 +17,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Runs signature checks on one thread, taking turns between addresses. An address whose check
+ * Runs signature checks on a few threads, taking turns between addresses. An address whose check
  * failed in the last minute is throttled: it waits for all others, and failed checks of throttled
  * addresses get about 5% of a core in total. Thread-safe.
  */
 final class SignatureQueue {
-  static final int PER_ADDRESS_MAX = 512;
   static final int PER_THROTTLED_ADDRESS_MAX = 64;
-  private static final int WAITING_MAX = 2_048;
 
-  /** Throttled addresses are refused from this total on, which leaves room for the others. */
-  private static final int THROTTLED_WAITING_MAX = 512;
+  /** An estimate of the memory that a waiting check needs besides its token. */
+  static final int CHECK_BYTES = 512;
 
   private static final int PAUSE_PER_FAILED_NANO = 19;
   private static final long PAUSE_NANOS_MAX = 100_000_000;
   private static final int RETRY_MILLIS = 1_000;
 
-  private record Check<T>(String address, Supplier<T> work, CompletableFuture<T> result) {}
+  private record Check<T>(
+      String address, int bytes, Supplier<T> work, CompletableFuture<T> result) {}
 
   // Both are in the order of their turns, and an address is in at most one.
   private final Map<String, Deque<Check<?>>> normal = new LinkedHashMap<>();
@@ -43,47 +43,72 @@ final class SignatureQueue {
           .expireAfterWrite(Duration.ofMinutes(1))
           .executor(Runnable::run)
           .build();
-  private final Thread thread = new Thread(this::run, "phial-signatures");
-  private int waiting;
+  private final List<Thread> threads = new ArrayList<>();
+  private final Map<String, Long> bytesByAddress = new HashMap<>();
+  private final long bytesMax;
+  private long bytes;
   private long pausedUntilNanos = System.nanoTime();
 
-  void start() {
-    thread.setDaemon(true);
-    thread.start();
+  /**
+   * Creates a queue that is bounded by memory. One address may use half of it, because a whole
+   * fleet can reconnect from behind one NAT. Throttled addresses are refused once a quarter is
+   * used.
+   */
+  SignatureQueue(long bytesMax) {
+    this.bytesMax = bytesMax;
   }
 
-  void stop() {
-    thread.interrupt();
+  /** Starts the threads. Only the first serves throttled addresses, so its pause limits them. */
+  synchronized void start(int threadCount) {
+    for (int i = 0; i < threadCount; i++) {
+      boolean servesThrottled = i == 0;
+      Thread thread = new Thread(() -> run(servesThrottled), "phial-signatures-" + i);
+      thread.setDaemon(true);
+      thread.start();
+      threads.add(thread);
+    }
+  }
+
+  synchronized void stop() {
+    threads.forEach(Thread::interrupt);
   }
 
   /** Queues a check, which fails by throwing. If the queue is full, asks the caller to retry. */
-  synchronized <T> CompletableFuture<T> submit(String host, Supplier<T> work) {
+  synchronized <T> CompletableFuture<T> submit(String host, int tokenBytes, Supplier<T> work) {
     String address = SourceAddress.of(host);
     boolean isThrottled =
         throttled.containsKey(address) || failedRecently.getIfPresent(address) != null;
-    if (waiting >= (isThrottled ? THROTTLED_WAITING_MAX : WAITING_MAX)) {
+    if (bytes >= (isThrottled ? bytesMax / 4 : bytesMax)
+        || bytesByAddress.getOrDefault(address, 0L) >= bytesMax / 2) {
       return CompletableFuture.failedFuture(busy());
     }
     Deque<Check<?>> checks =
         (isThrottled ? throttled : normal).computeIfAbsent(address, unused -> new ArrayDeque<>());
-    if (checks.size() >= (isThrottled ? PER_THROTTLED_ADDRESS_MAX : PER_ADDRESS_MAX)) {
+    if (isThrottled && checks.size() >= PER_THROTTLED_ADDRESS_MAX) {
       return CompletableFuture.failedFuture(busy());
     }
-    Check<T> check = new Check<>(address, work, new CompletableFuture<>());
+    Check<T> check =
+        new Check<>(address, CHECK_BYTES + tokenBytes, work, new CompletableFuture<>());
     checks.add(check);
-    waiting++;
+    count(address, check.bytes());
     notifyAll();
     return check.result();
+  }
+
+  private void count(String address, long moreBytes) {
+    bytes += moreBytes;
+    bytesByAddress.merge(address, moreBytes, Long::sum);
+    bytesByAddress.remove(address, 0L);
   }
 
   static AuthenticationException busy() {
     return new AuthenticationException("too many tokens are waiting to be checked", RETRY_MILLIS);
   }
 
-  private void run() {
+  private void run(boolean servesThrottled) {
     try {
-      while (!thread.isInterrupted()) {
-        perform(take());
+      while (!Thread.currentThread().isInterrupted()) {
+        perform(take(servesThrottled));
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
@@ -108,10 +133,10 @@ final class SignatureQueue {
     return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
   }
 
-  private synchronized Check<?> take() throws InterruptedException {
+  private synchronized Check<?> take(boolean servesThrottled) throws InterruptedException {
     while (normal.isEmpty()) {
       long pauseNanos = pausedUntilNanos - System.nanoTime();
-      if (throttled.isEmpty()) {
+      if (throttled.isEmpty() || !servesThrottled) {
         wait();
       } else if (pauseNanos > 0) {
         TimeUnit.NANOSECONDS.timedWait(this, pauseNanos);
@@ -128,7 +153,7 @@ final class SignatureQueue {
     if (checks.size() > 1) {
       turns.put(address, checks);
     }
-    waiting--;
+    count(address, -checks.element().bytes());
     return checks.remove();
   }
 
@@ -140,12 +165,13 @@ final class SignatureQueue {
     List<Check<?>> dropped = new ArrayList<>();
     Deque<Check<?>> checks = normal.remove(address);
     if (checks != null) {
-      while (checks.size() > (waiting > THROTTLED_WAITING_MAX ? 0 : PER_THROTTLED_ADDRESS_MAX)) {
+      while (checks.size() > (bytes > bytesMax / 4 ? 0 : PER_THROTTLED_ADDRESS_MAX)) {
+        count(address, -checks.getLast().bytes());
         dropped.add(checks.removeLast());
-        waiting--;
       }
       if (!checks.isEmpty()) {
         throttled.put(address, checks);
+        notifyAll();
       }
     }
     return dropped;

@@ -27,6 +27,7 @@ final class TokenVerifier {
   private static final Pattern SIGNED_JWT = Pattern.compile("([\\w-]++)\\.([\\w-]++)\\.[\\w-]++");
   private static final String MALFORMED = "the token must be a signed JWT";
   private static final String UNTRUSTED = "the token is not signed by a trusted key";
+  private static final int THREADS_MAX = 4;
   private static final int AWAITING_KEYS_MAX = 256;
   private static final int RETRY_MILLIS = 2_000;
 
@@ -34,7 +35,7 @@ final class TokenVerifier {
 
   private final List<KeySource> sources;
   private final Counter checks;
-  private final SignatureQueue queue = new SignatureQueue();
+  private final SignatureQueue queue = new SignatureQueue(Runtime.getRuntime().maxMemory() / 32);
   private final Semaphore awaitingKeys = new Semaphore(AWAITING_KEYS_MAX);
 
   // Separate from the cache, so that forged tokens evict nothing.
@@ -58,7 +59,8 @@ final class TokenVerifier {
   }
 
   CompletableFuture<Void> start() {
-    queue.start();
+    // After a node has died, the tokens of all its clients are new to this one.
+    queue.start(Math.min(THREADS_MAX, Runtime.getRuntime().availableProcessors()));
     return CompletableFuture.allOf(
         sources.stream().map(KeySource::start).toArray(CompletableFuture<?>[]::new));
   }
@@ -83,7 +85,7 @@ final class TokenVerifier {
     }
     var unused =
         queue
-            .submit(host, () -> check(token))
+            .submit(host, token.length(), () -> check(token))
             .exceptionallyCompose(
                 failure ->
                     UNTRUSTED.equals(failure.getMessage())
@@ -116,7 +118,7 @@ final class TokenVerifier {
     return CompletableFuture.allOf(reloads)
         .completeOnTimeout(null, KeyLocation.TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .whenComplete((done, failure) -> awaitingKeys.release())
-        .thenCompose(done -> queue.submit(host, () -> check(token)));
+        .thenCompose(done -> queue.submit(host, token.length(), () -> check(token)));
   }
 
   private AuthenticationException explain(Throwable failure) {

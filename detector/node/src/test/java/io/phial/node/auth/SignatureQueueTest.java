@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class SignatureQueueTest {
-  private final SignatureQueue queue = new SignatureQueue();
+  private static final int CHECKS_MAX = 4_096;
+
+  private final SignatureQueue queue =
+      new SignatureQueue((long) CHECKS_MAX * SignatureQueue.CHECK_BYTES);
   private final AtomicInteger forgeriesChecked = new AtomicInteger();
 
   @AfterEach
@@ -23,14 +26,15 @@ class SignatureQueueTest {
   @Test
   void shouldServeOtherAddressesBeforeOneThatSentAForgery() throws Exception {
     List<CompletableFuture<Integer>> flood =
-        IntStream.range(0, 5_000).mapToObj(i -> queue.submit("fd00::" + i, this::forgery)).toList();
-    assertThat(flood.stream().filter(check -> !check.isDone()))
-        .hasSize(SignatureQueue.PER_ADDRESS_MAX);
+        IntStream.range(0, 5_000)
+            .mapToObj(i -> queue.submit("fd00::" + i, 0, this::forgery))
+            .toList();
+    assertThat(flood.stream().filter(check -> !check.isDone())).hasSize(CHECKS_MAX / 2);
     List<CompletableFuture<Integer>> good =
         IntStream.range(0, 100)
-            .mapToObj(i -> queue.submit("10.0.0.1", forgeriesChecked::get))
+            .mapToObj(i -> queue.submit("10.0.0.1", 0, forgeriesChecked::get))
             .toList();
-    queue.start();
+    queue.start(1);
     assertThat(good.get(99).get()).isOne();
     assertThat(flood.stream().filter(check -> !check.isDone()))
         .hasSizeLessThanOrEqualTo(SignatureQueue.PER_THROTTLED_ADDRESS_MAX);
@@ -38,12 +42,35 @@ class SignatureQueueTest {
 
   @Test
   void shouldPauseAfterAForgeryAndThenServeTheSameAddress() throws Exception {
-    CompletableFuture<Integer> forged = queue.submit("10.0.0.1", this::forgery);
-    CompletableFuture<Long> good = queue.submit("10.0.0.1", System::nanoTime);
+    CompletableFuture<Integer> forged = queue.submit("10.0.0.1", 0, this::forgery);
+    CompletableFuture<Long> good = queue.submit("10.0.0.1", 0, System::nanoTime);
     long startNanos = System.nanoTime();
-    queue.start();
+    queue.start(1);
     assertThat(good.get() - startNanos).isGreaterThanOrEqualTo(20_000_000);
     assertThat(forged).isCompletedExceptionally();
+  }
+
+  @Test
+  void shouldCountLongTokensByTheirSizeAndFreeTheirRoom() throws Exception {
+    int tokenBytes = 15 * SignatureQueue.CHECK_BYTES;
+    List<CompletableFuture<Integer>> waiting =
+        IntStream.range(0, CHECKS_MAX)
+            .mapToObj(i -> queue.submit("10.0.0.1", tokenBytes, () -> i))
+            .filter(check -> !check.isDone())
+            .toList();
+    assertThat(waiting).hasSize(CHECKS_MAX / 2 / 16);
+    queue.start(1);
+    waiting.forEach(CompletableFuture::join);
+    assertThat(queue.submit("10.0.0.1", tokenBytes, () -> 1).get()).isOne();
+  }
+
+  @Test
+  void shouldCheckTokensOfOneAddressInParallel() throws Exception {
+    CompletableFuture<Integer> second = new CompletableFuture<>();
+    CompletableFuture<Integer> first = queue.submit("10.0.0.1", 0, second::join);
+    var unused = queue.submit("10.0.0.1", 0, () -> second.complete(2));
+    queue.start(2);
+    assertThat(first.get()).isEqualTo(2);
   }
 
   /** Fails after a millisecond of work. */
