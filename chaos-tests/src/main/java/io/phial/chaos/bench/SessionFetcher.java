@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * its response, which bounds the queue. Thread-safe.
  */
 final class SessionFetcher implements AutoCloseable {
-  private static final int THREADS = 16;
+  private static final int THREADS = 128;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /** The result of a request. */

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Storm {
   private static final ObjectMapper JSON = new ObjectMapper();
-  private static final Duration COME_LIMIT = Duration.ofMinutes(3);
+  private static final Duration COME_LIMIT = Duration.ofMinutes(6);
   private static final Duration BACK_LIMIT = Duration.ofMinutes(2);
 
   /** With a 10 s interval, a lost client is DEAD after about 40 s. */
