@@ -184,10 +184,10 @@ final class BeatHandler {
 
   /**
    * Whether a sequence number shows that a beat was sent after the goodbye. After a takeover it
-   * does not, because the number of the goodbye is unknown.
+   * does not, because the record may lack the number of the goodbye.
    */
   private boolean isOrdered(int row) {
-    return !clients.is(row, RowFlags.SEQUENCED) || records.sequence(row) != UNKNOWN;
+    return !clients.isSessionUsed(row) || clients.hasSeenSequence(row);
   }
 
   /** Updates the estimate and reschedules the deadline if the interval got shorter. */
@@ -236,7 +236,7 @@ final class BeatHandler {
   /** Returns how far the sequence number advanced: 0 if unknown, -1 if duplicate or older. */
   private static int ahead(long counters, int sequence) {
     int last = (int) (counters >>> RowStorage.SEQUENCE_SHIFT) & SEQUENCE_MASK;
-    if (sequence < 0 || (counters & SEQUENCED) == 0 || last == UNKNOWN) {
+    if (sequence < 0 || last == UNKNOWN) {
       return 0;
     }
     int ahead = sequence - last & SEQUENCE_MASK;
@@ -244,7 +244,8 @@ final class BeatHandler {
     if (ahead == 0 || !isNewer) {
       return -1;
     }
-    return ahead < 1 << 15 ? ahead : 0;
+    // The beats since a record was written reached the previous owner, so they are not lost.
+    return ahead < 1 << 15 && (counters & SEQUENCED) != 0 ? ahead : 0;
   }
 
   /** Counts a beat without updating the estimate. */

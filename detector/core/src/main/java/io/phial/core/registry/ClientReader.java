@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.phi.CalibratedModel;
+import java.util.List;
 
 /** Answers the queries of a {@link Shard} that depend on the time. Changes no client. */
 final class ClientReader {
@@ -84,7 +85,9 @@ final class ClientReader {
         judge.verdict(row),
         nowEpochMillis - silence / 1_000_000,
         known ? model.exported(page, at) : new byte[0],
-        quiet > 0 ? nowEpochMillis + quiet / 1_000_000 : 0);
+        quiet > 0 ? nowEpochMillis + quiet / 1_000_000 : 0,
+        records.sequence(row),
+        List.of());
   }
 
   boolean isAnyHeardWithin(long nanos, long nowNanos) {

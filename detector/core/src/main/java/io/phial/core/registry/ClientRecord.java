@@ -12,6 +12,7 @@ import java.util.List;
  * @param lastSeenEpochMillis time of the last beat before this record was written
  * @param estimator the exported arrival estimate, at most 40 bytes; empty when there is none
  * @param quietUntilEpochMillis end of the announced silence, or 0 if there is none
+ * @param sequence the last sequence number in the client's session, 1 to 65535; 0 if unknown
  * @param history the last published verdicts, oldest first; may be empty
  */
 public record ClientRecord(
@@ -21,8 +22,9 @@ public record ClientRecord(
     long lastSeenEpochMillis,
     byte[] estimator,
     long quietUntilEpochMillis,
+    int sequence,
     List<PastVerdict> history) {
-  /** Creates a record without a history. */
+  /** Creates a record without a sequence number or history. */
   public ClientRecord(
       ClientSpec spec,
       String home,
@@ -30,7 +32,7 @@ public record ClientRecord(
       long lastSeenEpochMillis,
       byte[] estimator,
       long quietUntilEpochMillis) {
-    this(spec, home, verdict, lastSeenEpochMillis, estimator, quietUntilEpochMillis, List.of());
+    this(spec, home, verdict, lastSeenEpochMillis, estimator, quietUntilEpochMillis, 0, List.of());
   }
 
   /** Creates a record without an announced silence. */
@@ -42,7 +44,14 @@ public record ClientRecord(
   /** Returns a copy with the given history. */
   public ClientRecord withHistory(List<PastVerdict> value) {
     return new ClientRecord(
-        spec, home, verdict, lastSeenEpochMillis, estimator, quietUntilEpochMillis, value);
+        spec,
+        home,
+        verdict,
+        lastSeenEpochMillis,
+        estimator,
+        quietUntilEpochMillis,
+        sequence,
+        value);
   }
 
   /** Returns whether this record of a job has a later beat than the other, or the job's end. */

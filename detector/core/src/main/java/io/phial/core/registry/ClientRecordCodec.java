@@ -13,8 +13,8 @@ import java.util.List;
  * interval preferences), transport (1), verdict (1), profile (1), session (4), incarnation (8),
  * interval (8), last seen (8), quiet until (8). The optional interval preferences follow: flags
  * (1), declared interval in ms (4), NAT timeout in s (2). With flag 4, the grace of a job in ns (8)
- * follows. Id, home, zone and estimator come last, each prefixed with its length (1). With flag 8,
- * the history follows them.
+ * follows. With flag 16, the last sequence number (2) follows. Id, home, zone and estimator come
+ * last, each prefixed with its length (1). With flag 8, the history follows them.
  *
  * <p>Enums use fixed codes, so their constants can be reordered. The decoder rejects unknown
  * versions.
@@ -25,6 +25,7 @@ public final class ClientRecordCodec {
       41
           + 7
           + Long.BYTES
+          + Short.BYTES
           + 4
           + ColdFieldArena.ID_CHARS_MAX
           + 64
@@ -39,6 +40,7 @@ public final class ClientRecordCodec {
   private static final int TERMS = 2;
   private static final int GRACE = 4;
   private static final int HISTORY = 8;
+  private static final int SEQUENCE = 16;
   private static final int HOME_CHARS_MAX = 64;
 
   private ClientRecordCodec() {}
@@ -64,6 +66,7 @@ public final class ClientRecordCodec {
             FIXED_BYTES
                 + (hasTerms ? TERMS_BYTES : 0)
                 + (spec.isJob() ? Long.BYTES : 0)
+                + (record.sequence() != 0 ? Short.BYTES : 0)
                 + 4
                 + id.length
                 + home.length
@@ -76,6 +79,7 @@ public final class ClientRecordCodec {
                 ((spec.anonymous() ? ANONYMOUS : 0)
                     | (hasTerms ? TERMS : 0)
                     | (spec.isJob() ? GRACE : 0)
+                    | (record.sequence() != 0 ? SEQUENCE : 0)
                     | (history.length > 0 ? HISTORY : 0)));
     out.put((byte) code(spec.transport())).put((byte) EnumCodes.of(record.verdict()));
     out.put((byte) spec.profile());
@@ -87,6 +91,9 @@ public final class ClientRecordCodec {
     }
     if (spec.isJob()) {
       out.putLong(spec.graceNanos());
+    }
+    if (record.sequence() != 0) {
+      out.putShort((short) record.sequence());
     }
     for (byte[] part : new byte[][] {id, home, zone, estimator}) {
       out.put((byte) part.length).put(part);
@@ -122,7 +129,7 @@ public final class ClientRecordCodec {
       throw malformed("version must be " + VERSION + ", was " + version);
     }
     byte flags = in.get();
-    if ((flags & ~(ANONYMOUS | TERMS | GRACE | HISTORY)) != 0) {
+    if ((flags & ~(ANONYMOUS | TERMS | GRACE | HISTORY | SEQUENCE)) != 0) {
       throw malformed("unknown flags in " + flags);
     }
     Transport transport = transport(in.get());
@@ -135,6 +142,7 @@ public final class ClientRecordCodec {
     long quietUntilEpochMillis = in.getLong();
     IntervalPreferences terms = (flags & TERMS) != 0 ? terms(in) : IntervalPreferences.NONE;
     long graceNanos = (flags & GRACE) != 0 ? in.getLong() : 0;
+    int sequence = (flags & SEQUENCE) != 0 ? in.getShort() & 0xFFFF : 0;
     String id = new String(part(in, ColdFieldArena.ID_CHARS_MAX), StandardCharsets.UTF_8);
     String home = new String(part(in, HOME_CHARS_MAX), StandardCharsets.UTF_8);
     String zone = new String(part(in, ClientSpec.ZONE_CHARS_MAX), StandardCharsets.ISO_8859_1);
@@ -157,7 +165,14 @@ public final class ClientRecordCodec {
             graceNanos);
     ClientTable.check(spec);
     return new ClientRecord(
-        spec, home, verdict, lastSeenEpochMillis, estimator, quietUntilEpochMillis, history);
+        spec,
+        home,
+        verdict,
+        lastSeenEpochMillis,
+        estimator,
+        quietUntilEpochMillis,
+        sequence,
+        history);
   }
 
   private static IntervalPreferences terms(ByteBuffer in) throws MalformedRecordException {

@@ -151,6 +151,7 @@ final class ClientTable {
       return;
     }
     set(row, RowFlags.SEQUENCED, false);
+    records.sequence(row, BeatHandler.UNKNOWN);
     if (before != 0) {
       bySession.remove(RowIndex.mix(before), row);
     }
@@ -163,6 +164,16 @@ final class ClientTable {
     if (session != 0) {
       bySession.add(RowIndex.mix(session), row);
     }
+  }
+
+  /** True once the client has used its session, here or at an earlier owner. */
+  boolean isSessionUsed(int row) {
+    return is(row, RowFlags.SEQUENCED) || records.sequence(row) != BeatHandler.UNKNOWN;
+  }
+
+  /** True if this node has itself seen the last sequence number of the client's session. */
+  boolean hasSeenSequence(int row) {
+    return is(row, RowFlags.SEQUENCED) && records.sequence(row) != BeatHandler.UNKNOWN;
   }
 
   /** Removes a client. Remove it from the timing wheel and the {@link DeadRowQueue} first. */

@@ -164,9 +164,10 @@ final class RegistrationHandler {
       start(row, spec);
       long quietNanos = quietNanos(record.quietUntilEpochMillis(), nowEpochMillis);
       restoreEstimate(row, record, PhaseSpreader.ofId(spec.id(), spreadNanos) + quietNanos);
-      // The client has used its session, but this node does not know the last sequence number.
-      records.sequence(row, BeatHandler.UNKNOWN);
-      clients.set(row, RowFlags.SEQUENCED, true);
+      // The record's number stops replays, but the client may have sent higher ones since. Without
+      // a number, assume that it has used its session.
+      records.sequence(row, record.sequence());
+      clients.set(row, RowFlags.SEQUENCED, record.sequence() == BeatHandler.UNKNOWN);
       if (spec.isJob()) {
         restoreSchedule(row, record, nowEpochMillis);
       }

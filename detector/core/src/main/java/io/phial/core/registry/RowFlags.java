@@ -10,7 +10,10 @@ final class RowFlags {
   /** The client declared its interval. */
   static final int DECLARED = 1 << 8;
 
-  /** The client has used its session, so the sequence field is valid. */
+  /**
+   * The client has used its session, and the sequence field holds its last number, or 0 if that is
+   * unknown. Without this flag, a number above 0 comes from a record and is only a lower bound.
+   */
   static final int SEQUENCED = 1 << 9;
 
   /** The connection closed without a goodbye and the client has not returned. */

@@ -113,11 +113,11 @@ public final class SessionAllocator {
     return row != Shard.NONE && !shard.table().hasTicket(row, session, ticket, secret);
   }
 
-  /** True for a DEAD client whose last sequence number is unknown, as after a takeover. */
+  /**
+   * True for a DEAD client whose last sequence number this node has not seen, as after a takeover.
+   */
   public static boolean isDeadWithoutCounter(Shard shard, int row) {
-    return shard.verdict(row) == Verdict.DEAD
-        && (!shard.isSessionUsed(row)
-            || shard.table().records().sequence(row) == BeatHandler.UNKNOWN);
+    return shard.verdict(row) == Verdict.DEAD && !shard.table().hasSeenSequence(row);
   }
 
   /** Returns whether this beat should trigger a session renewal. Staggered across clients. */

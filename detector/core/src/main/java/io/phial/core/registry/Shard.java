@@ -135,7 +135,7 @@ public final class Shard {
   /** Returns whether the client has used its session, so its sequence numbers cannot restart. */
   public boolean isSessionUsed(int row) {
     records.check(row);
-    return clients.is(row, RowFlags.SEQUENCED);
+    return clients.isSessionUsed(row);
   }
 
   /** Assigns a new session and resets the sequence number. Does not count as a beat. */

@@ -28,10 +28,12 @@ class ClientRecordCodecTest {
       @ForAll @LongRange(max = ArrivalModel.INTERVAL_NANOS_MAX) long interval,
       @ForAll boolean anonymous,
       @ForAll long lastSeen,
+      @ForAll @IntRange(max = 0xFFFF) int sequence,
       @ForAll @Size(max = 40) byte[] estimator)
       throws MalformedRecordException {
     ClientSpec spec = new ClientSpec(id, session, incarnation, transport, interval, anonymous);
-    ClientRecord record = new ClientRecord(spec, home, verdict, lastSeen, estimator);
+    ClientRecord record =
+        new ClientRecord(spec, home, verdict, lastSeen, estimator, 0, sequence, List.of());
     byte[] bytes = ClientRecordCodec.encode(record);
     assertThat(bytes.length).isLessThanOrEqualTo(ClientRecordCodec.BYTES_MAX);
     assertThat(ClientRecordCodec.decode(bytes)).usingRecursiveComparison().isEqualTo(record);

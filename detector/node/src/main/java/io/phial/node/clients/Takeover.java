@@ -196,6 +196,7 @@ final class Takeover {
           record.lastSeenEpochMillis(),
           record.estimator(),
           record.quietUntilEpochMillis(),
+          record.sequence(),
           record.history());
     }
   }

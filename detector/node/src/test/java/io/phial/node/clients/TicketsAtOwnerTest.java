@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.TicketedFrame;
 import io.phial.node.cluster.RecordingStore;
@@ -84,11 +86,96 @@ class TicketsAtOwnerTest {
   }
 
   @Test
+  void shouldNotEndASilenceWithRecordedDatagramsAfterATakeover() {
+    beat(owner, 1);
+    announce(2, 1_000);
+    beat(owner, 3);
+    announce(4, 3_600_000);
+    takeOver();
+
+    beat(owner, 1);
+    announce(2, 1_000);
+    owner.datagrams().beat(session, ticket(VICTIM, session), 3, new byte[] {'x'});
+    owner.pass(Duration.ofMinutes(1));
+    assertThat(owner.told(VICTIM)).containsExactly("ALIVE UNKNOWN");
+
+    beat(owner, 5);
+    assertThat(owner.verdict(VICTIM)).isEqualTo(Verdict.ALIVE);
+    assertThat(owner.reregistrations.contains(session)).isFalse();
+  }
+
+  @Test
+  void shouldNotEndASilenceWithABeatThatIsReplayedWhileRecordsLoad() {
+    beat(owner, 1);
+    announce(2, 3_600_000);
+    store.holding = true;
+    takeOver();
+    beat(owner, 1);
+    store.answer();
+    owner.turn();
+    owner.pass(Duration.ofMinutes(1));
+    assertThat(owner.told(VICTIM)).containsExactly("ALIVE UNKNOWN");
+  }
+
+  @Test
+  void shouldNotHideADeathWithDatagramsFromBeforeTheCheckpoint() {
+    beat(owner, 100);
+    checkpoint();
+    takeOver();
+    checkpoint();
+    takeOver();
+
+    announce(1, 3_600_000);
+    for (int counter = 2; counter <= 100; counter++) {
+      beat(owner, counter);
+      owner.pass(Duration.ofSeconds(1));
+    }
+    assertThat(owner.told(VICTIM)).endsWith("SUSPECT DEAD").noneMatch(to -> to.endsWith(" ALIVE"));
+  }
+
+  @Test
+  void shouldNotReviveADeadClientWithABeatFromAfterTheCheckpoint() {
+    beat(owner, 5);
+    checkpoint();
+    beat(owner, 6);
+    takeOver();
+    owner.pass(Duration.ofMinutes(1));
+    beat(owner, 6);
+    assertThat(owner.verdict(VICTIM)).isEqualTo(Verdict.DEAD);
+    assertThat(owner.register(ShardsFixture.udp(VICTIM))).isEqualTo(Slots.sessionAfter(session));
+  }
+
+  @Test
+  void shouldNotApplyTheCounterOfAnEarlierSession() {
+    beat(owner, 100);
+    session = owner.register(new ClientSpec(VICTIM, 0, 2, Transport.UDP, 1_000_000_000L, false));
+    takeOver();
+    beat(owner, 1);
+    assertThat(owner.verdict(VICTIM)).isEqualTo(Verdict.ALIVE);
+  }
+
+  @Test
   void shouldForwardFewerBeatsPerFrameWithTickets() {
     for (int i = 1; i <= TicketedFrame.BEATS_MAX; i++) {
       other.datagrams().beat(session, ticket(VICTIM, session), i);
     }
     assertThat(other.frames).hasSize(1);
+  }
+
+  private void takeOver() {
+    owner = new ShardsFixture("n3", store);
+    owner.adopt(ShardsFixture.view("n3"));
+  }
+
+  private void checkpoint() {
+    var written = new RecordCheckpointer(owner.clients, store, owner.id).writeAll();
+    owner.turn();
+    assertThat(written.succeeded()).isTrue();
+  }
+
+  private void announce(int counter, int millis) {
+    owner.datagrams().silent(session, ticket(VICTIM, session), counter, millis);
+    owner.turn();
   }
 
   private void attack(ShardsFixture node) {
