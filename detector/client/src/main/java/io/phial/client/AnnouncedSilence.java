@@ -15,12 +15,13 @@ final class AnnouncedSilence {
   private final Runnable announced;
   private int acknowledged;
   private boolean known;
+  private volatile boolean refused;
 
   /**
    * Starts a silence.
    *
    * @param clock the wall clock in milliseconds
-   * @param announced runs when the cluster has acknowledged the silence
+   * @param announced runs when the cluster has acknowledged or refused the silence
    */
   AnnouncedSilence(long untilEpochMillis, LongSupplier clock, Runnable announced) {
     this.untilEpochMillis = untilEpochMillis;
@@ -30,7 +31,7 @@ final class AnnouncedSilence {
 
   /** Returns the remaining time, or 0 when the silence is over. */
   int millisLeft() {
-    long left = untilEpochMillis - clock.getAsLong();
+    long left = refused ? 0 : untilEpochMillis - clock.getAsLong();
     return (int) Math.max(0, Math.min(BeatCodec.SILENCE_MILLIS_MAX, left));
   }
 
@@ -48,6 +49,17 @@ final class AnnouncedSilence {
     if (++acknowledged >= enough) {
       ended();
     }
+  }
+
+  /** Ends the silence at once, because the cluster would not wait for that long. */
+  void refuse() {
+    refused = true;
+    ended();
+  }
+
+  /** Thread-safe. */
+  boolean isRefused() {
+    return refused;
   }
 
   /** Marks the announcement as complete. */

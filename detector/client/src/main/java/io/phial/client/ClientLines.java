@@ -1,5 +1,7 @@
 package io.phial.client;
 
+import io.phial.core.wire.BeatCodec;
+import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.LineParser;
 import java.nio.charset.StandardCharsets;
 
@@ -19,6 +21,19 @@ final class ClientLines {
 
   static byte[] quiet(int millis) {
     return of("HEARTBEAT quiet=" + millis + "ms");
+  }
+
+  /** Returns the limit in a node's refusal of a quiet time, or 0 for any other line. */
+  static int quietMillisMax(String reply) {
+    if (!reply.startsWith("ERR quiet is above ")) {
+      return 0;
+    }
+    long millis = BeatLine.millis(reply.substring(reply.lastIndexOf(' ') + 1));
+    return millis > 0 && millis < BeatCodec.SILENCE_MILLIS_MAX ? (int) millis : 0;
+  }
+
+  static byte[] ping() {
+    return of("PING");
   }
 
   static byte[] goodbye() {

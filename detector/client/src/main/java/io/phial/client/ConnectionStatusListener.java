@@ -30,6 +30,9 @@ public interface ConnectionStatusListener {
   /** Beats go to another node from now on. */
   default void onRedirected(Endpoint from, Endpoint to) {}
 
-  /** A node rejected the registration. The client retries automatically. */
+  /**
+   * A node rejected the registration or an announced silence. The client retries a registration
+   * automatically. After a rejected silence it keeps beating.
+   */
   default void onRefused(Endpoint node, String reason, Duration retryAfter) {}
 }

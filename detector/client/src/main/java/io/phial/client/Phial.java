@@ -125,9 +125,12 @@ public final class Phial implements AutoCloseable {
    * <p>Waits up to two seconds for an acknowledgement, unless called from a listener. The client
    * repeats the announcement with every beat until it is acknowledged.
    *
-   * @param until at most 24 h from now. Keep it within the nodes' {@code silence-max} too: they
-   *     acknowledge the beat of a longer announcement, but declare the client DEAD before its end
-   * @return true if the cluster acknowledged the silence, so the device may sleep
+   * <p>The cluster refuses a silence that is longer than its {@code silence-max}. This method then
+   * returns false, {@link ConnectionStatusListener#onRefused} gets the limit, and the client keeps
+   * beating. An earlier silence ends too.
+   *
+   * @param until at most 24 h from now
+   * @return true if the cluster accepted the silence, so the device may sleep
    * @throws IllegalArgumentException if {@code until} is too far ahead
    * @throws IllegalStateException if the client uses manual beats
    */
@@ -146,7 +149,8 @@ public final class Phial implements AutoCloseable {
     channel.submit(() -> channel.beater().quiet(silence, System.nanoTime()));
     try {
       return !channel.loop().isLoopThread()
-          && announced.await(ANSWER_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+          && announced.await(ANSWER_WAIT_MILLIS, TimeUnit.MILLISECONDS)
+          && !silence.isRefused();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
@@ -198,7 +202,9 @@ public final class Phial implements AutoCloseable {
    * cluster issues no verdict until beats resume or the limit expires. Blocks for up to two
    * seconds.
    *
-   * @param limit how long the handover may take, 10 ms to 24 h
+   * @param limit how long the handover may take, 10 ms to 24 h. If the cluster's {@code
+   *     silence-max} is shorter, the client uses that and calls {@link
+   *     ConnectionStatusListener#onRefused}
    * @throws IllegalArgumentException if the limit is out of range
    * @throws IllegalStateException if the client does not use manual beats
    */

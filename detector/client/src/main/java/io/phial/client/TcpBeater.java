@@ -59,6 +59,8 @@ final class TcpBeater implements Beater {
   private boolean known;
   // The announced silence, until it ends.
   private @Nullable AnnouncedSilence silence;
+  // The announcement has its ACK, but an ERR may still follow before the PONG.
+  private boolean confirming;
   private boolean leaving;
   private String closeReason = ""; // Set by a refusal or a line outside the protocol.
   private byte @Nullable [] lastWord;
@@ -112,6 +114,7 @@ final class TcpBeater implements Beater {
   public void quiet(AnnouncedSilence next, long nowNanos) {
     boolean wasSilent = silence != null && silence.isKnown();
     silence = next;
+    confirming = false;
     waiting.announcing(false);
     if (next.isOver()) {
       next.ended();
@@ -146,9 +149,21 @@ final class TcpBeater implements Beater {
     return millis;
   }
 
+  /** A node acknowledges the beat even if it then refuses the silence, so wait for a PONG. */
+  private void confirm(long nowNanos) {
+    confirming = true;
+    waiting.announcing(true);
+    waiting.add(nowNanos);
+    out.write(ClientLines.ping());
+  }
+
   /** Disconnects during the silence, because an idle connection might not survive it. */
-  private void onAnnounced(AnnouncedSilence said, long nowNanos) {
-    said.acknowledged(1);
+  private void onPong(long nowNanos) {
+    confirming = false;
+    if (waiting.acked(nowNanos) < 0 || !waiting.isAnnounced() || silence == null) {
+      return;
+    }
+    silence.acknowledged(1);
     out.disconnect();
     state = leaving ? State.DONE : State.PAUSING;
     // Check once per interval for the end of the silence. Jitter spreads out returning clients.
@@ -204,6 +219,7 @@ final class TcpBeater implements Beater {
     long limitNanos = patience.connectNanos(attempts, tally.size(), nowNanos);
     dueNanos = nowNanos + (lastWord == null ? limitNanos : GOODBYE_TIMEOUT_NANOS);
     waiting.clear();
+    confirming = false;
     line.setLength(0);
     closeReason = "";
     out.connect(tally.node());
@@ -244,7 +260,7 @@ final class TcpBeater implements Beater {
   }
 
   void onBytes(byte[] data, int length, long nowNanos) {
-    for (int i = 0; i < length && state == State.OPEN; i++) {
+    for (int i = 0; i < length && (state == State.OPEN || state == State.CLOSING); i++) {
       if (data[i] == '\n') {
         String text = line.toString();
         line.setLength(0);
@@ -258,21 +274,43 @@ final class TcpBeater implements Beater {
   }
 
   private void onLine(String text, long nowNanos) {
-    if (text.equals("ACK")) {
+    if (state == State.CLOSING) {
+      shortenHandOver(text);
+    } else if (text.equals("ACK")) {
       onAck(nowNanos);
+    } else if (text.equals("PONG")) {
+      onPong(nowNanos);
     } else if (IntervalLine.decode(text) > 0) {
       follow(IntervalLine.decode(text) * MILLI, nowNanos);
     } else if (RedirectPolicy.isHint(text)) {
-      onMoved(hints.follow(text, tally.endpoint(), nowNanos), nowNanos);
+      onMoved(confirming ? null : hints.follow(text, tally.endpoint(), nowNanos), nowNanos);
     } else if (text.startsWith("ERR ")) {
-      // If the node also closes the connection, wait the requested time before reconnecting.
-      retryAfterNanos = Backoff.askedNanos(text);
-      wanted |= options.isJob();
-      boolean closes = retryAfterNanos > 0 || AccessProblems.isRefusal(text);
-      closeReason = closes ? text.substring(4) : closeReason;
-      tally.refused(tally.node(), text.substring(4), retryAfterNanos);
+      onError(text, nowNanos);
     } else if (closeReason.isEmpty() && !text.isBlank()) {
       closeReason = "not a Phial node, it replied " + text.strip().replaceAll("[^ -~]", "?");
+    }
+  }
+
+  private void onError(String text, long nowNanos) {
+    // If the node also closes the connection, wait the requested time before reconnecting.
+    retryAfterNanos = Backoff.askedNanos(text);
+    wanted |= options.isJob();
+    boolean closes = retryAfterNanos > 0 || AccessProblems.isRefusal(text);
+    closeReason = closes ? text.substring(4) : closeReason;
+    tally.refused(tally.node(), text.substring(4), retryAfterNanos);
+    if (confirming && !closes && silence != null) {
+      waiting.announcing(false);
+      silence.refuse();
+      schedule.start(nowNanos);
+    }
+  }
+
+  /** Asks for the longest handover that the node allows, if it refused a longer one. */
+  private void shortenHandOver(String text) {
+    int millis = ClientLines.quietMillisMax(text);
+    if (millis > 0 && options.manual()) {
+      tally.refused(tally.node(), text.substring(4), 0);
+      out.write(ClientLines.quiet(millis));
     }
   }
 
@@ -306,9 +344,8 @@ final class TcpBeater implements Beater {
       tally.registered(tally.node(), schedule.intervalNanos());
     }
     tally.acknowledged(tally.node(), roundTripNanos);
-    AnnouncedSilence said = silence;
-    if (waiting.isAnnounced() && said != null) {
-      onAnnounced(said, nowNanos);
+    if (waiting.isAnnounced() && silence != null) {
+      confirm(nowNanos);
       return;
     }
     if (waiting.isEmpty()) {

@@ -177,6 +177,7 @@ final class UdpBeater implements Beater {
       schedule.start(nowNanos);
     }
     tally.registered(from, schedule.intervalNanos());
+    registration.refuseIfTooLong(silence);
   }
 
   /** Handles a registration that completes while the client is closing. */
@@ -252,6 +253,7 @@ final class UdpBeater implements Beater {
     }
     announcements = 0;
     silence = next;
+    registration.refuseIfTooLong(next);
     if (next.isOver()) {
       next.ended();
     }

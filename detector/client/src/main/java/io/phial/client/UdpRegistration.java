@@ -2,6 +2,8 @@ package io.phial.client;
 
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 
+import io.phial.core.DurationText;
+import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.RegistrationMessage.Hello;
@@ -46,6 +48,7 @@ final class UdpRegistration {
   private @Nullable SessionKey signingKey;
   private boolean welcomed;
   private Hello requested;
+  private int quietMillisMax = BeatCodec.SILENCE_MILLIS_MAX;
 
   private ClientTraits usage;
   private boolean running;
@@ -277,10 +280,20 @@ final class UdpRegistration {
     }
   }
 
+  /** Refuses a silence above the limit in the last welcome, because nodes would shorten it. */
+  void refuseIfTooLong(@Nullable AnnouncedSilence silence) {
+    if (silence != null && silence.millisLeft() > quietMillisMax) {
+      String limit = DurationText.exact(quietMillisMax * 1_000_000L);
+      tally.refused(tally.node(), "quiet is above silence-max of " + limit, 0);
+      silence.refuse();
+    }
+  }
+
   void succeed(Welcome welcome, long nowNanos) {
     running = false;
     backoff.reset();
     welcomed = true;
+    quietMillisMax = welcome.quietMillisMax();
     signingKey = welcome.ticket() == Tickets.NONE ? null : welcome.key();
     if (requests != null) {
       requests.cancel();

@@ -28,6 +28,7 @@ class AnnouncedSilenceTest {
   private long now = Long.MAX_VALUE - SECOND;
   private long wallMillis = 1_800_000_000_000L;
   private boolean known;
+  private int quietMillisMax = BeatCodec.SILENCE_MILLIS_MAX;
 
   private final UdpBeater udp =
       new UdpBeater(
@@ -102,7 +103,10 @@ class AnnouncedSilenceTest {
         (RegistrationMessage.Hello)
             RegistrationMessage.decode(datagrams.get(0), datagrams.get(0).length);
     datagrams.clear();
-    byte[] answer = new RegistrationMessage.Welcome(hello.nonce(), SESSION, KEY, 1_000).encode();
+    byte[] answer =
+        new RegistrationMessage.Welcome(hello.nonce(), SESSION, KEY, 1_000)
+            .withQuietMillisMax(quietMillisMax)
+            .encode();
     udp.onDatagram(0, answer, answer.length, now);
   }
 
@@ -238,6 +242,77 @@ class AnnouncedSilenceTest {
     assertThat(said(datagrams.get(0))).as("a plain beat").isEqualTo(-1);
   }
 
+  @Test
+  void shouldKeepBeatingWhenASilenceExceedsTheLimitInTheWelcome() {
+    quietMillisMax = 10_000;
+    registered();
+    AnnouncedSilence tooLong = silence(10_001);
+    udp.quiet(tooLong, now);
+    assertThat(tooLong.isRefused()).isTrue();
+    next(udp);
+    assertThat(said(datagrams.remove(0))).as("a plain beat").isEqualTo(-1);
+
+    udp.quiet(silence(10_000), now);
+    next(udp);
+    assertThat(said(datagrams.remove(0))).isEqualTo(10_000);
+  }
+
+  @Test
+  void shouldRefuseASilenceThatBeganBeforeTheWelcome() {
+    quietMillisMax = 10_000;
+    AnnouncedSilence tooLong = silence(60_000);
+    udp.start(now);
+    udp.quiet(tooLong, now);
+    welcome();
+    assertThat(tooLong.isRefused()).isTrue();
+    next(udp);
+    assertThat(said(datagrams.get(0))).as("a plain beat").isEqualTo(-1);
+  }
+
+  @Test
+  void shouldKeepBeatingWhenAnErrorFollowsTheAck() {
+    connected();
+    AnnouncedSilence tooLong = silence(60_000);
+    tcp.quiet(tooLong, now);
+    next(tcp);
+    refusal();
+    line("PONG");
+    assertThat(tooLong.isRefused()).isTrue();
+    next(tcp);
+    assertThat(done).containsExactly("HEARTBEAT quiet=60000ms", "PING", "HEARTBEAT");
+  }
+
+  @Test
+  void shouldSayGoodbyeWhenTheSilenceOfAClosingClientIsRefused() {
+    connected();
+    tcp.quiet(silence(60_000), now);
+    next(tcp);
+    tcp.goodbye(now);
+    refusal();
+    next(tcp);
+    assertThat(done).endsWith("BYE");
+  }
+
+  @Test
+  void shouldNotApplyARefusalToTheNextSilence() {
+    connected();
+    tcp.quiet(silence(60_000), now);
+    next(tcp);
+    AnnouncedSilence shorter = silence(5_000);
+    tcp.quiet(shorter, now);
+    next(tcp);
+    refusal();
+    line("ACK");
+    line("PONG");
+    assertThat(shorter.isKnown()).isTrue();
+    assertThat(shorter.isRefused()).isFalse();
+  }
+
+  private void refusal() {
+    line("ACK");
+    line("ERR quiet is above clients.silence-max of 10s");
+  }
+
   private void line(String text) {
     byte[] bytes = (text + "\n").getBytes(StandardCharsets.US_ASCII);
     tcp.onBytes(bytes, bytes.length, now);
@@ -257,6 +332,9 @@ class AnnouncedSilenceTest {
     next(tcp);
     assertThat(done).containsExactly("HEARTBEAT quiet=60000ms");
     line("ACK");
+    assertThat(known).as("an error may follow").isFalse();
+    assertThat(done).endsWith("PING");
+    line("PONG");
     assertThat(known).isTrue();
     assertThat(done).endsWith("disconnect");
     done.clear();
@@ -290,6 +368,7 @@ class AnnouncedSilenceTest {
     tcp.goodbye(now);
     assertThat(tcp.isDone()).isFalse();
     line("ACK");
+    line("PONG");
     assertThat(tcp.isDone()).isTrue();
     assertThat(done).doesNotContain("BYE");
   }

@@ -324,6 +324,18 @@ class TcpBeaterTest {
   }
 
   @Test
+  void shouldShortenAHandOverToTheLimitOfTheNode() {
+    TcpBeater manual = manual();
+    manual.beat("", now);
+    manual.onConnected(now);
+    bytes("ACK\n");
+    drain();
+    manual.handOver(300_000, now);
+    bytes("ACK\nERR quiet is above profiles.shop.silence-max of 1m30s\n");
+    assertThat(drain()).containsExactly("HEARTBEAT quiet=300000ms", "HEARTBEAT quiet=90000ms");
+  }
+
+  @Test
   void shouldAnnounceThatSilenceAlsoBetweenTwoConnections() {
     TcpBeater manual = manual();
     manual.beat("", now);

@@ -45,7 +45,19 @@ class QuietOverSocketsTest {
   private static final Duration INTERVAL = Duration.ofMillis(200);
   private static final Duration SILENCE = Duration.ofSeconds(4);
   private static final NodeConfig CONFIG =
-      config("n1", Map.of("mqtt.port", "0", "websocket.port", "0"));
+      config(
+          "n1",
+          Map.of(
+              "mqtt.port",
+              "0",
+              "websocket.port",
+              "0",
+              "profiles.custom",
+              "strict",
+              "profiles.strict.ids",
+              "strict/",
+              "profiles.strict.silence-max",
+              "10m"));
   private static PhialNode node;
 
   @BeforeAll
@@ -111,6 +123,21 @@ class QuietOverSocketsTest {
       until("beats before its time", () -> phial.status().acknowledged() >= asleep + 3);
     }
     untilLast(node, id, "LEFT");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Transport.class)
+  void shouldKeepBeatingWhenTheSilenceIsAboveTheCeiling(Transport transport) throws Exception {
+    String id = "strict/" + transport;
+    try (Phial phial = connect(id, transport, INTERVAL, node)) {
+      untilLast(node, id, "ALIVE");
+      assertThat(phial.quietUntil(Instant.now().plusSeconds(3_600))).isFalse();
+      long before = phial.status().acknowledged();
+      until("beats go on", () -> phial.status().acknowledged() >= before + 5);
+
+      phial.quietUntil(Instant.now().plusSeconds(600));
+      untilQuiet(id);
+    }
   }
 
   private static Phial watcher() {

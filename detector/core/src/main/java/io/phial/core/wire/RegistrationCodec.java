@@ -182,20 +182,29 @@ final class RegistrationCodec {
   }
 
   private static @Nullable Welcome welcome(long nonce, byte[] data, int length) {
-    if (length != 40 && length != 44) {
+    if (length != 40 && length != 44 && length != 48) {
       return null;
     }
     int session = (int) ByteArrayNumbers.get(data, 16, 4);
     long intervalMillis = ByteArrayNumbers.get(data, 36, 4);
-    long firstBeatMillis = length == 44 ? ByteArrayNumbers.get(data, 40, 4) : -1;
+    long firstBeatMillis = length > 40 ? ByteArrayNumbers.get(data, 40, 4) : -1;
+    boolean limited = length == 48;
+    long quietMillis = limited ? ByteArrayNumbers.get(data, 44, 4) : BeatCodec.SILENCE_MILLIS_MAX;
+    boolean noFirstBeat = limited && (int) firstBeatMillis == -1;
     boolean valid =
         session != 0
             && intervalMillis != 0
             && ClientIds.isInterval(intervalMillis)
-            && firstBeatMillis <= ClientIds.INTERVAL_MILLIS_MAX;
+            && (noFirstBeat || firstBeatMillis <= ClientIds.INTERVAL_MILLIS_MAX)
+            && (!limited || quietMillis < BeatCodec.SILENCE_MILLIS_MAX);
     return valid
         ? new Welcome(
-            nonce, session, SessionKey.read(data, 20), (int) intervalMillis, (int) firstBeatMillis)
+                nonce,
+                session,
+                SessionKey.read(data, 20),
+                (int) intervalMillis,
+                (int) firstBeatMillis)
+            .withQuietMillisMax(quietMillis)
         : null;
   }
 

@@ -83,10 +83,36 @@ public sealed interface RegistrationMessage {
    * @param firstBeatMillis delay before the first beat, or -1 to let the client choose. Set only if
    *     the hello had traits, because other clients cannot parse it
    * @param ticket binds the session to the id; {@link Tickets#NONE} from an open node
+   * @param quietMillisMax the longest silence that the client may announce. On the wire only if it
+   *     is below {@link BeatCodec#SILENCE_MILLIS_MAX}
    */
   record Welcome(
-      long nonce, int session, SessionKey key, int intervalMillis, int firstBeatMillis, long ticket)
+      long nonce,
+      int session,
+      SessionKey key,
+      int intervalMillis,
+      int firstBeatMillis,
+      long ticket,
+      int quietMillisMax)
       implements RegistrationMessage {
+    /** A welcome that allows any silence. */
+    public Welcome(
+        long nonce,
+        int session,
+        SessionKey key,
+        int intervalMillis,
+        int firstBeatMillis,
+        long ticket) {
+      this(
+          nonce,
+          session,
+          key,
+          intervalMillis,
+          firstBeatMillis,
+          ticket,
+          BeatCodec.SILENCE_MILLIS_MAX);
+    }
+
     /** The welcome of an open node. */
     public Welcome(
         long nonce, int session, SessionKey key, int intervalMillis, int firstBeatMillis) {
@@ -100,7 +126,18 @@ public sealed interface RegistrationMessage {
 
     /** Returns a copy with another key and ticket. */
     public Welcome withKey(SessionKey newKey, long newTicket) {
-      return new Welcome(nonce, session, newKey, intervalMillis, firstBeatMillis, newTicket);
+      return new Welcome(
+          nonce, session, newKey, intervalMillis, firstBeatMillis, newTicket, quietMillisMax);
+    }
+
+    /** Returns a copy that allows a silence of this length, or of 24 hours if that is less. */
+    public Welcome withQuietMillisMax(long millis) {
+      int allowed = (int) Math.min(millis, BeatCodec.SILENCE_MILLIS_MAX);
+      return new Welcome(nonce, session, key, intervalMillis, firstBeatMillis, ticket, allowed);
+    }
+
+    boolean limitsQuiet() {
+      return quietMillisMax < BeatCodec.SILENCE_MILLIS_MAX;
     }
 
     @Override
@@ -108,12 +145,16 @@ public sealed interface RegistrationMessage {
       if (ticket != Tickets.NONE) {
         throw new IllegalStateException("a welcome with a ticket must be signed, to hide its key");
       }
-      byte[] data = RegistrationCodec.head(3, nonce, firstBeatMillis < 0 ? 40 : 44);
+      byte[] data =
+          RegistrationCodec.head(3, nonce, limitsQuiet() ? 48 : firstBeatMillis < 0 ? 40 : 44);
       ByteArrayNumbers.put(data, 16, session, 4);
       key.write(data, 20);
       ByteArrayNumbers.put(data, 36, intervalMillis, 4);
-      if (firstBeatMillis >= 0) {
+      if (data.length > 40) {
         ByteArrayNumbers.put(data, 40, firstBeatMillis, 4);
+      }
+      if (limitsQuiet()) {
+        ByteArrayNumbers.put(data, 44, quietMillisMax, 4);
       }
       return data;
     }

@@ -17,6 +17,7 @@ public final class SessionRequest {
   private static final Pattern TICKET = field("ticket", "\"([0-9a-f]{16})\"");
   private static final Pattern INTERVAL = field("intervalMs", "([0-9]{1,8})");
   private static final Pattern FIRST_BEAT = field("firstBeatMs", "([0-9]{1,8})");
+  private static final Pattern QUIET_MAX = field("quietMaxMs", "([0-9]{1,8})");
 
   private SessionRequest() {}
 
@@ -43,12 +44,13 @@ public final class SessionRequest {
     long ticket = welcome.ticket();
     return String.format(
         Locale.ROOT,
-        "{\"session\":\"%08x\",\"key\":\"%s\"%s,\"intervalMs\":%d%s}",
+        "{\"session\":\"%08x\",\"key\":\"%s\"%s,\"intervalMs\":%d%s%s}",
         welcome.session(),
         HEX.formatHex(key),
         ticket == Tickets.NONE ? "" : ",\"ticket\":\"" + HEX.toHexDigits(ticket) + "\"",
         welcome.intervalMillis(),
-        welcome.firstBeatMillis() < 0 ? "" : ",\"firstBeatMs\":" + welcome.firstBeatMillis());
+        welcome.firstBeatMillis() < 0 ? "" : ",\"firstBeatMs\":" + welcome.firstBeatMillis(),
+        welcome.limitsQuiet() ? ",\"quietMaxMs\":" + welcome.quietMillisMax() : "");
   }
 
   /** Reads the response's body; null if it lacks a valid session, key or interval. */
@@ -59,13 +61,15 @@ public final class SessionRequest {
     if (session == 0 || key.isEmpty() || millis == 0 || !ClientIds.isInterval(millis)) {
       return null;
     }
+    String anySilence = Integer.toString(BeatCodec.SILENCE_MILLIS_MAX);
     return new Welcome(
-        nonce,
-        session,
-        SessionKey.read(HEX.parseHex(key), 0),
-        millis,
-        Math.min(millis, Integer.parseInt(find(FIRST_BEAT, json, "-1"))),
-        HexFormat.fromHexDigitsToLong(find(TICKET, json, "0")));
+            nonce,
+            session,
+            SessionKey.read(HEX.parseHex(key), 0),
+            millis,
+            Math.min(millis, Integer.parseInt(find(FIRST_BEAT, json, "-1"))),
+            HexFormat.fromHexDigitsToLong(find(TICKET, json, "0")))
+        .withQuietMillisMax(Integer.parseInt(find(QUIET_MAX, json, anySilence)));
   }
 
   // The id of a hello is ASCII.

@@ -63,9 +63,19 @@ class SignedRegistrationTest {
         .isEqualTo(
             "/v1/sessions?id=a%2Fb%26c&interval=500ms&incarnation=7"
                 + "&profile=phone&mode=background&nat=30s");
-    for (Welcome welcome : List.of(WELCOME, new Welcome(1, 5, KEY, 1000))) {
+    for (Welcome welcome :
+        List.of(WELCOME, WELCOME.withQuietMillisMax(10_000), new Welcome(1, 5, KEY, 1000))) {
       assertThat(SessionRequest.welcome(1, SessionRequest.json(welcome))).isEqualTo(welcome);
     }
     assertThat(SessionRequest.welcome(1, "<html>")).isNull();
+  }
+
+  @Test
+  void shouldCarryAQuietLimitWithAndWithoutAFirstBeat() {
+    for (int firstBeatMillis : List.of(-1, 5)) {
+      Welcome welcome = new Welcome(1, 5, KEY, 1000, firstBeatMillis, TICKET, 10_000);
+      byte[] data = SignedRegistration.encode(welcome, KEY);
+      assertThat(SignedRegistration.decode(data, data.length, KEY)).isEqualTo(welcome);
+    }
   }
 }

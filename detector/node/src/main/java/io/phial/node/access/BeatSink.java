@@ -260,6 +260,11 @@ public interface BeatSink {
     return null;
   }
 
+  /** Returns the longest quiet time that the client's profile allows, in milliseconds. */
+  default long quietMillisMax(ClientSpec spec) {
+    return Long.MAX_VALUE;
+  }
+
   /** Returns the client's payload size limit. The node-wide limit also applies. */
   default int payloadBytesMax(ClientSpec spec) {
     return Integer.MAX_VALUE;

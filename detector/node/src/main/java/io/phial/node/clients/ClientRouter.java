@@ -242,6 +242,11 @@ final class ClientRouter implements BeatSink {
   }
 
   @Override
+  public long quietMillisMax(ClientSpec spec) {
+    return profiles.ceilings().quietMillisMax(spec);
+  }
+
+  @Override
   public Datagrams datagrams(Context loop) {
     return new DatagramDispatcher(
         clients, slotOwners, forwarder, unknown, taker(), clients.on(loop));

@@ -51,6 +51,10 @@ final class SilenceCeilings {
     return problem(spec, 0) == null ? null : new Refused(above(spec), RETRY_MILLIS);
   }
 
+  long quietMillisMax(ClientSpec spec) {
+    return profiles.of(spec.profile()).silenceNanosMax() / MILLI;
+  }
+
   /** Shortens a quiet time that the protocol cannot refuse. */
   long quietNanos(ClientSpec spec, int millis) {
     return exceeds(spec, millis * MILLI)

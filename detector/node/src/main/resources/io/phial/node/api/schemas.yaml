@@ -164,6 +164,7 @@ Session:
     ticket: {type: string, description: 8 bytes that bind the session to the id. Absent if open.}
     intervalMs: {type: integer, description: The time between beats.}
     firstBeatMs: {type: integer, description: 'The delay of the first beat, if the node chose one.'}
+    quietMaxMs: {type: integer, description: 'The longest silence to announce, if below 24 h.'}
 
 GoodbyeReply:
   description: Confirms a goodbye.

@@ -79,7 +79,8 @@ public final class SessionIssuer {
             decided ->
                 decided instanceof Registration.Refused no
                     ? new Refused(hello.nonce(), no.retryAfterMillis(), no.reason())
-                    : welcome(hello, spec, (Registration.Accepted) decided, secret));
+                    : welcome(hello, spec, (Registration.Accepted) decided, secret)
+                        .withQuietMillisMax(sink.quietMillisMax(spec)));
   }
 
   /** Returns why the client's profile forbids its interval or grace, or null. */
