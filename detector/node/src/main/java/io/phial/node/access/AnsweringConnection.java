@@ -18,7 +18,9 @@ public abstract class AnsweringConnection extends NettyConnection {
 
   /** Sends a reply to the client. */
   protected final void writeAnswer(Object message) {
-    if (++answersWaiting == ANSWERS_WAITING_MAX) {
+    // The end of a ThrottledConnection's pause may have resumed reading since the limit was
+    // reached.
+    if (++answersWaiting >= ANSWERS_WAITING_MAX) {
       channel().config().setAutoRead(false);
     }
     written(message).addListener(sent -> answered());

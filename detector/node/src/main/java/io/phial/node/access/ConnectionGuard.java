@@ -20,40 +20,69 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Access control for the connections of one protocol. A connection stays under the limits of an
- * {@link UntrustedPool} until it has shown a right. On an open node, the guard admits everybody and
- * limits nothing. Confined to the protocol's event loop.
+ * {@link UntrustedPool} until it has shown a right, and under those of {@link SubjectAllowances}
+ * afterwards. On an open node, the guard admits everybody and limits nothing. Confined to the
+ * protocol's event loop.
  */
 public final class ConnectionGuard {
   // Setting up TLS takes longer, so those ports accept in smaller batches.
   private static final int TLS_ACCEPT_ROOM = 128;
+  private static final String UNTRUSTED = "untrusted";
 
   private final Authenticator authenticator;
   private final OpenFileBudget files;
   private final int untrustedMax;
   private final UntrustedPool pool;
   private final ConnectionQuotas quotas;
+  private final SubjectAllowances allowances;
   private final int tlsWeight;
 
-  /** Creates a guard that counts a TLS connection like a plain one. */
+  /**
+   * Creates the guard of an HTTP or gRPC port. It counts a TLS connection like a plain one.
+   *
+   * @param expelled counts untrusted connections that were evicted or sent too much
+   * @param throttled counts pauses and resets of trusted connections that sent too much
+   */
   public ConnectionGuard(
-      Vertx vertx, Authenticator authenticator, int connectionsMax, Counter expelled) {
-    this(vertx, authenticator, connectionsMax, 1, expelled);
+      Vertx vertx,
+      Authenticator authenticator,
+      int connectionsMax,
+      Counter expelled,
+      Counter throttled) {
+    this(
+        vertx, authenticator, connectionsMax, 1, expelled, SubjectAllowances.ofRequests(throttled));
   }
 
   /**
-   * Creates a guard. Untrusted connections get 1/32 of the heap and an eighth of the files, or as
-   * many files as are still free.
+   * Creates the guard of a protocol with one client per connection. Untrusted connections get 1/32
+   * of the heap and an eighth of the files, or as many files as are still free.
    *
    * @param connectionsMax the protocol's limit; untrusted connections get a quarter on top of it
    * @param tlsWeight how much of the limit an admitted TLS connection takes
-   * @param expelled counts untrusted connections that were evicted or sent too much
    */
   public ConnectionGuard(
       Vertx vertx,
       Authenticator authenticator,
       int connectionsMax,
       int tlsWeight,
-      Counter expelled) {
+      IngressCounters counters) {
+    this(
+        vertx,
+        authenticator,
+        connectionsMax,
+        tlsWeight,
+        counters.connectionsExpelled,
+        SubjectAllowances.ofClients(counters.throttled));
+  }
+
+  private ConnectionGuard(
+      Vertx vertx,
+      Authenticator authenticator,
+      int connectionsMax,
+      int tlsWeight,
+      Counter expelled,
+      SubjectAllowances allowances) {
+    this.allowances = allowances;
     this.authenticator = authenticator;
     this.quotas = new ConnectionQuotas(connectionsMax);
     this.tlsWeight = tlsWeight;
@@ -91,7 +120,7 @@ public final class ConnectionGuard {
   /** Limits a new connection. Any thread may call this before the channel has an event loop. */
   void limit(Channel channel, boolean isTls) {
     if (!isOpen() && untrusted(channel) == null) {
-      channel.pipeline().addFirst("untrusted", new UntrustedConnection(channel, isTls, pool));
+      channel.pipeline().addFirst(UNTRUSTED, new UntrustedConnection(channel, isTls, pool));
     }
   }
 
@@ -141,8 +170,8 @@ public final class ConnectionGuard {
   }
 
   /**
-   * Decides whether a connection may beat for an id, and lifts its limits if so. A connection can
-   * be admitted for one id only.
+   * Decides whether a connection may beat for an id, and trusts it if so. A connection can be
+   * admitted for one id only.
    *
    * @param id null to ask only for valid credentials, and keep the limits
    * @return null if it may
@@ -168,6 +197,7 @@ public final class ConnectionGuard {
     Denial overQuota = quotas.take(subject, tenant, weight, files.clientsLeft());
     if (overQuota == null) {
       channel.closeFuture().addListener(closed -> quotas.release(subject, tenant, weight));
+      throttle(channel, subject);
       caller.isTrusted = true;
     }
     return overQuota;
@@ -179,7 +209,30 @@ public final class ConnectionGuard {
     return caller == null ? "" : caller.rights.subject();
   }
 
-  /** Lifts a connection's limits. */
+  /**
+   * Trusts the connection of a request that has shown a right, and charges the request to its
+   * subject.
+   */
+  public void trust(Channel channel, String subject) {
+    if (!isOpen() && channel.isOpen()) {
+      throttle(channel, subject);
+      ThrottledConnection.charge(channel);
+      trust(channel);
+    }
+  }
+
+  private void throttle(Channel channel, String subject) {
+    ThrottledConnection known = channel.pipeline().get(ThrottledConnection.class);
+    if (known != null) {
+      known.subject = subject;
+    } else if (untrusted(channel) != null) {
+      channel
+          .pipeline()
+          .addAfter(UNTRUSTED, "throttled", new ThrottledConnection(subject, allowances));
+    }
+  }
+
+  /** Trusts a connection without limiting its rate, as another node needs. */
   public void trust(Channel channel) {
     UntrustedConnection caller = untrusted(channel);
     if (caller != null) {

@@ -21,6 +21,9 @@ public final class IngressCounters {
   /** Beats that were acknowledged but skipped because they closely followed the previous one. */
   public final Counter coalesced;
 
+  /** Datagrams dropped, and connections paused or reset, because their sender was too fast. */
+  public final Counter throttled;
+
   /** Valid goodbyes. */
   public final Counter goodbyes;
 
@@ -86,6 +89,7 @@ public final class IngressCounters {
     this.transport = transport;
     beats = counter(meters, "beats", transport);
     coalesced = counter(meters, "coalesced", transport);
+    throttled = throttled(meters, transport);
     goodbyes = counter(meters, "goodbyes", transport);
     gone = counter(meters, "gone", transport);
     registrations = counter(meters, "registrations", transport);
@@ -132,6 +136,11 @@ public final class IngressCounters {
   public void denied(String id, String address, Denial denial) {
     denied.increment();
     logRefused(id, address, denial.text());
+  }
+
+  /** Returns {@link #throttled} for a port that needs no other counter of this class. */
+  public static Counter throttled(MeterRegistry meters, String transport) {
+    return counter(meters, "throttled", transport);
   }
 
   private static Counter counter(MeterRegistry meters, String name, String transport) {

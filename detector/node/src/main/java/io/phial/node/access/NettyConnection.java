@@ -1,5 +1,6 @@
 package io.phial.node.access;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -12,6 +13,7 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.ChannelOutputShutdownEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
+import io.netty.util.ReferenceCountUtil;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.ServerSocketSetup;
@@ -88,7 +90,22 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   @Override
   public final void channelRead(ChannelHandlerContext inner, Object message) {
     reading = true;
-    context.dispatch(() -> onMessage(message));
+    // A chunk of bytes was charged when it was read.
+    if (message instanceof ByteBuf || chargeMessage()) {
+      context.dispatch(() -> onMessage(message));
+    } else {
+      ReferenceCountUtil.release(message);
+    }
+  }
+
+  /**
+   * Counts a message against the connection's rate. Only a subclass that parses bytes itself needs
+   * to call this.
+   *
+   * @return false if the message must be dropped
+   */
+  protected final boolean chargeMessage() {
+    return ThrottledConnection.charge(channel);
   }
 
   /** Flushes all replies to one read together. */

@@ -3,6 +3,7 @@ package io.phial.node.api;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.node.access.IngressCounters;
 import io.phial.node.sockets.ConnectionLimit;
 import io.vertx.core.http.HttpConnection;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -44,6 +45,11 @@ final class HttpMeters {
   /** Returns the counter of connections that were closed to make room. */
   Counter evicted() {
     return refused;
+  }
+
+  /** Returns the counter of pauses for callers that send too fast. Both ports share it. */
+  Counter throttled() {
+    return IngressCounters.throttled(registry, "http");
   }
 
   /** Counts a request for a known route. */

@@ -92,7 +92,8 @@ final class HttpRoutes {
     this.guard = new RequestGuard(isPublic ? Authenticator.OPEN : authenticator, answers);
     // The guard allows a quarter of this. HTTP connections are short, so all may be untrusted.
     this.connections =
-        new ConnectionGuard(vertx, authenticator, 4 * room.connectionsMax(), meters.evicted());
+        new ConnectionGuard(
+            vertx, authenticator, 4 * room.connectionsMax(), meters.evicted(), meters.throttled());
     this.origins = origins;
   }
 
@@ -164,7 +165,7 @@ final class HttpRoutes {
         .onSuccess(bound -> connections.limitPort(bound.actualPort(), options.isSsl()));
   }
 
-  /** Counts a request's connection for the subject that it has proved, and lifts its limits. */
+  /** Lifts all limits of a connection from another node, which forwards for many subjects. */
   void identified(HttpServerRequest request, String subject) {
     room.identified(request.connection(), subject);
     connections.trust(channelOf(request));
@@ -251,7 +252,8 @@ final class HttpRoutes {
           rights -> {
             // Callers without credentials get one of these two.
             if (!rights.equals(Rights.NONE) && !rights.equals(Rights.ALL)) {
-              identified(request, rights.subject());
+              room.identified(request.connection(), rights.subject());
+              connections.trust(channelOf(request), rights.subject());
             }
             try {
               act(

@@ -37,7 +37,7 @@ class PlainAndTlsListenerTest {
         ServerSocketSetup.plain(),
         "127.0.0.1",
         counters,
-        new ConnectionGuard(vertx, Authenticator.OPEN, 1, counters.connectionsExpelled),
+        new ConnectionGuard(vertx, Authenticator.OPEN, 1, 1, counters),
         connected::add);
   }
 

@@ -69,17 +69,25 @@ public final class ApiFixture implements AutoCloseable {
   /** The same with access control. */
   public static int serve(
       Vertx vertx, HttpIngress beats, Authenticator authenticator, Metrics metrics) {
-    var api =
-        new HttpApi(
-            vertx,
-            "127.0.0.1",
-            SETTINGS,
-            new FakeQueries(),
-            new EventJournal(EVENTS),
-            authenticator,
-            metrics);
+    HttpApi api = create(vertx, authenticator, metrics);
     api.beats(beats);
     return await(api.start());
+  }
+
+  /** Starts an API that takes no beats, and returns its port. */
+  public static int serveReads(Vertx vertx, Authenticator authenticator, Metrics metrics) {
+    return await(create(vertx, authenticator, metrics).start());
+  }
+
+  private static HttpApi create(Vertx vertx, Authenticator authenticator, Metrics metrics) {
+    return new HttpApi(
+        vertx,
+        "127.0.0.1",
+        SETTINGS,
+        new FakeQueries(),
+        new EventJournal(EVENTS),
+        authenticator,
+        metrics);
   }
 
   /** Appends to the log, as its follower does. */

@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.phial.node.access.ConnectionGuard;
 import io.phial.node.access.Denial;
+import io.phial.node.access.IngressCounters;
 import io.phial.node.access.Problem;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
@@ -122,7 +123,9 @@ public final class GrpcHealthServer {
     this.answered = meters.counter("phial_grpc_answered");
     this.refused = meters.counter("phial_grpc_refused");
     this.malformed = meters.counter("phial_grpc_malformed");
-    this.guard = new ConnectionGuard(vertx, authenticator, options.connectionsMax(), refused);
+    Counter throttled = IngressCounters.throttled(meters, "grpc");
+    this.guard =
+        new ConnectionGuard(vertx, authenticator, options.connectionsMax(), refused, throttled);
   }
 
   /** Opens the port on a dedicated event loop. Call once. */
@@ -316,7 +319,7 @@ public final class GrpcHealthServer {
             }
             rights = checked.result();
             if (!rights.read().isEmpty()) {
-              guard.trust(channel);
+              guard.trust(channel, rights.subject());
               room.identified(request.connection(), rights.subject());
             }
             if (!isReset) {

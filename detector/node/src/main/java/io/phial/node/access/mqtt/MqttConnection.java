@@ -115,7 +115,9 @@ final class MqttConnection extends AnsweringConnection
     if (packet.decoderResult().isFailure()) {
       onMalformed(packet.decoderResult().cause());
     } else if (terms != null) {
-      takeOfClient(packet, idleNanos);
+      if (chargeMessage()) {
+        takeOfClient(packet, idleNanos);
+      }
     } else if (packet instanceof MqttConnectMessage connect) {
       onConnect(connect);
     } else {

@@ -76,11 +76,7 @@ public final class MqttIngress {
     this.counters = new IngressCounters(meters, "mqtt");
     this.guard =
         new ConnectionGuard(
-            vertx,
-            authenticator,
-            options.connectionsMax(),
-            sockets.tlsWeight(),
-            counters.connectionsExpelled);
+            vertx, authenticator, options.connectionsMax(), sockets.tlsWeight(), counters);
     this.ports =
         new PlainAndTlsListener(
             vertx, sockets, options.host(), counters, guard, this::onConnection);

@@ -175,7 +175,7 @@ final class TcpConnection extends ClientConnection
       return;
     }
     boolean registers = current == null || DeclaredParameters.differs(line, current, usage);
-    if (ended || (registers && !named && !mayRegister(line.id()))) {
+    if (ended || !chargeMessage() || (registers && !named && !mayRegister(line.id()))) {
       return;
     }
     silent = false;

@@ -90,11 +90,7 @@ public final class TcpIngress {
     this.counters = new IngressCounters(meters, "tcp");
     this.guard =
         new ConnectionGuard(
-            vertx,
-            authenticator,
-            options.connectionsMax(),
-            sockets.tlsWeight(),
-            counters.connectionsExpelled);
+            vertx, authenticator, options.connectionsMax(), sockets.tlsWeight(), counters);
     this.anonymous = new AnonymousQuota<>(guard.untrustedMax(), System.nanoTime());
     this.ports =
         new PlainAndTlsListener(

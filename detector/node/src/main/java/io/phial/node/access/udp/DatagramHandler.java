@@ -11,6 +11,7 @@ import io.phial.node.datagram.DatagramPort;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.net.InetSocketAddress;
+import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -29,6 +30,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
   private final IngressCounters counters;
   private final BooleanSupplier draining;
   private final UdpRegistrations registrations;
+  private final @Nullable SessionRateLimit rate;
   private volatile @Nullable DatagramPort port;
   private int beats;
 
@@ -45,6 +47,10 @@ final class DatagramHandler implements DatagramPort.Receiver {
     this.datagrams = sink.datagrams(loop);
     this.counters = counters;
     this.draining = draining;
+    this.rate =
+        issuer.isOpen()
+            ? null
+            : new SessionRateLimit(new SecureRandom().nextLong(), System.nanoTime());
     this.registrations =
         new UdpRegistrations(loop, options, issuer, cookies, counters, this::answer);
   }
@@ -156,6 +162,10 @@ final class DatagramHandler implements DatagramPort.Receiver {
       return true;
     }
     int counter = BeatCodec.counter(data);
+    if (rate != null && !rate.permits(session, ticket, counter, System.nanoTime())) {
+      counters.throttled.increment();
+      return true;
+    }
     int flags = draining.getAsBoolean() ? BeatCodec.GO_ELSEWHERE : 0;
     // Skip announcements, because registering would end the silence.
     if (isOldKey && meaning < 0 && kind != BeatCodec.Kind.GOODBYE) {

@@ -121,11 +121,7 @@ public final class WebSocketIngress {
     this.counters = new IngressCounters(meters, "websocket");
     this.guard =
         new ConnectionGuard(
-            vertx,
-            authenticator,
-            options.connectionsMax(),
-            sockets.tlsWeight(),
-            counters.connectionsExpelled);
+            vertx, authenticator, options.connectionsMax(), sockets.tlsWeight(), counters);
     this.ports =
         new PlainAndTlsListener(
             vertx, sockets, options.host(), counters, guard, this::onConnection);

@@ -14,6 +14,7 @@ import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.SignedRegistration;
 import io.phial.core.wire.Tickets;
 import io.phial.node.NodeFixture;
+import io.phial.node.access.Await;
 import io.phial.node.access.RecordingSink;
 import io.phial.node.config.ConfigLoader;
 import io.vertx.core.Vertx;
@@ -155,6 +156,31 @@ class UdpAccessControlTest {
     rewrite(NEW, "changed");
     assertThat(ack(beat)).isNull();
     assertNeedsToken(SignedRegistration.encode(HELLO, key));
+  }
+
+  @Test
+  void shouldDropTheExcessOfOneSessionOnly() throws Exception {
+    var throttled = meters.get("phial_ingress_throttled").counter();
+    long beganNanos = System.nanoTime();
+    for (int counter = 1; counter < 30_000 && throttled.count() < 100; counter++) {
+      send(Tickets.attach(ticket, BeatCodec.beat(key, SESSION, counter)));
+      if (counter % 50 == 0) {
+        // Wait for the node, so that the kernel drops nothing.
+        double sent = counter;
+        Await.until(() -> sink.beats.get() + throttled.count(), sent);
+      }
+    }
+    assertThat(throttled.count()).isGreaterThanOrEqualTo(100);
+    assertThat((double) sink.beats.get())
+        .isLessThan(257 + 128 * (System.nanoTime() - beganNanos) / 1e9);
+
+    socket.close();
+    socket = new DatagramSocket();
+    socket.connect(InetAddress.getLoopbackAddress(), ingress.port());
+    socket.setSoTimeout(20_000);
+    key = secrets.get().keyOfId("bank/a");
+    long other = secrets.get().ticket("bank/a", SESSION);
+    assertThat(ack(Tickets.attach(other, BeatCodec.beat(key, SESSION, 1)))).isNotNull();
   }
 
   private void rewrite(String text, String result) throws Exception {
