@@ -2,6 +2,7 @@ package io.phial.node.cluster;
 
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
 
 /**
  * A bus message: the name's length in one byte, the name in ASCII, then the body.
@@ -10,8 +11,10 @@ import java.nio.charset.StandardCharsets;
  * @param body the payload
  */
 record BusFrame(String name, Buffer body) {
+  private static final Pattern NAME = Pattern.compile("[!-~]{1,64}");
+
   BusFrame {
-    if (!name.matches("[!-~]{1,64}")) {
+    if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
           "name must be 1 to 64 printable ASCII characters, was " + name);
     }
