@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class RecordCheckpointer {
   private static final int SLICES = 64;
   private static final double RECORDS_PER_MILLI = 1;
+  private static final double BUSY_SHARE = 0.1;
 
   /** Polling period while the node has no clients. */
   private static final long REST_MILLIS = 2_000;
@@ -56,7 +57,8 @@ final class RecordCheckpointer {
   /** Credits the elapsed time and queues the next slice if the write budget allows. */
   void pass(long millis) {
     double price = (double) clients.size() / SLICES;
-    credit += millis * RECORDS_PER_MILLI;
+    // Registrations and verdicts are more urgent, and in a storm they need the processor.
+    credit += millis * RECORDS_PER_MILLI * (store.recordsWaiting() > 0 ? BUSY_SHARE : 1);
     if (price > 0 && credit >= price) {
       credit = 0;
       step();

@@ -72,6 +72,21 @@ class RecordCheckpointerTest {
   }
 
   @Test
+  void shouldSlowDownWhileOtherRecordsWait() {
+    for (int i = 0; i < 10 * SLICES; i++) {
+      parts.register(udp("u" + i));
+    }
+    parts.pass(Duration.ofMillis(10));
+    store.records.clear();
+    store.waiting = Integer.MAX_VALUE;
+    for (int millis = 1; millis <= 1_000; millis++) {
+      checkpoint.pass(1);
+      parts.turn();
+    }
+    assertThat(store.records).hasSizeBetween(50, 150);
+  }
+
+  @Test
   void shouldWriteNothingWhileTheStoreIsAway() {
     register();
     store.away = true;
