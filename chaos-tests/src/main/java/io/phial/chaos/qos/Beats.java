@@ -13,7 +13,7 @@ final class Beats {
   /** The interval that the sender has announced by then. */
   final long[] intervalNanos = new long[CAPACITY];
 
-  /** The trace part of each beat. {@link Part#WARM_UP} is not scored. */
+  /** The trace part of each beat. */
   final Part[] part = new Part[CAPACITY];
 
   private int size;

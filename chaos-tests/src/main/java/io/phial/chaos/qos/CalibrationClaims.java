@@ -8,25 +8,40 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Compares observed and predicted mistake rates on every trace, with the same settings. The
- * reported factor is the larger rate divided by the smaller.
+ * Compares observed and promised mistakes on every generated trace, with the same settings and from
+ * a cold start.
  */
 public final class CalibrationClaims {
   private static final long JUDGED_MIN = 1_000_000;
   private static final int SHIFT_FLEETS = 10;
   private static final int SHIFT_CLIENTS = 100;
-  private static final long SHIFT_BEATS_EACH = 500;
+  private static final long SHIFT_BEATS_EACH = 1_500;
   private static final String TEXT =
       "worst factor between 10^-phi and the false suspicion rate at phi 2, 3 and 4: ";
+  private static final String UPPER_TEXT =
+      "highest false suspicion rate at phi 2, 3 and 4, as a multiple of 10^-phi: ";
+
+  private static final int YOUNG_COHORTS = 20;
+  private static final long YOUNG_BEATS = 30_000;
+
+  /**
+   * On these traces, waiting a few milliseconds longer can avoid most mistakes. Too few mistakes
+   * are therefore no fault, and {@link DetectionClaims} checks that the wait is not too long.
+   */
+  private static final Set<TraceKind> UPPER_LIMIT_ONLY =
+      EnumSet.of(TraceKind.HANDOVERS, TraceKind.SATELLITE, TraceKind.STALLS);
 
   private final Map<TraceKind, Claim> alone = new EnumMap<>(TraceKind.class);
   private final Claim shifted;
+  private final Claim young;
 
   /** Creates the claims for an area. */
   public CalibrationClaims(String area) {
@@ -35,15 +50,31 @@ public final class CalibrationClaims {
           kind == TraceKind.SHIFT
               ? "after the first 100 beats following a network change"
               : kind.label() + " trace";
-      alone.put(kind, new Claim(area, TEXT + where, Bound.atMost(3), "times"));
+      String text = UPPER_LIMIT_ONLY.contains(kind) ? UPPER_TEXT : TEXT;
+      alone.put(kind, new Claim(area, text + where, Bound.atMost(3), "times"));
     }
     String first = "first 100 beats after a network change that follows 750 quiet beats";
     shifted = new Claim(area, TEXT + first, Bound.atMost(10), "times");
+    young = withinLimit(area, ": first 30,000 beats of a cohort, mean of 20 cohorts, worst trace");
+  }
+
+  /** Creates a claim for {@link #perCentOfLimit}. */
+  static Claim withinLimit(String area, String where) {
+    String text =
+        "false suspicions at phi 2, 3 and 4 against a limit of 3 times the promise, or 5 times if fewer than 30 are promised";
+    return new Claim(area, text + where, Bound.atMost(100), "%");
+  }
+
+  /** Compares the mistakes in traces of equal length with the limit for one of them. */
+  static double perCentOfLimit(List<Score> scores) {
+    double promised = scores.stream().mapToDouble(Curves::promised).sum();
+    double limit = promised * (promised / scores.size() >= 30 ? 3 : 5);
+    return 100 * scores.stream().mapToLong(Score::mistakes).sum() / limit;
   }
 
   /** All claims, in display order. */
   public List<Claim> claims() {
-    return Stream.concat(alone.values().stream(), Stream.of(shifted)).toList();
+    return Stream.concat(alone.values().stream(), Stream.of(shifted, young)).toList();
   }
 
   /**
@@ -53,7 +84,7 @@ public final class CalibrationClaims {
   private static long sent(TraceKind kind) {
     return switch (kind) {
       case SHIFT -> 2_500_000;
-      case LOSS30 -> 1_500_000;
+      case LOSS30, SENSORS -> 1_500_000;
       default -> 1_250_000;
     };
   }
@@ -68,7 +99,32 @@ public final class CalibrationClaims {
         enter(ledger, alone.get(kind), scores, part, JUDGED_MIN, start);
       }
       measureShifts(run, seed, ledger);
+      measureYoung(run, seed, ledger);
     }
+  }
+
+  private void measureYoung(QosRun run, long seed, Ledger ledger)
+      throws IOException, InterruptedException {
+    long start = System.nanoTime();
+    double worst = 0;
+    for (TraceKind kind : TraceKind.values()) {
+      List<Score> scores = new ArrayList<>();
+      for (int cohort = 1; cohort <= YOUNG_COHORTS; cohort++) {
+        scores.addAll(scores(run, kind.generate(seed + 1_000_003L * cohort, YOUNG_BEATS)));
+      }
+      StringBuilder note = new StringBuilder(kind.label() + ", young cohorts: % of the limit");
+      for (double phi : Curves.PROMISES) {
+        double perCent = perCentOfLimit(at(scores, kind.label(), phi));
+        worst = Math.max(worst, perCent);
+        note.append(' ').append(Math.round(perCent));
+      }
+      ledger.note(note.toString());
+    }
+    ledger.measured(young, worst, Duration.ofNanos(System.nanoTime() - start));
+  }
+
+  private static List<Score> at(List<Score> scores, String part, double phi) {
+    return scores.stream().filter(s -> s.trace().equals(part) && s.threshold() == phi).toList();
   }
 
   private void measureShifts(QosRun run, long seed, Ledger ledger)
@@ -100,8 +156,7 @@ public final class CalibrationClaims {
     double worst = 0;
     StringBuilder note = new StringBuilder(part).append(": observed");
     for (double phi : Curves.PROMISES) {
-      List<Score> some =
-          scores.stream().filter(s -> s.trace().equals(part) && s.threshold() == phi).toList();
+      List<Score> some = at(scores, part, phi);
       double beats = some.stream().mapToLong(Score::beats).sum();
       double mistakes = some.stream().mapToLong(Score::mistakes).sum();
       if (beats < judgedMin) {
@@ -110,7 +165,7 @@ public final class CalibrationClaims {
       }
       // Count zero mistakes as half a mistake.
       double times = Math.max(0.5, mistakes) / beats / Math.pow(10, -phi);
-      worst = Math.max(worst, Math.max(times, 1 / times));
+      worst = Math.max(worst, claim.text().startsWith(TEXT) ? Math.max(times, 1 / times) : times);
       note.append(
           String.format(
               Locale.ROOT,

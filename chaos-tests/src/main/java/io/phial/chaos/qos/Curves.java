@@ -48,6 +48,22 @@ final class Curves {
     return finer.distinct().sorted().toArray();
   }
 
+  /** Returns one detector's scores. */
+  static List<Score> of(DetectorKind kind, List<Score> scores) {
+    return scores.stream().filter(score -> score.detector().equals(kind.label())).toList();
+  }
+
+  /** Returns the fastest setting of any detector but Phial's within this mistake rate. */
+  static Optional<Score> bestRival(List<Score> scores, double mistakeRate) {
+    String own = DetectorKind.CALIBRATED_PHI.label();
+    return soonest(scores.stream().filter(s -> !s.detector().equals(own)).toList(), mistakeRate);
+  }
+
+  /** Returns the number of mistakes that a score's threshold promises as a phi. */
+  static double promised(Score score) {
+    return score.beats() * Math.pow(10, -score.threshold());
+  }
+
   /** The score at exactly this threshold. */
   static Optional<Score> at(List<Score> curve, double threshold) {
     return curve.stream().filter(score -> score.threshold() == threshold).findFirst();

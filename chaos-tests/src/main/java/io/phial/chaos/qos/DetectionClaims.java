@@ -7,7 +7,6 @@ import io.phial.chaos.detectors.DetectorKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -114,10 +113,11 @@ public final class DetectionClaims {
       throws IOException, InterruptedException {
     long start = System.nanoTime();
     GeneratedTrace trace = source.get();
+    double seconds = trace.intervalNanos() / (double) Schedule.SECOND;
     List<Evaluator> evaluators = own(ownThresholds(), trace);
     for (DetectorKind kind : DetectorKind.values()) {
       if (kind != DetectorKind.CALIBRATED_PHI) {
-        for (Evaluator other : Evaluator.of(kind, Thresholds.of(kind, 1), trace.clients())) {
+        for (Evaluator other : Evaluator.of(kind, Thresholds.of(kind, seconds), trace.clients())) {
           evaluators.add(other.withCrashEvery(CRASH_EVERY));
         }
       }
@@ -150,14 +150,8 @@ public final class DetectionClaims {
 
   /** Divides Phial's detection time by the best competitor's. Infinite if Phial misses the rate. */
   private static double ratio(List<Score> scores, double rate, Ledger ledger) {
-    Map<String, List<Score>> curves = QosReport.byDetector(scores);
-    String own = DetectorKind.CALIBRATED_PHI.label();
-    Optional<Score> ours = Curves.soonest(curves.get(own), rate);
-    Optional<Score> best =
-        curves.entrySet().stream()
-            .filter(entry -> !entry.getKey().equals(own))
-            .flatMap(entry -> Curves.soonest(entry.getValue(), rate).stream())
-            .min(Comparator.comparingDouble(Score::detectionMeanMs));
+    Optional<Score> ours = Curves.soonest(Curves.of(DetectorKind.CALIBRATED_PHI, scores), rate);
+    Optional<Score> best = Curves.bestRival(scores, rate);
     ledger.note(
         scores.get(0).trace() + " at " + rate + ": " + text(ours) + ", best other " + text(best));
     if (ours.isEmpty()) {
@@ -184,8 +178,10 @@ public final class DetectionClaims {
     long start = System.nanoTime();
     double[] thresholds = {3, 4};
     double worst = 0;
-    for (Score score :
-        run.scores(trace, Evaluator.of(DetectorKind.CALIBRATED_PHI, thresholds, trace.clients()))) {
+    List<Evaluator> evaluators = own(thresholds, trace);
+    // Deadlines also vary while a cohort is young, which this claim is not about.
+    evaluators.forEach(evaluator -> evaluator.withWarmUp(500));
+    for (Score score : run.scores(trace, evaluators)) {
       worst = Math.max(worst, score.detectionWorstMs() / score.detectionMeanMs());
     }
     enter(ledger, claim, worst, start);

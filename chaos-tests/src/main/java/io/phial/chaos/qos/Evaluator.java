@@ -19,6 +19,7 @@ final class Evaluator {
   private final long[] intervalNanos;
   private final @Nullable Suspicions suspicions;
   private int crashEvery = 1;
+  private long warmUpBeats = Long.MIN_VALUE;
   private final Map<Part, Tally> tallies = new EnumMap<>(Part.class);
 
   private Evaluator(
@@ -72,6 +73,12 @@ final class Evaluator {
     return this;
   }
 
+  /** Leaves the first beats of each sender unscored. By default, the cold start counts. */
+  Evaluator withWarmUp(int beats) {
+    warmUpBeats = beats;
+    return this;
+  }
+
   /** Takes the next batch of the trace. */
   void accept(Beats batch) {
     for (int row = 0; row < batch.size(); row++) {
@@ -97,7 +104,7 @@ final class Evaluator {
 
   private void fresh(Detector known, Beats batch, int row) {
     Part part = batch.part[row];
-    if (part == Part.WARM_UP) {
+    if (batch.sequence[row] < warmUpBeats) {
       take(known, batch, row);
       return;
     }

@@ -2,8 +2,8 @@ package io.phial.chaos.qos;
 
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -12,19 +12,17 @@ import org.jspecify.annotations.Nullable;
  * same seed gives the same beats whatever else is run.
  */
 final class GeneratedTrace implements BeatSource {
-  /** Unscored beats per sender. */
-  static final int WARM_UP_BEATS = 500;
-
   private static final int SHIFTED_BEATS = 100;
 
   /**
    * What a trace is made of.
    *
    * @param clients senders
-   * @param beatsEach beats that each sends after the warm-up
+   * @param beatsEach beats that each sends
    * @param shiftAt the beat of each sender with which its network changes, or a negative number
+   * @param intervalNanos the usual time between beats
    */
-  record Shape(int clients, long beatsEach, long shiftAt) {}
+  record Shape(int clients, long beatsEach, long shiftAt, long intervalNanos) {}
 
   /** One sender. */
   private static final class Sender {
@@ -63,15 +61,15 @@ final class GeneratedTrace implements BeatSource {
       Shape shape,
       long seed,
       IntFunction<Supplier<Network>> networks,
-      LongFunction<Schedule> schedules) {
+      BiFunction<Integer, Long, Schedule> schedules) {
     this.name = name;
     this.shape = shape;
     this.senders = new Sender[shape.clients()];
     SplittableRandom random = new SplittableRandom(seed);
     for (int c = 0; c < senders.length; c++) {
       SplittableRandom own = random.split();
-      long start = Schedule.SECOND + own.nextLong(Schedule.SECOND);
-      senders[c] = new Sender(own, schedules.apply(start), networks.apply(c).get());
+      long start = Schedule.SECOND + own.nextLong(shape.intervalNanos());
+      senders[c] = new Sender(own, schedules.apply(c, start), networks.apply(c).get());
       send(c);
     }
   }
@@ -88,7 +86,7 @@ final class GeneratedTrace implements BeatSource {
 
   @Override
   public long intervalNanos() {
-    return Schedule.SECOND;
+    return shape.intervalNanos();
   }
 
   @Override
@@ -108,7 +106,7 @@ final class GeneratedTrace implements BeatSource {
   /** Schedules a client's next send, if any. */
   private void send(int client) {
     Sender sender = senders[client];
-    if (sender.sent < WARM_UP_BEATS + shape.beatsEach()) {
+    if (sender.sent < shape.beatsEach()) {
       events.add(new Event(sender.schedule.nextNanos(sender.random), order++, client, null));
     }
   }
@@ -132,9 +130,6 @@ final class GeneratedTrace implements BeatSource {
   }
 
   private Part part(long beat) {
-    if (beat < WARM_UP_BEATS) {
-      return Part.WARM_UP;
-    }
     if (shape.shiftAt() < 0 || beat < shape.shiftAt()) {
       return Part.STEADY;
     }

@@ -58,6 +58,65 @@ interface Network {
     return lossy(0.03, lognormal(50, 300, 2));
   }
 
+  /**
+   * A link that now and then holds beats back, and then delivers them together. Its usual delay is
+   * 15 ms and a lognormal 5 ms, and it loses 0.1 %.
+   *
+   * @param intervalMillis the time between beats
+   * @param everyBeats the mean number of beats from one hold to the next
+   * @param hold gives the length of a hold
+   */
+  static Network holding(double intervalMillis, int everyBeats, Network hold) {
+    Network usual = lossy(0.001, lognormal(15, 5, 0.7));
+    long[] heldNanos = new long[1];
+    return random -> {
+      heldNanos[0] = Math.max(0, heldNanos[0] - (long) (intervalMillis * MILLI));
+      if (heldNanos[0] == 0 && random.nextInt(everyBeats) == 0) {
+        heldNanos[0] = hold.delayNanos(random);
+      }
+      long delay = usual.delayNanos(random);
+      return heldNanos[0] > 0 ? heldNanos[0] + (long) (15 * MILLI) : delay;
+    };
+  }
+
+  /**
+   * A link that changes its satellite after a fixed number of beats, so all senders do so together.
+   * Each handover loses 1 to 3 beats and sets the delay to 30 to 60 ms, plus a lognormal 8 ms.
+   */
+  static Network satellite(int everyBeats) {
+    Network jitter = lossy(0.001, lognormal(0, 8, 1));
+    return new Network() {
+      private long sent;
+      private int losses;
+      private long baseNanos = (long) (45 * MILLI);
+
+      @Override
+      public long delayNanos(RandomGenerator random) {
+        if (++sent % everyBeats == 0) {
+          losses = random.nextInt(1, 4);
+          baseNanos = (long) (random.nextDouble(30, 60) * MILLI);
+        }
+        long delay = losses-- > 0 ? LOST : jitter.delayNanos(random);
+        return delay == LOST ? LOST : baseNanos + delay;
+      }
+    };
+  }
+
+  /**
+   * A long-range radio link. This share of the beats begins a run of loss, whose length is Pareto
+   * distributed (exponent 1.5, at most 1,000 beats). Delay lognormal 500 ms.
+   */
+  static Network fading(double share) {
+    Network delay = lognormal(0, 500, 1);
+    long[] losses = new long[1];
+    return random -> {
+      if (losses[0] <= 0 && random.nextDouble() < share) {
+        losses[0] = (long) pareto(random, 1, 1.5, 1_000);
+      }
+      return losses[0]-- > 0 ? LOST : delay.delayNanos(random);
+    };
+  }
+
   /** One network for the first beats, another one after them. */
   static Network shifting(Supplier<Network> first, long beats, Supplier<Network> then) {
     Network before = first.get();

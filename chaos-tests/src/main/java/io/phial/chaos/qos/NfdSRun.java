@@ -55,10 +55,10 @@ final class NfdSRun {
     GeneratedTrace trace =
         new GeneratedTrace(
             "nfd-s",
-            new GeneratedTrace.Shape(1, beats, -1),
+            new GeneratedTrace.Shape(1, beats, -1, Schedule.SECOND),
             seed,
             client -> () -> network,
-            start -> Schedule.regular(Schedule.SECOND, first));
+            (client, start) -> Schedule.regular(Schedule.SECOND, first));
     Evaluator evaluator =
         Evaluator.ofEach(
             "nfd-s", (interval, now) -> NfdS.detector(interval, first), deltaSeconds, 1);

@@ -2,9 +2,7 @@ package io.phial.chaos.qos;
 
 /** Parts of a trace that are scored separately. */
 enum Part {
-  /** The detectors learn; nothing is counted. */
-  WARM_UP(""),
-  /** The steady state. */
+  /** All beats up to a change of the network, including the cold start. */
   STEADY(""),
   /** A sender's first hundred beats after its network changed. */
   SHIFTED("-first-100"),

@@ -1,5 +1,6 @@
 package io.phial.chaos.qos;
 
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 
 /** The send times of one sender. */
@@ -61,6 +62,50 @@ interface Schedule {
           pausedUntilNanos = Math.max(pausedUntilNanos, dueNanos + pause.delayNanos(random));
         }
         return Math.max(dueNanos, pausedUntilNanos);
+      }
+
+      @Override
+      public long intervalNanos() {
+        return intervalNanos;
+      }
+    };
+  }
+
+  /**
+   * A sender that freezes for 1 to 3 s before one beat in 1,000. Its timer stands still meanwhile,
+   * so it sends no burst, and all later beats are shifted.
+   */
+  static Schedule freezing(long intervalNanos, long startNanos) {
+    return stretched(
+        intervalNanos,
+        startNanos,
+        random -> random.nextInt(1_000) == 0 ? random.nextLong(SECOND, 3 * SECOND) : 0);
+  }
+
+  /**
+   * A sender that changes its rhythm without announcing it. About every 1,000 beats it begins a
+   * spell, 50 beats on average, in which each gap lasts one to three intervals.
+   */
+  static Schedule erratic(long intervalNanos, long startNanos) {
+    boolean[] isErratic = new boolean[1];
+    return stretched(
+        intervalNanos,
+        startNanos,
+        random -> {
+          isErratic[0] ^= random.nextInt(isErratic[0] ? 50 : 1_000) == 0;
+          return isErratic[0] ? random.nextLong(2 * intervalNanos) : 0;
+        });
+  }
+
+  private static Schedule stretched(
+      long intervalNanos, long startNanos, ToLongFunction<RandomGenerator> extraNanos) {
+    return new Schedule() {
+      private long sentNanos = startNanos - intervalNanos;
+
+      @Override
+      public long nextNanos(RandomGenerator random) {
+        sentNanos += intervalNanos + extraNanos.applyAsLong(random);
+        return sentNanos;
       }
 
       @Override

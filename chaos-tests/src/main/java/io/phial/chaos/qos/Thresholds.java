@@ -20,9 +20,15 @@ final class Thresholds {
           with(with(steps(0.5, 2, 0.25), steps(2, 4.5, 0.1)), steps(4.5, 8.25, 0.5));
       case NORMAL_PHI -> with(ratios(0.3, 300, 1.04), 2, 3, 4);
       case EXPONENTIAL_PHI ->
-          with(with(ratios(0.4, 0.46, 1.002), ratios(0.46, 30, 1.025)), 2, 3, 4);
+          with(
+              with(
+                  ratios(0.4, 0.46, 1.002), with(ratios(0.46, 30, 1.025), ratios(30, 1_000, 1.06))),
+              2,
+              3,
+              4);
       case CHEN, TWO_WINDOW ->
-          times(intervalSeconds, with(ratios(0.001, 0.3, 1.08), ratios(0.3, 40, 1.03)));
+          times(
+              intervalSeconds, with(ratios(0.001, 0.3, 1.08), with(ratios(0.3, 40, 1.03), far())));
       case BERTIER -> with(with(ratios(0.1, 3, 1.06), ratios(3, 2_000, 1.04)), 1);
       case FIXED ->
           times(
@@ -31,8 +37,13 @@ final class Thresholds {
                   ratios(0.9, 1, 1.02),
                   with(
                       ratios(1, 1.06, 1.002),
-                      with(ratios(1.06, 1.5, 1.01), ratios(1.5, 40, 1.02)))));
+                      with(ratios(1.06, 1.5, 1.01), with(ratios(1.5, 40, 1.02), far())))));
     };
+  }
+
+  /** Silences of many intervals, which fast beats and long outages need. */
+  private static double[] far() {
+    return ratios(41, 2_000, 1.06);
   }
 
   private static double[] steps(double from, double below, double step) {

@@ -1,7 +1,6 @@
 package io.phial.chaos.qos;
 
 import java.util.SplittableRandom;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /** The traces that are generated. The interval is 1 s unless said otherwise. */
@@ -17,7 +16,13 @@ enum TraceKind {
   MIXED("mixed", "a fifth each of lan, wan, loss10, bursts and mobile, one setting for all"),
   SHIFT("shift", "all senders switch from lan to mobile halfway through"),
   INTERVALS(
-      "intervals", "announced changes between 1 s and 5 s every 200 to 400 beats; 20 ms, 1 %");
+      "intervals", "announced changes between 1 s and 5 s every 200 to 400 beats; 20 ms, 1 %"),
+  FREEZES("freezes", "as lan; 1 in 1,000 beats the sender freezes for 1 to 3 s, and its timer too"),
+  HANDOVERS("handovers", "50 ms beats; about every 30 s the radio holds them back for 300 ms"),
+  SATELLITE("satellite", "100 ms beats; every 15 s all senders lose 1 to 3 beats at a handover"),
+  STALLS("stalls", "20 ms beats; about once a minute the link stalls, for 2 s on average"),
+  SENSORS(
+      "sensors", "60 s beats; heavy-tailed runs of loss; every fifth sender changes its rhythm");
 
   private static final int CLIENTS_MAX = 100;
   private static final int BEATS_EACH_MIN = 2_000;
@@ -42,26 +47,36 @@ enum TraceKind {
   /**
    * The trace of a seed.
    *
-   * @param beats how many are sent after the warm-up, in total
+   * @param beats how many are sent in total
    */
   GeneratedTrace generate(long seed, long beats) {
     int clients = (int) Math.max(5, Math.min(CLIENTS_MAX, beats / BEATS_EACH_MIN));
     return generate(seed, clients, Math.max(1, beats / clients));
   }
 
-  /** The trace of a seed with this many senders and beats of each after the warm-up. */
+  /** The trace of a seed with this many senders and beats of each. */
   GeneratedTrace generate(long seed, int clients, long each) {
-    long shiftAt = this == SHIFT ? GeneratedTrace.WARM_UP_BEATS + each / 2 : -1;
-    var shape = new GeneratedTrace.Shape(clients, each, shiftAt);
+    long shiftAt = this == SHIFT ? each / 2 : -1;
+    var shape = new GeneratedTrace.Shape(clients, each, shiftAt, intervalNanos());
     // Scramble the seed so that traces do not share random numbers. SplittableRandom streams
     // overlap if their seeds differ by a certain constant.
     long own = new SplittableRandom(seed).nextLong() + label.hashCode();
-    return new GeneratedTrace(label, shape, own, c -> network(c, shiftAt), schedule());
+    return new GeneratedTrace(label, shape, own, c -> network(c, shiftAt), this::schedule);
+  }
+
+  private long intervalNanos() {
+    return switch (this) {
+      case HANDOVERS -> Schedule.SECOND / 20;
+      case SATELLITE -> Schedule.SECOND / 10;
+      case STALLS -> Schedule.SECOND / 50;
+      case SENSORS -> 60 * Schedule.SECOND;
+      default -> Schedule.SECOND;
+    };
   }
 
   private Supplier<Network> network(int client, long shiftAt) {
     return switch (this) {
-      case LAN, PAUSES, DRIFT -> Network::lan;
+      case LAN, PAUSES, DRIFT, FREEZES -> Network::lan;
       case WAN -> Network::wan;
       case LOSS10 -> () -> Network.losing(0.1);
       case LOSS30 -> () -> Network.losing(0.3);
@@ -70,6 +85,10 @@ enum TraceKind {
       case MIXED -> mixed(client);
       case SHIFT -> () -> Network.shifting(Network::lan, shiftAt, Network::mobile);
       case INTERVALS -> () -> Network.lossy(0.01, Network.lognormal(0, 20, 1));
+      case HANDOVERS -> () -> Network.holding(50, 600, Network.lognormal(250, 50, 0.4));
+      case SATELLITE -> () -> Network.satellite(150);
+      case STALLS -> () -> Network.holding(20, 3_000, Network.lognormal(0, 2_000, 0.7));
+      case SENSORS -> () -> Network.fading(0.01 * (1 + client % 8));
     };
   }
 
@@ -83,14 +102,17 @@ enum TraceKind {
     };
   }
 
-  private LongFunction<Schedule> schedule() {
-    long second = Schedule.SECOND;
+  private Schedule schedule(int client, long start) {
+    long interval = intervalNanos();
     return switch (this) {
-      case PAUSES -> start -> Schedule.pausing(second, start);
+      case PAUSES -> Schedule.pausing(interval, start);
       // Derive the clock drift from the random start time.
-      case DRIFT -> start -> Schedule.drifting(second, start, driftOf(start), 1e-6);
-      case INTERVALS -> start -> Schedule.changing(second, 5 * second, start);
-      default -> start -> Schedule.regular(second, start);
+      case DRIFT -> Schedule.drifting(interval, start, driftOf(start), 1e-6);
+      case INTERVALS -> Schedule.changing(interval, 5 * interval, start);
+      case FREEZES -> Schedule.freezing(interval, start);
+      case SENSORS ->
+          client % 5 == 0 ? Schedule.erratic(interval, start) : Schedule.regular(interval, start);
+      default -> Schedule.regular(interval, start);
     };
   }
 
