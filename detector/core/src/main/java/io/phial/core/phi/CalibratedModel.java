@@ -12,16 +12,22 @@ package io.phial.core.phi;
  *
  * R and S* are the survival functions of loss runs and of lateness for the client's classes in its
  * cohort. S* is rescaled to fall from 1 to 0 across the window, so P is continuous and never rises.
- * Learning and evaluation use the same windows. Phi is -log10 P, except on plateaus (see {@link
- * PhiBetweenBeats}). A beat needs no logarithm, phi needs one, and a deadline needs at most one
- * exponential.
+ * If beats tend to return off schedule after k windows, S* stays above a straight line instead (see
+ * {@link LossRunSurvival#offSchedule}). Learning and evaluation use the same windows. Phi is -log10
+ * P, except on plateaus (see {@link PhiBetweenBeats}). A beat needs no logarithm, phi needs one,
+ * and a deadline needs at most one exponential.
  */
 public final class CalibratedModel implements ArrivalModel {
   private static final double LN10 = Math.log(10);
   // Keeps 10^-phi within the range of normal doubles.
   private static final double PHI_PLAIN_MAX = 290;
   private static final double FIRST_DEVIATION = 0.1;
-  private static final double OUTAGE_PHI = 2.5;
+  // A silence that lasts this many times as long as its deadline is an outage.
+  private static final long OUTAGE_FACTOR = 3;
+  // So is one that exceeds both of these. Otherwise clients that keep going down could raise the
+  // deadlines of their cohort without limit.
+  private static final long LEARNED_WINDOWS_MAX = 48;
+  private static final long LEARNED_NANOS_MAX = 30_000_000_000L;
   private static final float Z_EARLY = (float) LatenessBins.Z_MIN;
   // Caps deadlines at 73 years, for any threshold and interval.
   private static final long SILENCE_NANOS_MAX = Long.MAX_VALUE / 4;
@@ -110,8 +116,13 @@ public final class CalibratedModel implements ArrivalModel {
       float deviation = EstimateLayout.deviation(timing);
       LossRunSurvival runs = cohort.runs(state[at + 3]);
       LatenessSurvival lateness = cohort.lateness(length, deviation);
+      float z = past / deviation;
+      if (lateness.isUsual(z)) {
+        cohort.usual(runs, lateness, z, nowNanos);
+      } else {
+        cohort.arrived(state, at, 0, past, nowNanos);
+      }
       schedule.usual(state, at, nowNanos, late, past, 0.5f * length);
-      cohort.usual(runs, lateness, past / deviation, nowNanos);
       if (isAtRest(state, at)) {
         cohort.rests(runs, lateness, interval);
       }
@@ -154,10 +165,16 @@ public final class CalibratedModel implements ArrivalModel {
 
   private void learnGap(long[] state, int at, long nowNanos, long window) {
     long interval = EstimateLayout.interval(state, at);
-    float deviation = EstimateLayout.deviation(state, at);
-    double residual = pastDue(state, at, nowNanos) - window * interval;
-    LatenessSurvival lateness = cohort.lateness((float) interval, deviation);
-    cohort.arrived(cohort.runs(state[at + 3]), lateness, window, residual / deviation, nowNanos);
+    long lateNanos = pastDue(state, at, nowNanos) - window * interval;
+    if (window > learnedWindowsMax(interval)) {
+      cohort.outage(state, at, learnedWindowsMax(interval), nowNanos);
+    } else {
+      cohort.arrived(state, at, window, (double) lateNanos, nowNanos);
+    }
+  }
+
+  private static long learnedWindowsMax(long interval) {
+    return Math.max(LEARNED_WINDOWS_MAX, LEARNED_NANOS_MAX / interval);
   }
 
   /**
@@ -168,18 +185,16 @@ public final class CalibratedModel implements ArrivalModel {
    */
   private void learnMistake(long[] state, int at, long nowNanos, long window) {
     long interval = EstimateLayout.interval(state, at);
-    long threshold = deadlineNanos(state, at, options.learnPhi());
-    long unlikely = deadlineNanos(state, at, options.learnPhi() + OUTAGE_PHI);
-    long limit = threshold + EstimateUpdater.OUTAGE_INTERVALS * interval;
-    limit = unlikely - limit > 0 ? unlikely : limit;
-    if (nowNanos - limit <= 0) {
+    long lastNanos = EstimateLayout.last(state, at);
+    long allowed = deadlineNanos(state, at, options.learnPhi()) - lastNanos;
+    long limit =
+        Math.max(OUTAGE_FACTOR * allowed, allowed + EstimateUpdater.OUTAGE_INTERVALS * interval);
+    if (nowNanos - lastNanos <= limit) {
       learnGap(state, at, nowNanos, window);
-      return;
+    } else {
+      long reached = window(pastDue(state, at, lastNanos + limit), interval);
+      cohort.outage(state, at, Math.min(reached, learnedWindowsMax(interval)), nowNanos);
     }
-    LatenessSurvival lateness =
-        cohort.lateness((float) interval, EstimateLayout.deviation(state, at));
-    long reached = window(pastDue(state, at, limit), interval);
-    cohort.outage(cohort.runs(state[at + 3]), lateness, reached, nowNanos);
   }
 
   /** Returns whether the next beat is so far from due that phi is 0 in any cohort. */
@@ -224,8 +239,11 @@ public final class CalibratedModel implements ArrivalModel {
     double start = lateness.at(-half * perDeviation);
     double end = lateness.at((interval - half) * perDeviation);
     double survival = lateness.at((past - window * interval) * perDeviation);
-    double share = clamp((survival - end) / (start - end), 0, 1);
-    double step = cohort.runs(state[at + 3]).step(window);
+    LossRunSurvival runs = cohort.runs(state[at + 3]);
+    double intervalsLeft = 0.5 - (double) (past - window * interval) / interval;
+    double offSchedule = runs.offSchedule(window) * intervalsLeft;
+    double share = clamp(Math.max((survival - end) / (start - end), offSchedule), 0, 1);
+    double step = runs.step(window);
     return plateau.phi(state, at, window, step + (1 - step) * share);
   }
 
@@ -277,6 +295,10 @@ public final class CalibratedModel implements ArrivalModel {
     double start = lateness.at(-before * perDeviation);
     double end = lateness.at((interval - half) * perDeviation);
     double late = lateness.inverse(end + share * (start - end)) * deviation;
+    double offSchedule = cohort.runs(state[at + 3]).offSchedule(window);
+    if (offSchedule > share) {
+      late = Math.max(late, (0.5 - share / offSchedule) * interval);
+    }
     return (long) Math.ceil(Math.min(late, (double) (interval - half)));
   }
 

@@ -26,12 +26,31 @@ final class ChangePointDetector {
   private final @Nullable LatenessSurvival[] lateness = new LatenessSurvival[KEPT];
   private final long[] missing = new long[KEPT];
   private final double[] lag = new double[KEPT];
+  private final boolean isShared;
+  private long latestOutlierClient = -1;
   private int kept;
   private double sum;
   private double owed;
   private int unseen;
   private long beats;
   private long alarms;
+
+  /** Creates a detector. Pass false for a cohort of one client, whose every change counts. */
+  ChangePointDetector(boolean isShared) {
+    this.isShared = isShared;
+  }
+
+  /**
+   * Notes an outlier, and returns true if the previous one came from the same client. One client's
+   * change says nothing about the others, so the caller must then skip {@link #isAlarmed}.
+   */
+  boolean isRepeat(long[] state, int at) {
+    // A reference would keep a page of the client table from being freed.
+    long client = (long) System.identityHashCode(state) << Integer.SIZE | at;
+    boolean isSame = isShared && client == latestOutlierClient;
+    latestOutlierClient = client;
+    return isSame;
+  }
 
   /** Counts beats that were on time and did not follow a lost beat. */
   void usual(LossRunSurvival run, LatenessSurvival late, int number) {
@@ -95,6 +114,10 @@ final class ChangePointDetector {
       }
     }
     relearn();
+  }
+
+  /** Ends an alarm. */
+  void restart() {
     sum = 0;
     beats = 0;
     kept = 0;

@@ -30,10 +30,12 @@ public final class CohortStatistics {
   private static final double LATENESS_WEIGHT = 10;
   private static final long POOL_NANOS = 1_000_000_000L;
 
+  // Outages begin to count after this many earlier episodes, and count fully after that many.
   private static final double OUTAGES_RARE = 2;
   private static final double OUTAGES_COMMON = 8;
-  private static final long OUTAGE_PERIOD_NANOS = 10_000_000_000L;
-  private static final double OUTAGE_KEEP = 1 - 1 / 600.0;
+
+  // After this many earlier episodes, a surge is part of the network, like a satellite's handover.
+  private static final double SURGES_COMMON = 1.5;
 
   private static final int WEYL = 0x9E37_79B9;
   private static final int WEYL_SHIFT = 25;
@@ -44,7 +46,9 @@ public final class CohortStatistics {
   private final @Nullable LatenessSurvival[] lateness = new LatenessSurvival[SPREAD_CLASSES];
   private final LossRunSurvival allRuns = new LossRunSurvival(new TableRebuildPolicy(1));
   private final double[] latenessPrior = new double[LatenessBins.BINS];
-  private final ChangePointDetector changePoints = new ChangePointDetector();
+  private final ChangePointDetector changePoints;
+  private final EpisodeCounter outages;
+  private final EpisodeCounter surges;
   // Settled classes sample their usual beats. "sample" is the distance between two counted beats,
   // "left" is how many remain, and "told" is how many the change point detector has seen.
   private int left = 1;
@@ -55,13 +59,22 @@ public final class CohortStatistics {
   private int told;
   private int sample = 1;
   private int weyl;
-  private double outagePeriods;
-  private long outageNanos;
+  private long beats;
   private boolean pooled;
   private long pooledNanos;
 
   /** Creates a cohort that starts from its priors. */
   public CohortStatistics(PhiOptions options) {
+    this(options, true);
+  }
+
+  /** Creates a cohort. Pass false if it will only ever have one client. */
+  CohortStatistics(PhiOptions options, boolean isShared) {
+    this.changePoints = new ChangePointDetector(isShared);
+    // An incident that is much rarer than the promised mistakes cannot break the promise.
+    double memoryBeats = Math.pow(10, options.learnPhi() + 1);
+    this.outages = new EpisodeCounter(memoryBeats);
+    this.surges = new EpisodeCounter(memoryBeats);
     this.options = options;
     this.deviationNanosMin = options.deviationNanosMin();
     pool();
@@ -152,11 +165,9 @@ public final class CohortStatistics {
     restNanos = calm ? (long) (Math.min(1, late.alarmAt()) * deviationNanosMin) : Long.MIN_VALUE;
   }
 
-  /** Counts a beat with none missing before it, z deviations from its due time. */
+  /** Counts a beat with none missing before it, whose lateness z is usual. */
   void usual(LossRunSurvival run, LatenessSurvival late, float z, long nowNanos) {
-    if (!late.isUsual(z)) {
-      arrived(run, late, 0, z, nowNanos);
-    } else if (!run.isCalm() || !late.isCalm()) {
+    if (!run.isCalm() || !late.isCalm()) {
       changePoints.usual(run, late, 1);
       count(run, late, z, 1, nowNanos);
     } else if (--left <= 0) {
@@ -167,9 +178,10 @@ public final class CohortStatistics {
   }
 
   private void count(
-      LossRunSurvival run, LatenessSurvival late, float z, int beats, long nowNanos) {
-    boolean runDue = run.usual(beats);
-    boolean lateDue = late.usual(z, beats);
+      LossRunSurvival run, LatenessSurvival late, float z, int number, long nowNanos) {
+    beats += number;
+    boolean runDue = run.usual(number);
+    boolean lateDue = late.usual(z, number);
     if (runDue || lateDue) {
       settle(run, late, nowNanos);
     }
@@ -189,44 +201,59 @@ public final class CohortStatistics {
   private void settle(LossRunSurvival run, LatenessSurvival late, long nowNanos) {
     run.settle();
     late.settle();
-    refreshStale(run, late, nowNanos);
+    if (run.freshness().isStale() || late.freshness().isStale()) {
+      refreshDue(nowNanos);
+    }
   }
 
-  /** Counts a gap that ended after a run of missing beats, z deviations from its due time. */
-  void arrived(LossRunSurvival run, LatenessSurvival late, long missing, double z, long nowNanos) {
+  /**
+   * Counts a client's gap. Call it before the client's estimate learns from that gap.
+   *
+   * @param missing the due times that passed without a beat
+   * @param lateNanos the time from the nearest due time to the beat
+   */
+  void arrived(long[] state, int at, long missing, double lateNanos, long nowNanos) {
+    long intervalNanos = EstimateLayout.interval(state, at);
+    float deviation = EstimateLayout.deviation(state, at);
+    LossRunSurvival run = runs(state[at + 3]);
+    LatenessSurvival late = lateness((float) intervalNanos, deviation);
+    double z = lateNanos / deviation;
     changePoints.usual(run, late, sample - left - told);
     told = sample - left;
+    beats++;
     run.ended(missing);
-    late.arrived(z);
-    if (missing > 0 || z >= late.alarmAt()) {
+    if (missing > 0) {
+      run.returned(missing, lateNanos / intervalNanos);
+    } else {
+      late.arrived(z);
+    }
+    boolean isOutlier = missing > 0 || z >= late.alarmAt();
+    if (isOutlier) {
       run.freshness().hurry();
       late.freshness().hurry();
     }
-    if (changePoints.isAlarmed(run, late, missing, z)) {
-      changePoints.forget();
+    boolean isRepeat = isOutlier && changePoints.isRepeat(state, at);
+    if (!isRepeat && changePoints.isAlarmed(run, late, missing, z)) {
+      if (surges.add(intervalNanos, beats, nowNanos) < SURGES_COMMON) {
+        changePoints.forget();
+      }
+      changePoints.restart();
     }
     settle(run, late, nowNanos);
   }
 
-  /**
-   * Counts an outage longer than {@code missing} beats, weighted by how frequent outages are.
-   * Frequency is measured in ten-second periods, so a partition that hits all clients counts once.
-   */
-  void outage(LossRunSurvival run, LatenessSurvival late, long missing, long nowNanos) {
-    double weight = Math.min(1, (outagePeriods - OUTAGES_RARE) / (OUTAGES_COMMON - OUTAGES_RARE));
-    if (outagePeriods < 1 || nowNanos - outageNanos >= OUTAGE_PERIOD_NANOS) {
-      outagePeriods++;
-      outageNanos = nowNanos;
-    }
+  /** Counts an outage longer than {@code missing} beats, weighted by how frequent outages are. */
+  void outage(long[] state, int at, long missing, long nowNanos) {
+    long intervalNanos = EstimateLayout.interval(state, at);
+    double earlier = outages.add(intervalNanos, beats, nowNanos);
+    double weight = Math.min(1, (earlier - OUTAGES_RARE) / (OUTAGES_COMMON - OUTAGES_RARE));
     if (weight > 0) {
+      LossRunSurvival run = runs(state[at + 3]);
       run.reached(missing, weight);
-      refreshStale(run, late, nowNanos);
-    }
-  }
-
-  private void refreshStale(LossRunSurvival run, LatenessSurvival late, long nowNanos) {
-    if (run.freshness().isStale() || late.freshness().isStale()) {
-      refreshDue(nowNanos);
+      run.freshness().hurry();
+      if (run.freshness().isStale()) {
+        refreshDue(nowNanos);
+      }
     }
   }
 
@@ -235,8 +262,6 @@ public final class CohortStatistics {
     if (!pooled || nowNanos - pooledNanos >= POOL_NANOS) {
       pooled = true;
       pooledNanos = nowNanos;
-      // Decays over about ten minutes, like the tables.
-      outagePeriods *= OUTAGE_KEEP;
       pool();
     }
     for (int c = 0; c < LOSS_CLASSES; c++) {

@@ -1,21 +1,32 @@
 package io.phial.core.phi;
 
+import java.util.Arrays;
+
 /**
- * The survival function R(m) of loss runs for one class of clients: the probability of losing m or
+ * The survival function R(m) of loss runs for one class of clients: the probability of missing m or
  * more beats in a row.
  *
- * <p>This is a product-limit estimate (Kaplan and Meier 1958). R(m) is the product of the steps
- * r(j), the fraction of runs that continue from j-1 to j. Steps with little data shrink towards a
- * prior. Beyond the table, the tail is geometric. Values are stored as -log10 R(m) to avoid
+ * <p>This is a product-limit estimate (Kaplan and Meier 1958) over bins of run lengths. The first
+ * {@value #EXACT} lengths have a bin each. Then there are four bins per doubling up to 4,096, and a
+ * geometric tail. Bins with little data shrink towards a prior, which is far too light for the rare
+ * long runs of real networks. R therefore never falls below the unshrunk estimate, less one run: a
+ * single long run may be a fluke, but two are evidence. Values are stored as -log10 R(m) to avoid
  * underflow.
  */
 final class LossRunSurvival {
-  /** Steps in the table. */
-  static final int STEPS = 48;
+  private static final int EXACT = 16;
+  private static final int BINS = 48;
+  private static final long[] START = starts();
 
   private static final double FIRST_WEIGHT = 40;
   private static final double STEP_WEIGHT = 20;
   private static final double TAIL_WEIGHT = 4;
+  private static final double OFF_SCHEDULE_PRIOR_WEIGHT = 2;
+
+  /** A beat that is later than this share of an interval has left its schedule. */
+  private static final double OFF_SCHEDULE = 1 / 8.0;
+
+  private static final double OFF_SCHEDULE_WEIGHT_MAX = 4;
 
   /**
    * Safety margin on the first step, in standard deviations. On a good network this step determines
@@ -28,11 +39,15 @@ final class LossRunSurvival {
   private static final double STEP_MIN = 1e-6;
   private static final double STEP_MAX = 0.98;
 
-  private final double[] ended = new double[STEPS + 1];
-  private final double[] censored = new double[STEPS + 1];
-  private final double[] step = new double[STEPS + 1];
-  private final double[] phi = new double[STEPS + 1];
-  private final double[] reached = new double[STEPS + 2];
+  private final double[] ended = new double[BINS + 1];
+  private final double[] censored = new double[BINS + 1];
+  private final double[] offSchedule = new double[BINS + 1];
+  private final double[] reached = new double[BINS + 2];
+  // The probability of one more missing beat, and its negative logarithm.
+  private final double[] step = new double[BINS + 1];
+  private final double[] slope = new double[BINS + 1];
+  private final double[] phi = new double[BINS + 1];
+  private final double[] offScheduleFactor = new double[BINS + 1];
   private final TableRebuildPolicy freshness;
 
   // Usual beats since the last settle(). A separate counter costs only one int addition per beat.
@@ -42,6 +57,22 @@ final class LossRunSurvival {
 
   LossRunSurvival(TableRebuildPolicy freshness) {
     this.freshness = freshness;
+  }
+
+  private static long[] starts() {
+    long[] start = new long[BINS + 2];
+    for (int j = 1; j < start.length; j++) {
+      start[j] = j <= EXACT ? j : start[j - 1] + Long.highestOneBit(start[j - 1]) / 4;
+    }
+    return start;
+  }
+
+  private static int bin(long run) {
+    if (run < EXACT) {
+      return (int) run;
+    }
+    int shift = Long.SIZE - 3 - Long.numberOfLeadingZeros(run);
+    return Math.min(BINS, 4 * (shift + 1) + (int) (run >> shift));
   }
 
   /** True if there is enough data to count only a sample of the usual beats. */
@@ -66,27 +97,41 @@ final class LossRunSurvival {
 
   void addCounts(LossRunSurvival other) {
     other.settle();
-    for (int j = 0; j <= STEPS; j++) {
+    for (int j = 0; j <= BINS; j++) {
       ended[j] += other.ended[j];
       censored[j] += other.censored[j];
+      offSchedule[j] += other.offSchedule[j];
     }
   }
 
   void clear() {
-    java.util.Arrays.fill(ended, 0);
-    java.util.Arrays.fill(censored, 0);
+    Arrays.fill(ended, 0);
+    Arrays.fill(censored, 0);
+    Arrays.fill(offSchedule, 0);
   }
 
-  /** Counts a run of exactly this many lost beats, usually 0. */
+  /** Counts a run of exactly this many missing beats, usually 0. */
   void ended(long run) {
-    ended[(int) Math.min(run, STEPS)]++;
+    ended[bin(run)]++;
     freshness.counted(1);
     settle();
   }
 
-  /** Counts a censored run of at least this many lost beats. */
+  /**
+   * Notes how late the beat after a run of 1 or more was. Call it in addition to {@link #ended}.
+   *
+   * @param intervals the lateness in intervals, -1/2 to 1/2
+   */
+  void returned(long run, double intervals) {
+    if (intervals > OFF_SCHEDULE) {
+      // If all beats return this late, the line of offSchedule() then stays at 1 until they do.
+      offSchedule[bin(run)] += 1 / Math.max(1 / OFF_SCHEDULE_WEIGHT_MAX, 0.5 - intervals);
+    }
+  }
+
+  /** Counts a censored run of at least this many missing beats. */
   void reached(long run, double weight) {
-    censored[(int) Math.min(run, STEPS)] += weight;
+    censored[bin(run)] += weight;
     freshness.counted(1);
     settle();
   }
@@ -98,55 +143,90 @@ final class LossRunSurvival {
   void decay(double factor) {
     usualMax = freshness.left();
     calm = freshness.isCalm();
-    for (int j = 0; j <= STEPS; j++) {
+    for (int j = 0; j <= BINS; j++) {
       ended[j] *= factor;
       censored[j] *= factor;
+      offSchedule[j] *= factor;
     }
   }
 
   /** Rebuilds the table when there is no other class to learn from. */
   void refresh(double firstPrior, double stepPrior) {
-    double tail = tailStep(stepPrior);
-    for (int j = 0; j < STEPS; j++) {
-      rebuild(j, j == 0 ? firstPrior : tail);
+    sumReached();
+    Arrays.fill(step, Math.min(STEP_MAX, tailStep(stepPrior)));
+    rebuild(firstPrior, step);
+    for (int j = 1; j <= BINS; j++) {
+      rebuildOffSchedule(j, offScheduleFactor[j - 1]);
     }
-    step[STEPS] = clamp(tail);
   }
 
   /** Rebuilds the table, using the pooled classes as the prior for all steps after the first. */
   void refresh(double firstPrior, LossRunSurvival pool) {
-    tailStep(0);
-    for (int j = 0; j < STEPS; j++) {
-      rebuild(j, j == 0 ? firstPrior : pool.step[j]);
+    sumReached();
+    rebuild(firstPrior, pool.step);
+    for (int j = 1; j <= BINS; j++) {
+      rebuildOffSchedule(j, pool.offScheduleFactor[j]);
     }
-    step[STEPS] = pool.step[STEPS];
   }
 
-  private void rebuild(int j, double prior) {
+  private void rebuildOffSchedule(int j, double prior) {
+    offScheduleFactor[j] =
+        (offSchedule[j] + OFF_SCHEDULE_PRIOR_WEIGHT * prior)
+            / (ended[j] + OFF_SCHEDULE_PRIOR_WEIGHT);
+  }
+
+  private void rebuild(double firstPrior, double[] stepPriors) {
+    // The unshrunk estimate of R at the start of the bin, as a multiple of the final one.
+    double seen = 1;
+    for (int j = 0; j < BINS; j++) {
+      double passed = reached[j + 1];
+      double survival = shrunk(j, j == 0 ? firstPrior : stepPriors[j]);
+      seen = passed > 1 ? seen * passed / (passed + ended[j]) : 0;
+      if (passed > 1) {
+        survival = Math.max(survival, seen * (passed - 1) / passed);
+      }
+      survival = Math.min(STEP_MAX, survival);
+      seen /= survival;
+      setStep(j, width(j) == 1 ? survival : Math.pow(survival, 1 / width(j)));
+      phi[j + 1] = phi[j] + width(j) * slope[j];
+    }
+    setStep(BINS, stepPriors[BINS]);
+  }
+
+  /** Returns the share of runs that pass through a bin, shrunk towards the prior. */
+  private double shrunk(int j, double stepPrior) {
     double weight = j == 0 ? FIRST_WEIGHT : STEP_WEIGHT;
-    double gone = reached[j + 1] + weight * prior;
-    if (j == 0) {
-      gone += FIRST_DEVIATIONS * Math.sqrt(reached[1]);
-    }
-    step[j] = clamp(gone / (gone + ended[j] + weight * (1 - prior)));
-    phi[j + 1] = phi[j] - Math.log10(step[j]);
+    double passed = reached[j + 1] + (j == 0 ? FIRST_DEVIATIONS * Math.sqrt(reached[1]) : 0);
+    double prior = width(j) == 1 ? stepPrior : Math.pow(stepPrior, width(j));
+    double share = (passed + weight * prior) / (passed + ended[j] + weight);
+    // Far out in the tail, the prior of a wide bin underflows.
+    return Math.max(Double.MIN_NORMAL, share);
   }
 
-  private double tailStep(double stepPrior) {
-    for (int j = STEPS; j >= 0; j--) {
+  private static double width(int j) {
+    return (double) (START[j + 1] - START[j]);
+  }
+
+  private void setStep(int j, double value) {
+    step[j] = Math.max(STEP_MIN, value);
+    slope[j] = -Math.log10(step[j]);
+  }
+
+  private void sumReached() {
+    for (int j = BINS; j >= 0; j--) {
       reached[j] = reached[j + 1] + ended[j] + censored[j];
     }
-    double gone = TAIL_WEIGHT * stepPrior;
-    double all = TAIL_WEIGHT;
-    for (int j = 1; j < STEPS; j++) {
-      gone += reached[j + 1];
-      all += reached[j + 1] + ended[j];
-    }
-    return gone / all;
   }
 
-  private static double clamp(double step) {
-    return Math.max(STEP_MIN, Math.min(STEP_MAX, step));
+  /** Estimates one probability for all runs to go on. */
+  private double tailStep(double stepPrior) {
+    double passed = TAIL_WEIGHT * stepPrior;
+    double all = TAIL_WEIGHT;
+    for (int j = 1; j < BINS; j++) {
+      passed += width(j) * reached[j + 1];
+      all += width(j) * reached[j + 1] + ended[j];
+    }
+    return passed / all;
   }
 
   /** {@link #step} of 0. */
@@ -156,29 +236,40 @@ final class LossRunSurvival {
 
   /** The share of runs of m missing beats that go on to m + 1. */
   double step(long m) {
-    return step[(int) Math.min(m, STEPS)];
+    return step[bin(m)];
+  }
+
+  /**
+   * Returns a factor u for the beats that end a run of m. At x intervals after their due time, a
+   * share of at least u (1/2 - x) is still to come. It is 0 for senders that keep their schedule, a
+   * little above 1 if beats return at any moment, and at most {@value #OFF_SCHEDULE_WEIGHT_MAX}.
+   */
+  double offSchedule(long m) {
+    return offScheduleFactor[bin(m)];
   }
 
   /** True when enough runs of m missing beats were seen to know R(m) within a third or so. */
   boolean isKnown(long m) {
-    return m < STEPS && reached[(int) m] >= KNOWN_RUNS;
+    return m < EXACT && reached[(int) m] >= KNOWN_RUNS;
   }
 
   /** -log10 R(m); 0 for m = 0, rising, finite. */
   double phi(long m) {
-    return m <= STEPS ? phi[(int) m] : phi[STEPS] - (m - STEPS) * Math.log10(step[STEPS]);
+    int j = bin(m);
+    return phi[j] + (m - START[j]) * slope[j];
   }
 
   /** The last m with -log10 R(m) below a threshold above 0. */
   long lastBelow(double threshold) {
-    if (phi[STEPS] < threshold) {
-      double beyond = (threshold - phi[STEPS]) / -Math.log10(step[STEPS]);
-      return STEPS + (long) Math.min(Long.MAX_VALUE / 2.0, Math.max(1, Math.ceil(beyond))) - 1;
+    int j = 0;
+    while (j < BINS && phi[j + 1] < threshold) {
+      j++;
     }
-    int m = 0;
-    while (phi[m + 1] < threshold) {
-      m++;
+    if (j < EXACT) {
+      return j;
     }
-    return m;
+    double width = j < BINS ? width(j) : Long.MAX_VALUE / 2.0;
+    double steps = Math.ceil((threshold - phi[j]) / slope[j]);
+    return START[j] + (long) Math.max(1, Math.min(width, steps)) - 1;
   }
 }

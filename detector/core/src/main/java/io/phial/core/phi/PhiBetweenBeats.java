@@ -20,7 +20,7 @@ final class PhiBetweenBeats {
   private static final double MARGIN = 0.05;
   private static final double TOP = 1 + MARGIN;
   private static final double MIDDLE = 1 + MARGIN / 2;
-  private static final double STEP_MAX = 0.5;
+  private static final double STEP_MAX = 0.8;
   private static final double STEP_BEFORE_MAX = 0.9;
   // Limits how far below R(j) the drawn level can be.
   private static final double BOTTOM_MIN = 0.01;

@@ -25,7 +25,7 @@ final class ClientShards {
   private static final int TRACED_ON_REQUEST_MAX = 32;
 
   /** The size of a cohort that uses all of its tables. */
-  private static final int COHORT_BYTES_MAX = 70_000;
+  private static final int COHORT_BYTES_MAX = 80_000;
 
   /** More per shard than one tenant can take with the built-in profiles. */
   private static final int TENANT_COHORTS_MIN = 16;
