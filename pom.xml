@@ -47,6 +47,7 @@
     <picocli.version>4.7.7</picocli.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <xz.version>1.12</xz.version>
     <micrometer.version>1.17.0</micrometer.version>
     <slf4j.version>2.0.18</slf4j.version>
     <logback.version>1.5.32</logback.version>
@@ -224,6 +225,11 @@
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tukaani</groupId>
+        <artifactId>xz</artifactId>
+        <version>${xz.version}</version>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>

@@ -60,10 +60,12 @@ public final class QosCommand implements Callable<Integer> {
 
   @Option(
       names = "--trace",
-      paramLabel = "FILE.csv",
+      paramLabel = "FILE",
       description = {
-        "Replay a recorded trace instead: lines of client, sequence, send time, arrival time (empty",
-        "when lost). A header is allowed; times are milliseconds unless it says otherwise."
+        "Replay a recorded trace instead, and say what each threshold gives there.",
+        "The file is CSV, plain or as .gz or .xz: client, sequence, send time (may be empty),"
+            + " arrival time (empty when lost). Times are milliseconds unless a header or --unit"
+            + " says otherwise."
       })
   private @Nullable Path trace;
 
@@ -80,6 +82,9 @@ public final class QosCommand implements Callable<Integer> {
       defaultValue = "0",
       description = "Heartbeat interval of the recorded trace; 0 infers it from the first beats.")
   private double intervalMillis;
+
+  @Option(names = "--details", description = "With --trace, also print a table of all detectors.")
+  private boolean details;
 
   @Option(names = "--json", description = "One line of JSON per trace, detector and threshold.")
   private boolean json;
@@ -108,7 +113,7 @@ public final class QosCommand implements Callable<Integer> {
     }
     if (json) {
       scores.forEach(score -> out.println(QosReport.json(score)));
-    } else {
+    } else if (trace == null || details || !kinds.contains(DetectorKind.CALIBRATED_PHI)) {
       out.print(QosReport.table(scores));
     }
     out.flush();
@@ -167,9 +172,17 @@ public final class QosCommand implements Callable<Integer> {
       throws InterruptedException {
     long interval = (long) (intervalMillis * Score.MILLI);
     TimeUnitOfTrace timeUnit = unitOfTrace();
-    try (BeatSource source = new RecordedTrace(file, timeUnit, interval)) {
-      say(source.name() + ": " + source.clients() + " clients");
-      return run.sweep(source, () -> new RecordedTrace(file, timeUnit, interval), kinds);
+    try (RecordedTrace source = new RecordedTrace(file, timeUnit, interval)) {
+      say("replaying " + source.name());
+      List<Score> scores =
+          run.sweep(source, () -> new RecordedTrace(file, timeUnit, interval), kinds);
+      if (scores.get(0).beats() == 0) {
+        throw new IOException("no client has two beats with rising sequence numbers");
+      }
+      if (!json) {
+        specOrThrow().commandLine().getOut().print(ThresholdAdvice.text(scores, source));
+      }
+      return scores;
     } catch (NoSuchFileException e) {
       throw usage("--trace " + file + ": no such file");
     } catch (IOException e) {

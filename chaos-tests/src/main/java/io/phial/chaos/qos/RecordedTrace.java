@@ -1,21 +1,20 @@
 package io.phial.chaos.qos;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A recorded trace. The file is read twice: first to check it and to find each sender's interval,
- * then as a stream. One whose arrival times go back is sorted in memory if it is not too long.
- *
- * <p>The interval of a sender is the lower median of its first {@value #STEPS} steps between sent
- * beats, unless it is given.
+ * A recorded trace. The file is read twice: first to check it and to find each sender's interval
+ * and clock offset, then as a stream. One whose arrival times go back is sorted in memory if it is
+ * not too long.
  */
 final class RecordedTrace implements BeatSource {
   /** The maximum number of senders. */
@@ -27,49 +26,15 @@ final class RecordedTrace implements BeatSource {
   /** The maximum number of rows if the file is not sorted by arrival time. */
   static final int UNSORTED_ROWS_MAX = 4_000_000;
 
-  private static final int STEPS = 32;
-
-  /** Per-sender data from the first pass. */
-  private static final class Sender {
-    final int number;
-    long sequence;
-    long sentNanos;
-    final long[] steps = new long[STEPS];
-    int known;
-
-    Sender(int number, TraceLines.Row row) {
-      this.number = number;
-      this.sequence = row.sequence();
-      this.sentNanos = row.sentNanos();
-    }
-
-    void sent(TraceLines.Row row) {
-      long beats = row.sequence() - sequence;
-      if (beats > 0 && known < STEPS) {
-        steps[known++] = (row.sentNanos() - sentNanos) / beats;
-      }
-      if (beats > 0) {
-        sequence = row.sequence();
-        sentNanos = row.sentNanos();
-      }
-    }
-
-    long intervalNanos(long otherwise) {
-      if (known == 0) {
-        return otherwise;
-      }
-      long[] sorted = Arrays.copyOf(steps, known);
-      Arrays.sort(sorted);
-      return Math.max(1, sorted[(known - 1) / 2]);
-    }
-  }
-
   private final String name;
   private final TraceLines lines;
-  private final Map<String, Sender> senders = new HashMap<>();
+  private Senders scanned = new Senders();
+  private final Senders replayed = new Senders();
   private final long givenIntervalNanos;
-  private final @Nullable List<Beat> sorted;
-  private int position;
+  private final long usualIntervalNanos;
+  private final @Nullable Iterator<TraceLines.Row> sorted;
+  private final boolean isCutOff;
+  private long rowsLeft;
 
   /**
    * Checks the file.
@@ -80,34 +45,39 @@ final class RecordedTrace implements BeatSource {
   RecordedTrace(Path file, TimeUnitOfTrace unit, long intervalNanos) throws IOException {
     this.name = String.valueOf(file.getFileName());
     this.givenIntervalNanos = intervalNanos;
+    if (Files.exists(file) && !Files.isRegularFile(file)) {
+      throw new IOException("must be a regular file, because it is read several times");
+    }
     boolean isSorted;
     try (TraceLines first = new TraceLines(file, unit)) {
       isSorted = scan(first);
+      isCutOff = first.isCutOff();
     }
     this.lines = new TraceLines(file, unit);
-    this.sorted = isSorted ? null : sort();
+    this.sorted = isSorted ? null : sort().iterator();
+    long[] known =
+        scanned.all().stream()
+            .mapToLong(Sender::intervalNanos)
+            .filter(n -> n > 0)
+            .sorted()
+            .toArray();
+    long median = known.length == 0 ? Schedule.SECOND : known[(known.length - 1) / 2];
+    this.usualIntervalNanos = intervalNanos > 0 ? intervalNanos : median;
   }
 
   /** True when arrival times never go back. */
   private boolean scan(TraceLines first) throws IOException {
-    long rows = 0;
     long regress = 0;
     long arrivedNanos = Long.MIN_VALUE;
     for (TraceLines.Row row = first.next(); row != null; row = first.next()) {
-      TraceLines.Row current = row;
-      Sender sender = senders.get(row.client());
-      if (sender == null) {
-        sender = new Sender(senders.size(), current);
-        senders.put(row.client(), sender);
-      }
-      sender.sent(row);
-      check(++rows, row.line());
+      scanned.of(row);
+      check(++rowsLeft, row.line());
       Long arrived = row.arrivedNanos();
       if (arrived != null && arrived < arrivedNanos && regress == 0) {
         regress = row.line();
       }
       arrivedNanos = arrived == null ? arrivedNanos : Math.max(arrivedNanos, arrived);
-      if (regress > 0 && rows > UNSORTED_ROWS_MAX) {
+      if (regress > 0 && rowsLeft > UNSORTED_ROWS_MAX) {
         throw new TraceFormatException(
             regress,
             "arrival time must not go back in a file of more than "
@@ -122,36 +92,93 @@ final class RecordedTrace implements BeatSource {
   }
 
   private void check(long rows, long line) throws TraceFormatException {
-    if (senders.size() > CLIENTS_MAX) {
-      throw new TraceFormatException(line, "clients must be at most " + CLIENTS_MAX);
+    if (clients() > CLIENTS_MAX) {
+      throw new TraceFormatException(
+          line, "clients and their restarts must be at most " + CLIENTS_MAX);
     }
     if (rows > ROWS_MAX) {
       throw new TraceFormatException(line, "rows must be at most " + ROWS_MAX);
     }
   }
 
-  private List<Beat> sort() throws IOException {
-    List<Beat> beats = new ArrayList<>();
-    for (Beat beat = read(); beat != null; beat = read()) {
-      beats.add(beat);
+  /** Sorts the rows that arrived, and assigns them to senders again in that order. */
+  private List<TraceLines.Row> sort() throws IOException {
+    List<TraceLines.Row> rows = new ArrayList<>();
+    for (TraceLines.Row row = lines.next(); row != null && rowsLeft-- > 0; row = lines.next()) {
+      if (row.arrivedNanos() != null) {
+        rows.add(row);
+      }
     }
-    beats.sort(Comparator.comparingLong(Beat::arrivedNanos));
-    return beats;
+    rows.sort(Comparator.comparingLong(row -> Objects.requireNonNull(row.arrivedNanos())));
+    scanned = new Senders();
+    for (TraceLines.Row row : rows) {
+      scanned.of(row);
+      check(rows.size(), row.line());
+    }
+    rowsLeft = rows.size();
+    return rows;
   }
 
-  /** The next beat of the file that arrived, or null at its end. */
+  /** Returns the next beat that arrived, or null. Ignores rows that a recorder added since. */
   private @Nullable Beat read() throws IOException {
-    for (TraceLines.Row row = lines.next(); row != null; row = lines.next()) {
+    while (rowsLeft-- > 0) {
+      TraceLines.Row row = sorted == null ? lines.next() : sorted.next();
+      if (row == null) {
+        break;
+      }
+      Sender sender = scanned.all().get(replayed.of(row).number());
       Long arrived = row.arrivedNanos();
-      Sender sender = senders.get(row.client());
-      if (arrived != null && sender != null) {
-        long interval =
-            givenIntervalNanos > 0 ? givenIntervalNanos : sender.intervalNanos(Schedule.SECOND);
+      if (arrived != null) {
+        Long sent = sender.hasSendTimes() ? row.sentNanos() : null;
+        boolean isOwn = givenIntervalNanos == 0 && sender.intervalNanos() > 0;
         return new Beat(
-            sender.number, row.sequence(), row.sentNanos(), arrived, interval, Part.STEADY);
+            sender.number(),
+            row.sequence(),
+            sent == null ? arrived : sent + sender.clockOffsetNanos(),
+            arrived,
+            isOwn ? sender.intervalNanos() : usualIntervalNanos,
+            Part.STEADY);
       }
     }
     return null;
+  }
+
+  /** Explains where the replay departs from the file. */
+  List<String> notes() {
+    List<String> notes = new ArrayList<>();
+    if (scanned.restarts() > 0) {
+      notes.add(
+          "Counters that restart: "
+              + scanned.restarts()
+              + ". The gap before a restart is not judged.");
+    }
+    if (scanned.oldRows() > 0) {
+      notes.add(
+          "Rows ignored because they repeat a beat or come after a later one: "
+              + scanned.oldRows()
+              + ".");
+    }
+    if (isCutOff) {
+      notes.add("The last row is cut off and ignored.");
+    }
+    note(
+        notes,
+        sender -> !sender.hasSendTimes(),
+        "Senders without usable send times: ",
+        ". Their detection times start at the last arrival.");
+    note(
+        notes,
+        sender -> sender.hasSendTimes() && sender.clockOffsetNanos() != 0,
+        "Senders whose clock differs from the receiver's: ",
+        ". Their detection times leave out the delay of their fastest beat.");
+    return notes;
+  }
+
+  private void note(List<String> notes, Predicate<Sender> applies, String before, String after) {
+    long count = scanned.all().stream().filter(applies).count();
+    if (count > 0) {
+      notes.add(before + count + after);
+    }
   }
 
   @Override
@@ -161,28 +188,19 @@ final class RecordedTrace implements BeatSource {
 
   @Override
   public int clients() {
-    return senders.size();
+    return scanned.all().size();
   }
 
   @Override
   public long intervalNanos() {
-    if (givenIntervalNanos > 0) {
-      return givenIntervalNanos;
-    }
-    long[] all =
-        senders.values().stream()
-            .mapToLong(s -> s.intervalNanos(Schedule.SECOND))
-            .sorted()
-            .toArray();
-    return all[(all.length - 1) / 2];
+    return usualIntervalNanos;
   }
 
   @Override
   public boolean next(Beats batch) throws IOException {
     batch.clear();
     while (!batch.isFull()) {
-      Beat beat =
-          sorted == null ? read() : position < sorted.size() ? sorted.get(position++) : null;
+      Beat beat = read();
       if (beat == null) {
         break;
       }

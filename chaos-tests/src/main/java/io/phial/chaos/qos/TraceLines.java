@@ -1,19 +1,28 @@
 package io.phial.chaos.qos;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedInputStream;
 import java.io.BufferedReader;
 import java.io.Closeable;
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.Reader;
-import java.nio.charset.StandardCharsets;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
+import org.tukaani.xz.XZInputStream;
 
 /**
  * Rows of a recorded trace: client, sequence, send time, arrival time, separated by commas. Blank
- * lines and lines that begin with # are skipped; the first row may be a header, whose third field
- * may end in the unit (ns, us, ms, s). An empty arrival time is a lost beat.
+ * lines and lines that begin with # are skipped. The first row may be a header, in which each time
+ * column may end in its unit (ns, us, ms, s). An empty arrival time is a lost beat, and the send
+ * time may be empty too. The file is UTF-8 text, which may be compressed with gzip or xz.
  */
 final class TraceLines implements Closeable {
   /** The maximum line length, in characters. */
@@ -21,24 +30,61 @@ final class TraceLines implements Closeable {
 
   private static final int FIELDS = 4;
   private static final int FRACTION_DIGITS = 9;
+  private static final int GZIP_MAGIC = 0x1F8B;
+  private static final int XZ_MAGIC = 0xFD37;
+  private static final int XZ_KIBIBYTES_MAX = 256 * 1024;
+  private static final char BYTE_ORDER_MARK = 0xFEFF;
+  private static final String TRUNCATED = "the compressed file ends too early";
 
   /**
    * One beat.
    *
+   * @param sentNanos null when it is not known
    * @param arrivedNanos null when it was lost
    */
   record Row(
-      long line, String client, long sequence, long sentNanos, @Nullable Long arrivedNanos) {}
+      long line,
+      String client,
+      long sequence,
+      @Nullable Long sentNanos,
+      @Nullable Long arrivedNanos) {}
 
   private final Reader reader;
   private final StringBuilder text = new StringBuilder();
-  private TimeUnitOfTrace unit;
+  private TimeUnitOfTrace sentUnit;
+  private TimeUnitOfTrace arrivedUnit;
   private long line;
+  private int arrivalDigits;
+  private boolean isLineEnded;
+  private boolean isCutOff;
   private boolean isHeaderPossible = true;
 
   TraceLines(Path file, TimeUnitOfTrace unit) throws IOException {
-    this.reader = new BufferedReader(Files.newBufferedReader(file, StandardCharsets.UTF_8));
-    this.unit = unit;
+    InputStream bytes = new BufferedInputStream(Files.newInputStream(file));
+    try {
+      this.reader = new BufferedReader(new InputStreamReader(unpacked(bytes), UTF_8.newDecoder()));
+    } catch (IOException e) {
+      bytes.close();
+      throw e;
+    }
+    this.sentUnit = unit;
+    this.arrivedUnit = unit;
+  }
+
+  /** Goes by the first two bytes, so that the file's name does not matter. */
+  private static InputStream unpacked(InputStream bytes) throws IOException {
+    bytes.mark(2);
+    int magic = bytes.read() << 8 | bytes.read();
+    bytes.reset();
+    try {
+      return switch (magic) {
+        case GZIP_MAGIC -> new GZIPInputStream(bytes);
+        case XZ_MAGIC -> new XZInputStream(bytes, XZ_KIBIBYTES_MAX);
+        default -> bytes;
+      };
+    } catch (EOFException e) {
+      throw new TraceFormatException(1, TRUNCATED);
+    }
   }
 
   /** The next beat, or null at the end. */
@@ -49,6 +95,10 @@ final class TraceLines implements Closeable {
         continue;
       }
       String[] fields = content.split(",", -1);
+      if (isCutOff(fields)) {
+        isCutOff = true;
+        return null;
+      }
       if (fields.length != FIELDS) {
         throw error(
             "must have 4 fields (client, sequence, send time, arrival time), has " + fields.length);
@@ -58,15 +108,31 @@ final class TraceLines implements Closeable {
         continue;
       }
       isHeaderPossible = false;
+      arrivalDigits = digits(fields[3]);
       return row(fields);
     }
     return null;
   }
 
+  /** True if the last row was ignored, because its writer had not finished it. */
+  boolean isCutOff() {
+    return isCutOff;
+  }
+
+  private boolean isCutOff(String[] fields) {
+    return !isLineEnded
+        && !isHeaderPossible
+        && (fields.length < FIELDS || digits(fields[3]) < arrivalDigits);
+  }
+
+  private static int digits(String time) {
+    return time.strip().split("\\.", -1)[0].length();
+  }
+
   private boolean readLine() throws IOException {
     text.setLength(0);
     line++;
-    int c = reader.read();
+    int c = read();
     if (c < 0) {
       return false;
     }
@@ -75,9 +141,23 @@ final class TraceLines implements Closeable {
         throw error("must not be longer than " + LINE_CHARS_MAX + " characters");
       }
       text.append((char) c);
-      c = reader.read();
+      c = read();
+    }
+    isLineEnded = c == '\n';
+    if (line == 1 && !text.isEmpty() && text.charAt(0) == BYTE_ORDER_MARK) {
+      text.deleteCharAt(0);
     }
     return true;
+  }
+
+  private int read() throws IOException {
+    try {
+      return reader.read();
+    } catch (CharacterCodingException e) {
+      throw new IOException("the file must be UTF-8 text, plain or compressed with gzip or xz", e);
+    } catch (EOFException e) {
+      throw error(TRUNCATED);
+    }
   }
 
   private boolean isHeader(String[] fields) {
@@ -86,8 +166,11 @@ final class TraceLines implements Closeable {
         return false;
       }
     }
-    TimeUnitOfTrace named = TimeUnitOfTrace.endOf(fields[2].strip().toLowerCase(Locale.ROOT));
-    unit = named == null ? unit : named;
+    TimeUnitOfTrace sent = TimeUnitOfTrace.endOf(fields[2].strip().toLowerCase(Locale.ROOT));
+    TimeUnitOfTrace arrived = TimeUnitOfTrace.endOf(fields[3].strip().toLowerCase(Locale.ROOT));
+    // A column without a unit has that of the other.
+    sentUnit = sent != null ? sent : arrived != null ? arrived : sentUnit;
+    arrivedUnit = arrived != null ? arrived : sentUnit;
     return true;
   }
 
@@ -102,13 +185,16 @@ final class TraceLines implements Closeable {
     } catch (NumberFormatException e) {
       throw error("sequence must be a whole number, was '" + fields[1].strip() + "'");
     }
-    long sent = nanos("send time", fields[2].strip());
-    String arrival = fields[3].strip();
-    Long arrived = arrival.isEmpty() ? null : Long.valueOf(nanos("arrival time", arrival));
-    return new Row(line, client, sequence, sent, arrived);
+    Long sent = nanos("send time", fields[2].strip(), sentUnit);
+    Long arrived = nanos("arrival time", fields[3].strip(), arrivedUnit);
+    return new Row(line, client.intern(), sequence, sent, arrived);
   }
 
-  private long nanos(String field, String value) throws TraceFormatException {
+  private @Nullable Long nanos(String field, String value, TimeUnitOfTrace unit)
+      throws TraceFormatException {
+    if (value.isEmpty()) {
+      return null;
+    }
     try {
       int point = value.indexOf('.');
       String whole = point < 0 ? value : value.substring(0, point);

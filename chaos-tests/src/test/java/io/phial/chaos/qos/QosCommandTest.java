@@ -72,9 +72,15 @@ class QosCommandTest {
     }
     Files.writeString(file, rows);
     Path page = directory.resolve("page.html");
-    String table = run("--trace=" + file, "--html=" + page);
+    String table = run("--trace=" + file, "--details", "--html=" + page);
     assertThat(exit).isZero();
     assertThat(table).contains("wifi.csv, 299 beats", "calibrated-phi", "2w-fd");
+    assertThat(run("--trace=" + file))
+        .contains(
+            "wifi.csv. Gaps between beats: 299. Senders, including restarts: 1. Usual interval: 200 ms.",
+            "At phi 4 (the default for SUSPECT), Phial makes 0 mistakes. The trace is too short",
+            "A fixed timeout of 20")
+        .doesNotContain("p99");
     assertThat(page)
         .content()
         .contains("<svg", "wifi.csv")
@@ -91,6 +97,8 @@ class QosCommandTest {
     run("--trace=" + directory.resolve("none.csv"));
     assertThat(exit).isEqualTo(2);
     assertThat(err.toString()).contains("no such file");
+    run("--trace=" + Files.writeString(file, "a,1,0,1\na,1,9,10\n"));
+    assertThat(err.toString()).contains("no client has two beats with rising sequence numbers");
     run("--beats=3");
     assertThat(err.toString()).contains("--beats must be 100 to 100000000, was 3");
     run("--only=lan,nonsense");

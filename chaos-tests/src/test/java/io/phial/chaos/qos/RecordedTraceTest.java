@@ -3,13 +3,21 @@ package io.phial.chaos.qos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.tukaani.xz.LZMA2Options;
+import org.tukaani.xz.XZOutputStream;
 
 class RecordedTraceTest {
   @TempDir Path directory;
@@ -75,6 +83,101 @@ class RecordedTraceTest {
     assertThatThrownBy(() -> trace(content.replace(';', '\n')))
         .isInstanceOf(TraceFormatException.class)
         .hasMessage(message);
+  }
+
+  private Beats read(String content) throws IOException {
+    try (RecordedTrace trace = trace(content.replace(';', '\n'))) {
+      Beats batch = new Beats();
+      trace.next(batch);
+      return batch;
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "a,65535,0,1;a,0,1000,1001|1",
+        "a,9,0,1;a,3,1000,1001|1",
+        "a,0,,1;a,0,,1001|1",
+        "a,9,1000,1001;a,8,0,1002|0",
+        "a,9,0,1;a,9,0,2|0",
+        "a,9,1,1;a,8,2,2|0",
+        "a,99,2000,2001;a,1,0,2002|0",
+        "a,9,900,901;a,1,0,2001;a,2,100,2101;a,3,200,2201|1",
+        "a,9,,901;a,1,,902;a,10,,1001;a,2,,1002;a,3,,1003|0"
+      })
+  void shouldTellARestartedCounterFromAnOvertakenBeat(String content, int sender)
+      throws IOException {
+    Beats batch = read(content);
+    assertThat(batch.client[batch.size() - 1]).isEqualTo(sender);
+  }
+
+  @Test
+  void shouldReadAFileInReverseOrder() throws IOException {
+    Beats batch = read("a,3,,300;a,2,,200;a,1,,100;a,0,,0;");
+    assertThat(batch.client[3]).isZero();
+    assertThat(batch.intervalNanos[0]).isEqualTo(100_000_000L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a,3", "a,3,3000,30"})
+  void shouldIgnoreALastRowThatIsCutOff(String last) throws IOException {
+    try (RecordedTrace trace = trace("a,1,1000,1001\na,2,2000,2001\n" + last)) {
+      assertThat(trace.notes()).containsExactly("The last row is cut off and ignored.");
+    }
+  }
+
+  @Test
+  void shouldTakeEachTimeColumnInItsOwnUnit() throws IOException {
+    Beats batch = read("client,sequence,sent_s,arrived_us;a,1,2,2000500;a,2,3,3000700");
+    assertThat(batch.sentNanos[0]).isEqualTo(2_000_000_000L);
+    assertThat(batch.arrivedNanos[0]).isEqualTo(2_000_500_000L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"0", ""})
+  void shouldUseArrivalsWhenSendTimesAreUseless(String sent) throws IOException {
+    Beats batch = read("a,1,S,100;a,2,S,300;a,4,S,700".replace("S", sent));
+    assertThat(batch.intervalNanos[0]).isEqualTo(200_000_000L);
+    assertThat(batch.sentNanos[2]).isEqualTo(batch.arrivedNanos[2]);
+  }
+
+  @Test
+  void shouldIgnoreAByteOrderMark() throws IOException {
+    assertThat(read("\uFEFFa,1,0,1;a,2,1000,1001").client[1]).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a,1,90000,5;a,2,91000,1008", "a,1,0,3600005;a,2,1000,3601008"})
+  void shouldRemoveAClockOffset(String content) throws IOException {
+    Beats batch = read(content);
+    assertThat(batch.arrivedNanos[0] - batch.sentNanos[0]).isZero();
+    assertThat(batch.arrivedNanos[1] - batch.sentNanos[1]).isEqualTo(3_000_000L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldReadCompressedFilesAndSayWhenTheyAreCutOff(boolean isXz) throws IOException {
+    ByteArrayOutputStream packed = new ByteArrayOutputStream();
+    try (OutputStream out =
+        isXz ? new XZOutputStream(packed, new LZMA2Options(0)) : new GZIPOutputStream(packed)) {
+      out.write("a,1,0,1\nb,1,0,2\n".getBytes(StandardCharsets.UTF_8));
+    }
+    Path file = Files.write(directory.resolve("trace"), packed.toByteArray());
+    try (RecordedTrace trace = new RecordedTrace(file, TimeUnitOfTrace.MS, 0)) {
+      assertThat(trace.clients()).isEqualTo(2);
+    }
+    Files.write(file, Arrays.copyOf(packed.toByteArray(), packed.size() / 2));
+    assertThatThrownBy(() -> new RecordedTrace(file, TimeUnitOfTrace.MS, 0))
+        .hasMessageContaining("the compressed file ends too early");
+  }
+
+  @Test
+  void shouldSayWhatItReadsWhenTheFileIsNoText() throws IOException {
+    Path file = Files.write(directory.resolve("trace.zst"), new byte[] {0x28, (byte) 0xB5, 0x2F});
+    assertThatThrownBy(() -> new RecordedTrace(file, TimeUnitOfTrace.MS, 0))
+        .hasMessage("the file must be UTF-8 text, plain or compressed with gzip or xz");
   }
 
   @Test
