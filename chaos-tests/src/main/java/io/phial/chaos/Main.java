@@ -2,6 +2,7 @@ package io.phial.chaos;
 
 import io.phial.chaos.bench.BenchCommand;
 import io.phial.chaos.qos.QosCommand;
+import io.phial.chaos.qos.RecordCommand;
 import io.phial.chaos.sim.SimCommand;
 import io.phial.client.NameCache;
 import java.util.Locale;
@@ -16,7 +17,13 @@ import picocli.CommandLine.ParameterException;
     description = "Tests Phial's claims with real processes and sockets, and in virtual time.",
     mixinStandardHelpOptions = true,
     versionProvider = Main.Version.class,
-    subcommands = {BenchCommand.class, ProveCommand.class, QosCommand.class, SimCommand.class})
+    subcommands = {
+      BenchCommand.class,
+      ProveCommand.class,
+      QosCommand.class,
+      RecordCommand.class,
+      SimCommand.class
+    })
 public final class Main {
   private Main() {}
 

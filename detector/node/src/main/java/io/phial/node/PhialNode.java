@@ -111,6 +111,7 @@ public final class PhialNode implements NodeHandle {
         .eventually(view::stop)
         .eventually(ingresses::stop)
         .eventually(gossip::leave)
+        .eventually(clients::stopRecording)
         .eventually(api::stop)
         .eventually(health::stop)
         .eventually(cluster.store()::stop)

@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.phi.CalibratedModel;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies beats to client records. A typical beat, from an ALIVE client with a declared interval,
@@ -30,6 +31,7 @@ final class BeatHandler {
   private final BeatCounter counter = new BeatCounter();
   private final TraceTable recorded;
   private final ClientTraces traces;
+  private @Nullable ArrivalListener arrivals;
   private long repeated;
 
   BeatHandler(
@@ -80,6 +82,26 @@ final class BeatHandler {
    */
   boolean onBeat(int row, int sequence, long nowNanos) {
     clock.input(nowNanos);
+    if (arrivals != null) {
+      tell(arrivals, row, sequence);
+    }
+    return take(row, sequence);
+  }
+
+  void listen(ArrivalListener listener) {
+    arrivals = listener;
+  }
+
+  private void tell(ArrivalListener listener, int row, int sequence) {
+    records.check(row);
+    int beats = ahead(records.page(row)[records.at(row) + RowStorage.COUNTERS], sequence);
+    if (beats >= 0 && !judge.isJob(row) && judge.verdict(row) != Verdict.LEFT) {
+      long silenceNanos = clock.localNanos() - judge.lastArrivalNanos(row);
+      listener.onArrival(clients.id(row), beats, clock.nowNanos() - silenceNanos, clock.nowNanos());
+    }
+  }
+
+  private boolean take(int row, int sequence) {
     if (recorded.contains(row) && isAccepted(row, sequence)) {
       traces.onBeat(row);
     }
@@ -141,7 +163,7 @@ final class BeatHandler {
       page[at + RowStorage.COUNTERS] = counted(counters, -1);
       model.onQueued(page, at, clock.localNanos(), 0);
     } else {
-      onBeat(row, -1, nowNanos);
+      take(row, -1);
     }
   }
 

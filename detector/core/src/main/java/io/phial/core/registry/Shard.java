@@ -339,6 +339,11 @@ public final class Shard {
     return judge.traces();
   }
 
+  /** Passes all further beats to a listener. Each beat then allocates. */
+  public void listen(ArrivalListener listener) {
+    beats.listen(listener);
+  }
+
   /** Returns the counts of beats and mistakes. */
   public BeatStatistics statistics() {
     return beats.statistics();

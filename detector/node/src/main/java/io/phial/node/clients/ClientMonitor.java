@@ -26,6 +26,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -62,6 +63,7 @@ public final class ClientMonitor {
   private final ClusterQueries queries;
   private final @Nullable BrokerConnector broker;
   private final @Nullable BrokerReportReceiver brokerReports;
+  private volatile @Nullable ArrivalRecorder recorder;
 
   /** Creates the monitor without starting it. */
   public ClientMonitor(
@@ -168,7 +170,28 @@ public final class ClientMonitor {
     shards.all().forEach(shard -> shard.offer((c, at) -> c.shard().impaired(true, at)));
     return warm.load()
         .compose(loaded -> Future.all(shards.all().stream().map(vertx::deployVerticle).toList()))
+        .compose(deployed -> startRecording());
+  }
+
+  private Future<Void> startRecording() {
+    if (config.recordFile().isEmpty()) {
+      return Future.succeededFuture();
+    }
+    Path file = Path.of(config.recordFile());
+    return vertx
+        .executeBlocking(() -> ArrivalRecorder.open(file, ArrivalRecorder.BYTES_MAX, meters))
+        .onSuccess(
+            opened -> {
+              recorder = opened;
+              shards.all().forEach(shard -> shard.offer((c, at) -> c.shard().listen(opened)));
+            })
         .mapEmpty();
+  }
+
+  /** Completes the file of {@code node.record}, if there is one. */
+  public Future<Void> stopRecording() {
+    ArrivalRecorder opened = recorder;
+    return opened == null ? Future.succeededFuture() : opened.stop();
   }
 
   /** Restores the saved records that the store lacks, and starts periodic saving. */

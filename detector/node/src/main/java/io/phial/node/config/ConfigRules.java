@@ -236,7 +236,8 @@ final class ConfigRules {
             webhookSecret(),
             DerivedLimits.WEBHOOK_TIMEOUT,
             DerivedLimits.WEBHOOK_PAUSE_MAX),
-        of(Settings.EVENTS_PRINT));
+        of(Settings.EVENTS_PRINT),
+        of(Settings.NODE_RECORD));
   }
 
   /** Resolves {@code auto}: a node without {@code join} runs standalone. */

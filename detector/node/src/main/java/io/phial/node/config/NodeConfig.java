@@ -28,7 +28,8 @@ public record NodeConfig(
     Log log,
     Events events,
     Webhooks webhooks,
-    boolean printEvents) {
+    boolean printEvents,
+    String recordFile) {
 
   /**
    * Process settings.

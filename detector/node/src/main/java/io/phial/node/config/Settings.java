@@ -70,6 +70,12 @@ public final class Settings {
           .help(
               "Directory for this node's snapshots. Empty: restarting all nodes at once "
                   + "forgets the clients.");
+  static final Setting<String> NODE_RECORD =
+      option("node.record", ValueTypes.path(), "")
+          .alias("--record")
+          .help(
+              "CSV file to which the node appends client ids and the arrival times of their"
+                  + " beats, up to 80 MB, for `phial-chaos qos --trace`. Empty: no recording.");
 
   static final Setting<String> CLUSTER_NAME =
       option("cluster.name", ValueTypes.label(1, 64), "phial")
