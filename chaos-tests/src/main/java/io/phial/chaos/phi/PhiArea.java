@@ -8,6 +8,7 @@ import io.phial.chaos.claim.Plan;
 import io.phial.chaos.qos.CalibrationClaims;
 import io.phial.chaos.qos.DetectionClaims;
 import io.phial.chaos.qos.NfdSClaims;
+import io.phial.chaos.qos.RecordingClaims;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,6 +80,8 @@ public final class PhiArea implements Area {
     groups.add(group(calibration.claims(), calibration::measure));
     DetectionClaims detection = new DetectionClaims(NAME, plan.quick());
     groups.add(group(detection.claims(), detection::measure));
+    var recordings = new RecordingClaims(NAME, System.getenv(RecordingClaims.DIRECTORY_VARIABLE));
+    groups.add(group(recordings.claims(), (seed, ledger) -> recordings.measure(ledger)));
     if (!plan.quick()) {
       groups.add(new BenchClaims());
     }
