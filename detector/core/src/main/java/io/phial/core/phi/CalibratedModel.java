@@ -26,7 +26,7 @@ public final class CalibratedModel implements ArrivalModel {
   private static final long OUTAGE_FACTOR = 3;
   // So is one that exceeds both of these. Otherwise clients that keep going down could raise the
   // deadlines of their cohort without limit.
-  private static final long LEARNED_WINDOWS_MAX = 48;
+  private static final long LEARNED_WINDOWS_MAX = 128;
   private static final long LEARNED_NANOS_MAX = 30_000_000_000L;
   private static final float Z_EARLY = (float) LatenessBins.Z_MIN;
   // Caps deadlines at 73 years, for any threshold and interval.

@@ -71,7 +71,7 @@ class RealNetworkTest {
   void shouldNotLearnToWaitForClientsThatKeepGoingDownForAnHour() {
     start(SECOND);
     run(10_000, c -> random.nextInt(200) == 0 ? 3_600 * SECOND : SECOND);
-    assertThat(allowedSeconds(0)).isLessThan(300);
+    assertThat(allowedSeconds(0)).isLessThan(400);
   }
 
   @Test
