@@ -25,6 +25,7 @@
     <module>detector/agent</module>
     <module>detector/node</module>
     <module>detector/bench</module>
+    <module>chaos-tests/harness</module>
     <module>cluster-demo</module>
     <module>chaos-tests</module>
   </modules>
@@ -113,6 +114,11 @@
       <dependency>
         <groupId>io.phial</groupId>
         <artifactId>phial-node</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.phial</groupId>
+        <artifactId>phial-chaos-harness</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -23,6 +23,10 @@
     </dependency>
     <dependency>
       <groupId>io.phial</groupId>
+      <artifactId>phial-chaos-harness</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.phial</groupId>
       <artifactId>phial-testkit</artifactId>
       <scope>test</scope>
     </dependency>

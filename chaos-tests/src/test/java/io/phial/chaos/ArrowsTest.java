@@ -37,6 +37,8 @@ class ArrowsTest {
         .definedBy("io.phial.agent..")
         .layer("node")
         .definedBy("io.phial.node..")
+        .layer("harness")
+        .definedBy("io.phial.harness..")
         .layer("demo")
         .definedBy("io.phial.demo..")
         .layer("chaos")
@@ -45,6 +47,8 @@ class ArrowsTest {
         .mayNotBeAccessedByAnyLayer()
         .whereLayer("testkit")
         .mayOnlyBeAccessedByLayers("chaos")
+        .whereLayer("harness")
+        .mayNotAccessAnyLayer()
         .whereLayer("demo")
         .mayOnlyBeAccessedByLayers("chaos")
         .whereLayer("node")
@@ -62,7 +66,7 @@ class ArrowsTest {
         .allMatch(
             c ->
                 c.getPackageName()
-                    .matches("io\\.phial\\.(core|client|agent|node|demo|chaos|testkit).*"));
+                    .matches("io\\.phial\\.(core|client|agent|node|harness|demo|chaos|testkit).*"));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.phial.demo;
 
+import io.phial.harness.ChildProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

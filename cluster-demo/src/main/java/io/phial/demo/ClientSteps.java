@@ -2,6 +2,7 @@ package io.phial.demo;
 
 import static io.phial.demo.VerdictEvent.CLIENT;
 
+import io.phial.harness.Poll;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,6 +5,10 @@ import static io.phial.demo.VerdictEvent.NODE;
 
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
+import io.phial.harness.ChildProcess;
+import io.phial.harness.Poll;
+import io.phial.harness.PortBlock;
+import io.phial.harness.Warden;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.phial.demo;
 
+import io.phial.harness.ChildProcess;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;

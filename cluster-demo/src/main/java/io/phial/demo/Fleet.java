@@ -1,6 +1,7 @@
 package io.phial.demo;
 
 import io.phial.core.wire.Endpoint;
+import io.phial.harness.ChildProcess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

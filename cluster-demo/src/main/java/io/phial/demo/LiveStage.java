@@ -1,5 +1,6 @@
 package io.phial.demo;
 
+import io.phial.harness.ChildProcess;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;

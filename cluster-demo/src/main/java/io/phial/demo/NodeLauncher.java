@@ -1,6 +1,9 @@
 package io.phial.demo;
 
 import io.phial.core.wire.KeyRing;
+import io.phial.harness.ChildProcess;
+import io.phial.harness.Poll;
+import io.phial.harness.Warden;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;

@@ -1,5 +1,7 @@
 package io.phial.demo;
 
+import io.phial.harness.Poll;
+import io.phial.harness.PortBlock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

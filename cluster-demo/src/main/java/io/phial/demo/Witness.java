@@ -3,6 +3,7 @@ package io.phial.demo;
 import static io.phial.demo.VerdictEvent.CLIENT;
 import static io.phial.demo.VerdictEvent.NODE;
 
+import io.phial.harness.Poll;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,6 +2,8 @@ package io.phial.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.harness.Poll;
+import io.phial.harness.PortBlock;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.DatagramPacket;

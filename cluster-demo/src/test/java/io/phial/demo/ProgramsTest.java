@@ -7,6 +7,8 @@ import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
+import io.phial.harness.ChildProcess;
+import io.phial.harness.Warden;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

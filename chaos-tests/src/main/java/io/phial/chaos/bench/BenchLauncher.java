@@ -1,10 +1,10 @@
 package io.phial.chaos.bench;
 
 import io.phial.core.wire.Endpoint;
-import io.phial.demo.ChildProcess;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
 import io.phial.demo.JavaCommand;
+import io.phial.harness.ChildProcess;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

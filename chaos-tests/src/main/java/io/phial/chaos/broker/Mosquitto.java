@@ -1,10 +1,10 @@
 package io.phial.chaos.broker;
 
-import io.phial.demo.ChildProcess;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoException;
 import io.phial.demo.NodePorts;
-import io.phial.demo.Poll;
+import io.phial.harness.ChildProcess;
+import io.phial.harness.Poll;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -8,7 +8,7 @@ import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoException;
 import io.phial.demo.DemoNode;
-import io.phial.demo.Poll;
+import io.phial.harness.Poll;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -8,7 +8,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.phial.demo.DemoException;
 import io.phial.demo.DemoNode;
-import io.phial.demo.Poll;
+import io.phial.harness.Poll;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,7 +1,7 @@
 package io.phial.chaos.clients;
 
 import io.phial.demo.DemoNode;
-import io.phial.demo.Poll;
+import io.phial.harness.Poll;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

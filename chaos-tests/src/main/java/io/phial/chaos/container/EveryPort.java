@@ -1,6 +1,6 @@
 package io.phial.chaos.container;
 
-import io.phial.chaos.net.Tool;
+import io.phial.harness.Tool;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -2,10 +2,10 @@ package io.phial.chaos.outage;
 
 import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.job.Sheet;
-import io.phial.demo.ChildProcess;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
+import io.phial.harness.ChildProcess;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 

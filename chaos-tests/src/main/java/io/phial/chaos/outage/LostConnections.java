@@ -3,9 +3,9 @@ package io.phial.chaos.outage;
 import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.job.Sheet;
 import io.phial.core.wire.Endpoint;
-import io.phial.demo.ChildProcess;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
+import io.phial.harness.ChildProcess;
 import java.io.IOException;
 import java.util.List;
 

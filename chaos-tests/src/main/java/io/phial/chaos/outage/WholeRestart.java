@@ -2,12 +2,12 @@ package io.phial.chaos.outage;
 
 import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.job.Sheet;
-import io.phial.demo.ChildProcess;
 import io.phial.demo.ClientRow;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoException;
 import io.phial.demo.DemoNode;
+import io.phial.harness.ChildProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -16,7 +16,7 @@ import io.phial.core.wire.RegistrationMessage.Hello;
 import io.phial.core.wire.RegistrationMessage.Welcome;
 import io.phial.core.wire.SessionRequest;
 import io.phial.core.wire.Tickets;
-import io.phial.demo.Poll;
+import io.phial.harness.Poll;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.phial.chaos.security;
 
-import io.phial.chaos.net.Tool;
 import io.phial.core.wire.KeyRing;
+import io.phial.harness.Tool;
 import io.phial.node.auth.Rights;
 import io.phial.node.auth.TokenIssuer;
 import io.vertx.core.json.JsonArray;

@@ -2,7 +2,6 @@ package io.phial.chaos.security;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.phial.chaos.net.Host;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.RegistrationMessage.Challenge;
 import io.phial.core.wire.RegistrationMessage.Hello;
@@ -10,6 +9,7 @@ import io.phial.core.wire.RegistrationMessage.Welcome;
 import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.SessionRequest;
 import io.phial.core.wire.SignedRegistration;
+import io.phial.harness.Host;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;

@@ -3,7 +3,7 @@ package io.phial.chaos.page;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.phial.demo.Poll;
+import io.phial.harness.Poll;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;

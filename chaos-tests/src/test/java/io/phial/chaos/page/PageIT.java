@@ -3,12 +3,12 @@ package io.phial.chaos.page;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.chaos.bench.BenchLauncher;
-import io.phial.demo.ChildProcess;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
-import io.phial.demo.Poll;
 import io.phial.demo.VerdictEvent;
+import io.phial.harness.ChildProcess;
+import io.phial.harness.Poll;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -1,4 +1,4 @@
-package io.phial.chaos.net;
+package io.phial.harness;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

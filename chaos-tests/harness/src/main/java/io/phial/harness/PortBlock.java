@@ -1,4 +1,4 @@
-package io.phial.demo;
+package io.phial.harness;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,11 +16,11 @@ import java.util.random.RandomGenerator;
 /**
  * A block of consecutive free ports, reserved until closed.
  *
- * <p>The first port stays bound as a lock against other demos, so a restarted node finds its ports
+ * <p>The first port stays bound as a lock against other runs, so a restarted node finds its ports
  * free. The block is below the ephemeral range, so outgoing connections cannot take a dead node's
  * port.
  */
-final class PortBlock implements AutoCloseable {
+public final class PortBlock implements AutoCloseable {
   private static final int LOWEST = 20_000;
   private static final int HIGHEST = 32_000;
   private static final int ATTEMPTS_MAX = 200;
@@ -38,7 +38,7 @@ final class PortBlock implements AutoCloseable {
    * @param count usable ports, without the lock
    * @throws IOException when no block was free in {@value #ATTEMPTS_MAX} attempts
    */
-  static PortBlock reserve(int count, RandomGenerator random) throws IOException {
+  public static PortBlock reserve(int count, RandomGenerator random) throws IOException {
     int highest = Math.min(HIGHEST, ephemeralLowest()) - count - 1;
     int lowest = Math.min(LOWEST, Math.max(1024, highest - 1000));
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -55,7 +55,7 @@ final class PortBlock implements AutoCloseable {
   }
 
   /** The first usable port. */
-  int first() {
+  public int first() {
     return lock.getLocalPort() + 1;
   }
 

@@ -1,4 +1,4 @@
-package io.phial.chaos.net;
+package io.phial.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package io.phial.demo;
+package io.phial.harness;
 
 import java.io.BufferedReader;
 import java.io.IOException;

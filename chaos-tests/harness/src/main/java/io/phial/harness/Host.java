@@ -1,4 +1,4 @@
-package io.phial.chaos.net;
+package io.phial.harness;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.phial.demo;
+package io.phial.harness;
 
 import java.io.BufferedReader;
 import java.io.File;
@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process started by the demo. Fault methods return the time just before the signal, so measured
- * delays are never too short. Thread-safe.
+ * A process started by the harness. Fault methods return the time just before the signal, so
+ * measured delays are never too short. Thread-safe.
  */
 public final class ChildProcess {
   private static final Duration KILL_LIMIT = Duration.ofSeconds(10);
@@ -53,9 +53,9 @@ public final class ChildProcess {
     File log = stderr.toFile();
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.appendTo(log));
-    // The user's own Phial settings must not affect the demo.
+    // The user's own Phial settings must not affect the run.
     builder.environment().keySet().removeIf(variable -> variable.startsWith("PHIAL_"));
-    // NodeLauncher recognises a port clash by the untranslated message of the operating system.
+    // The demo recognises a port clash by the untranslated message of the operating system.
     builder.environment().put("LANGUAGE", "C");
     builder.environment().putAll(environment);
     ChildProcess child = new ChildProcess(name, builder.start(), warden);
@@ -68,7 +68,7 @@ public final class ChildProcess {
     try {
       warden.add(pid);
     } catch (UncheckedIOException e) {
-      // The demo is closing, so kill the child rather than orphan it.
+      // The harness is closing, so kill the child rather than orphan it.
       process.destroyForcibly();
       throw e;
     }
@@ -180,7 +180,7 @@ public final class ChildProcess {
   }
 
   /** Sends SIGTERM and resumes the process if it is paused. Does not wait. */
-  void askToEnd() {
+  public void askToEnd() {
     if (process.isAlive()) {
       terminate();
       if (paused) {
