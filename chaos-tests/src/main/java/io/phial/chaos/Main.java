@@ -19,6 +19,7 @@ import picocli.CommandLine.ParameterException;
     versionProvider = Main.Version.class,
     subcommands = {
       BenchCommand.class,
+      HealCommand.class,
       ProveCommand.class,
       QosCommand.class,
       RecordCommand.class,

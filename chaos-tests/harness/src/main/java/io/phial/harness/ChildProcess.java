@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +58,7 @@ public final class ChildProcess {
     builder.environment().keySet().removeIf(variable -> variable.startsWith("PHIAL_"));
     // The demo recognises a port clash by the untranslated message of the operating system.
     builder.environment().put("LANGUAGE", "C");
+    builder.environment().put(Warden.MARK_VARIABLE, warden.mark());
     builder.environment().putAll(environment);
     ChildProcess child = new ChildProcess(name, builder.start(), warden);
     child.watch(lines);
@@ -108,6 +110,13 @@ public final class ChildProcess {
   /** Returns the process id. */
   public long pid() {
     return process.pid();
+  }
+
+  /** Returns the process and all that it has started, or nothing if it has exited. */
+  List<ProcessHandle> withDescendants() {
+    return process.isAlive()
+        ? Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList()
+        : List.of();
   }
 
   /** True while it runs or is paused. */

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * An isolated test network with link faults. Hosts are network namespaces, connected by veth pairs
@@ -101,6 +102,10 @@ public final class NetLab implements AutoCloseable {
     return label + "-hub";
   }
 
+  List<String> namespaces() {
+    return Stream.concat(Stream.of(hub()), hosts.stream().map(Host::namespace)).toList();
+  }
+
   /** Returns the hosts in order. */
   public List<Host> hosts() {
     return List.copyOf(hosts);
@@ -112,31 +117,41 @@ public final class NetLab implements AutoCloseable {
    * @param share more than 0, less than 1
    */
   public void loss(Host host, double share) throws IOException, InterruptedException {
-    lose(host, share, "-i", "eth0");
+    lossRule(host, share).add();
+  }
+
+  static Rule lossRule(Host host, double share) {
+    return lossRule(host, share, "-i", "eth0");
   }
 
   /** Randomly drops a share of the packets from one host to another, in that direction only. */
   public void loss(Host from, Host to, double share) throws IOException, InterruptedException {
-    lose(to, share, "-s", from.address());
+    lossRule(to, share, "-s", from.address()).add();
   }
 
-  private static void lose(Host at, double share, String option, String value)
-      throws IOException, InterruptedException {
+  private static Rule lossRule(Host at, double share, String option, String value) {
     if (!(share > 0 && share < 1)) {
       throw new IllegalArgumentException("share must be between 0 and 1, was " + share);
     }
     String probability = String.format(Locale.ROOT, "%.5f", share);
-    drop(at, option, value, "-m", "statistic", "--mode", "random", "--probability", probability);
+    return new Rule(
+        at,
+        List.of(
+            option, value, "-m", "statistic", "--mode", "random", "--probability", probability));
   }
 
   /** Blocks traffic from one host to another, in that direction only. */
   public void block(Host from, Host to) throws IOException, InterruptedException {
-    drop(to, "-s", from.address());
+    blockRule(from, to).add();
+  }
+
+  static Rule blockRule(Host from, Host to) {
+    return new Rule(to, List.of("-s", from.address()));
   }
 
   /** Blocks a host's inbound traffic, except on loopback. */
   public void deafen(Host host) throws IOException, InterruptedException {
-    drop(host, "-i", "eth0");
+    new Rule(host, List.of("-i", "eth0")).add();
   }
 
   /** Brings a host's link up or down. */
@@ -144,11 +159,22 @@ public final class NetLab implements AutoCloseable {
     Tool.run("ip", "-n", hub(), "link", "set", "v" + host.number(), in ? "up" : "down");
   }
 
-  private static void drop(Host at, String... match) throws IOException, InterruptedException {
-    List<String> rule = new ArrayList<>(List.of("iptables", "-w", "-A", "INPUT"));
-    rule.addAll(List.of(match));
-    rule.addAll(List.of("-j", "DROP"));
-    Tool.run(at.command(rule));
+  /** A firewall rule that drops the matching inbound packets of a host. */
+  record Rule(Host at, List<String> match) {
+    void add() throws IOException, InterruptedException {
+      run("-A");
+    }
+
+    void remove() throws IOException, InterruptedException {
+      run("-D");
+    }
+
+    private void run(String verb) throws IOException, InterruptedException {
+      List<String> command = new ArrayList<>(List.of("iptables", "-w", verb, "INPUT"));
+      command.addAll(match);
+      command.addAll(List.of("-j", "DROP"));
+      Tool.run(at.command(command));
+    }
   }
 
   /** Removes all drop rules. Links that are down stay down. */
@@ -198,7 +224,8 @@ public final class NetLab implements AutoCloseable {
   }
 
   /** Removes the namespaces of labs whose owner has exited, and kills the processes in them. */
-  static void sweep() throws IOException, InterruptedException {
+  static List<String> sweep() throws IOException, InterruptedException {
+    List<String> removed = new ArrayList<>();
     for (String line : Tool.run("ip", "netns", "list").split("\n", -1)) {
       Matcher name = NAME.matcher(line.split(" ", 2)[0]);
       if (name.matches() && ProcessHandle.of(Long.parseLong(name.group(1))).isEmpty()) {
@@ -208,8 +235,10 @@ public final class NetLab implements AutoCloseable {
           }
         }
         remove(name.group());
+        removed.add(name.group());
       }
     }
+    return removed;
   }
 
   private static void remove(String namespace) {

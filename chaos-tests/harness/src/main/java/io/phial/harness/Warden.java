@@ -13,17 +13,21 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Warden implements AutoCloseable {
   /**
-   * Reads one command per line: {@code add PID}, {@code drop PID}, or a signal name and pid, which
-   * gets a reply. At end of input, remaining children get SIGTERM, then SIGKILL after five seconds.
-   * Ignores terminal signals, because Ctrl-C reaches the whole process group.
+   * Reads one command per line: {@code add PID}, {@code drop PID}, {@code netns NAME}, or a signal
+   * name and pid, which gets a reply. At end of input, remaining children get SIGTERM, then SIGKILL
+   * after five seconds. Their own children are then found by their mark and killed, and the
+   * namespaces are removed. Ignores terminal signals, because Ctrl-C reaches the whole process
+   * group.
    */
   private static final String SCRIPT =
       """
       trap '' INT TERM HUP
       pids=
+      namespaces=
       while read -r verb pid; do
         case $verb in
           add) pids="$pids $pid" ;;
+          netns) namespaces="$namespaces $pid" ;;
           drop) kept=; for p in $pids; do [ "$p" = "$pid" ] || kept="$kept $p"; done; pids=$kept ;;
           *) if kill -"$verb" "$pid" 2>/dev/null; then echo done; else echo failed; fi ;;
         esac
@@ -37,8 +41,15 @@ public final class Warden implements AutoCloseable {
         n=$((n + 1))
       done
       for p in $pids; do kill -KILL "$p"; done 2>/dev/null
+      for f in $(grep -lszx "CHAOS_HARNESS=$PPID[.]$$" /proc/[0-9]*/environ); do
+        p=${f%/environ}; kill -KILL "${p#/proc/}"
+      done
+      for n in $namespaces; do ip netns del "$n"; done
       exit 0
       """;
+
+  /** The environment variable that marks all processes that a harness has started. */
+  static final String MARK_VARIABLE = "CHAOS_HARNESS";
 
   private static final int CLOSE_SECONDS_MAX = 2;
 
@@ -54,10 +65,10 @@ public final class Warden implements AutoCloseable {
 
   /** Starts the shell. */
   public static Warden start() throws IOException {
-    return new Warden(
-        new ProcessBuilder("sh", "-c", SCRIPT)
-            .redirectError(ProcessBuilder.Redirect.DISCARD)
-            .start());
+    ProcessBuilder builder = new ProcessBuilder("sh", "-c", SCRIPT);
+    // If another harness has started this JVM, its warden must let this one finish.
+    builder.environment().remove(MARK_VARIABLE);
+    return new Warden(builder.redirectError(ProcessBuilder.Redirect.DISCARD).start());
   }
 
   /** The shell's own pid. */
@@ -68,6 +79,16 @@ public final class Warden implements AutoCloseable {
   /** Registers a child to be killed when this process exits. */
   synchronized void add(long pid) {
     tell("add", pid);
+  }
+
+  /** Returns the process ids of this JVM and the shell, as the value of {@link #MARK_VARIABLE}. */
+  String mark() {
+    return ProcessHandle.current().pid() + "." + pid();
+  }
+
+  /** Registers a network namespace to be removed when this process exits. */
+  synchronized void addNamespace(String name) {
+    tell("netns", name);
   }
 
   /** Unregisters an exited child, whose pid may be reused. */
@@ -95,9 +116,9 @@ public final class Warden implements AutoCloseable {
     }
   }
 
-  private void tell(String verb, long pid) {
+  private void tell(String verb, Object argument) {
     try {
-      commands.write(verb + " " + pid + "\n");
+      commands.write(verb + " " + argument + "\n");
       commands.flush();
     } catch (IOException e) {
       throw new UncheckedIOException("the helper shell is gone", e);

@@ -145,15 +145,16 @@ class ChildProcessTest {
 
   @Test
   void shouldSpareWhatHasEndedBefore() throws Exception {
-    ChildProcess spared = start(PARROT);
+    // This stands for a stranger's process that got the process id of an exited child.
+    Process spared = new ProcessBuilder("sleep", "300").start();
+    warden.add(spared.pid());
     warden.drop(spared.pid());
     ChildProcess ended = start(PARROT);
     warden.close();
 
     assertThat(ended.awaitExit(LIMIT)).isTrue();
-    assertThat(spared.isRunning()).isTrue();
-    spared.kill();
-    assertThat(spared.awaitExit(LIMIT)).isTrue();
+    assertThat(spared.isAlive()).isTrue();
+    spared.destroyForcibly().waitFor();
   }
 
   @Test

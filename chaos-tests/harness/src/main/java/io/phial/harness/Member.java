@@ -1,0 +1,246 @@
+package io.phial.harness;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** One program of a {@link Cluster}, with an address that it keeps across restarts. Thread-safe. */
+public final class Member {
+  /** How many consecutive ports each member has, starting at {@link #port()}. */
+  public static final int PORTS = 10;
+
+  private static final long POLL_MILLIS = 50;
+  private static final int HTTP_MILLIS = 2_000;
+
+  private final Cluster cluster;
+  private final String name;
+  private final @Nullable Host host;
+  private final int port;
+  private List<String> command = List.of();
+  private Map<String, String> environment = Map.of();
+  private volatile Consumer<String> output = line -> {};
+  private volatile @Nullable ChildProcess process;
+  private volatile @Nullable Thread poller;
+  private volatile String lastPoll = "";
+
+  Member(Cluster cluster, String name, @Nullable Host host, int port) {
+    this.cluster = cluster;
+    this.name = name;
+    this.host = host;
+    this.port = port;
+  }
+
+  /** Returns m1 for the first member, m2 for the second, and so on. */
+  public String name() {
+    return name;
+  }
+
+  /** Returns the IPv4 address to listen on. */
+  public String address() {
+    return host == null ? "127.0.0.1" : host.address();
+  }
+
+  /** Returns the first of {@value #PORTS} ports that are free for TCP and UDP. */
+  public int port() {
+    return port;
+  }
+
+  /** Returns the file with the program's standard output and error. */
+  public Path log() {
+    return cluster.directory().resolve(name + ".log");
+  }
+
+  /** Starts a program without waiting for it. Faults restart it with the same command. */
+  public void start(List<String> command) throws IOException {
+    start(command, Map.of());
+  }
+
+  /**
+   * Starts a program with additional environment variables.
+   *
+   * @throws IllegalStateException if this member has been started before
+   */
+  public synchronized void start(List<String> command, Map<String, String> environment)
+      throws IOException {
+    if (process != null) {
+      throw new IllegalStateException(name + " has been started before");
+    }
+    this.command = host == null ? List.copyOf(command) : host.command(command);
+    this.environment = Map.copyOf(environment);
+    launch();
+  }
+
+  synchronized void launch() throws IOException {
+    process = ChildProcess.start(name, command, environment, log(), this::onLine, cluster.warden());
+  }
+
+  private void onLine(String line) {
+    try {
+      Files.writeString(log(), line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      return; // the cluster has closed and its directory is gone
+    }
+    try {
+      output.accept(line);
+    } catch (RuntimeException | AssertionError e) {
+      cluster.onFailure(
+          new IOException("the output handler of " + name + " failed at: " + line, e));
+    }
+  }
+
+  /** True while the program runs or is frozen. */
+  public boolean isRunning() {
+    ChildProcess child = process;
+    return child != null && child.isRunning();
+  }
+
+  /** Passes each line of standard output to a handler, on another thread. Call before the start. */
+  public void onOutput(Consumer<String> handler) {
+    output = handler;
+  }
+
+  /**
+   * Records that this member considers another one alive or not.
+   *
+   * @throws IllegalArgumentException if no member has this name
+   */
+  public void report(String subject, boolean isAlive) {
+    cluster.timeline().add(this, cluster.member(subject), isAlive);
+  }
+
+  /**
+   * Asks an adapter every 50 ms which members this one considers alive. If the adapter throws, the
+   * verdicts stay as they are. Names of no member are ignored.
+   *
+   * @throws IllegalStateException if this member has an adapter already
+   */
+  public synchronized void observe(Callable<? extends Collection<String>> aliveNames) {
+    if (poller != null) {
+      throw new IllegalStateException(name + " is observed already");
+    }
+    Thread thread = new Thread(() -> pollForever(aliveNames), name + "-observer");
+    thread.setDaemon(true);
+    thread.start();
+    poller = thread;
+  }
+
+  private void pollForever(Callable<? extends Collection<String>> aliveNames) {
+    try {
+      while (!cluster.isClosed()) {
+        poll(aliveNames);
+        Thread.sleep(POLL_MILLIS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void poll(Callable<? extends Collection<String>> aliveNames) {
+    ChildProcess asked = process;
+    try {
+      Collection<String> alive = aliveNames.call();
+      lastPoll = "; its adapter last returned " + alive;
+      synchronized (this) {
+        // The answer of a process that has been killed since no longer counts.
+        if (asked != null && asked.isRunning()) {
+          cluster.members().forEach(other -> report(other.name, alive.contains(other.name)));
+        }
+      }
+    } catch (Exception e) {
+      lastPoll = "; its adapter last threw " + e;
+    }
+  }
+
+  /**
+   * Sends an HTTP GET to {@link #port()} and returns the body. Network faults do not affect it.
+   *
+   * @throws IOException if the status is not 200, or the member does not answer within 2 s
+   */
+  public String httpGet(String path) throws IOException, InterruptedException {
+    String url = "http://" + address() + ":" + port + path;
+    if (host != null) {
+      return Tool.run(host.command(List.of("curl", "-gsSf", "--noproxy", "*", "-m", "2", url)));
+    }
+    var request = (HttpURLConnection) URI.create(url).toURL().openConnection(Proxy.NO_PROXY);
+    request.setConnectTimeout(HTTP_MILLIS);
+    request.setReadTimeout(HTTP_MILLIS);
+    try (var body = request.getInputStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  Host host() {
+    if (host == null) {
+      throw new IllegalStateException("network faults need Isolation.NAMESPACES");
+    }
+    return host;
+  }
+
+  /** Signals the program and its children, because a script may only wrap the real server. */
+  synchronized List<ProcessHandle> signal(String signal) {
+    ChildProcess child = process;
+    List<ProcessHandle> all = child == null ? List.of() : child.withDescendants();
+    for (ProcessHandle each : all) {
+      try {
+        cluster.warden().signal(signal, each.pid());
+      } catch (UncheckedIOException e) {
+        // This one has just exited.
+      }
+    }
+    return all;
+  }
+
+  /** Sends SIGTERM, or SIGKILL at once if there is no grace, and waits for the end. */
+  synchronized void stop(Duration grace) throws InterruptedException {
+    ChildProcess child = process;
+    if (child != null) {
+      List<ProcessHandle> all = signal(grace.isZero() ? "KILL" : "TERM");
+      Poll.until(grace, () -> all.stream().noneMatch(ProcessHandle::isAlive));
+      all.forEach(ProcessHandle::destroyForcibly);
+      child.end(Duration.ZERO);
+      cluster.timeline().forget(this);
+    }
+  }
+
+  /** Describes the process, and its adapter's last answer or the end of its log. */
+  String state() {
+    ChildProcess child = process;
+    if (child == null) {
+      return name + " was not started";
+    }
+    Integer code = child.exitCode();
+    return code == null ? name + " runs" + lastPoll : name + " exited with " + code + lastLogLine();
+  }
+
+  private String lastLogLine() {
+    // This character set decodes any bytes.
+    try (Stream<String> lines = Files.lines(log(), StandardCharsets.ISO_8859_1)) {
+      return lines
+          .filter(line -> !line.isBlank())
+          .reduce((a, b) -> b)
+          .map(line -> ": " + line)
+          .orElse("");
+    } catch (IOException | UncheckedIOException e) {
+      return "";
+    }
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}
