@@ -26,6 +26,7 @@
     <module>detector/node</module>
     <module>detector/bench</module>
     <module>chaos-tests/harness</module>
+    <module>chaos-tests/junit</module>
     <module>cluster-demo</module>
     <module>chaos-tests</module>
   </modules>

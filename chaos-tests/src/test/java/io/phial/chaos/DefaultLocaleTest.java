@@ -23,7 +23,9 @@ class DefaultLocaleTest {
   @Test
   void shouldNameTheLocaleInEveryModule() throws IOException {
     List<Path> modules =
-        new ArrayList<>(List.of(Path.of("."), Path.of("harness"), Path.of("../cluster-demo")));
+        new ArrayList<>(
+            List.of(
+                Path.of("."), Path.of("harness"), Path.of("junit"), Path.of("../cluster-demo")));
     try (Stream<Path> detector = Files.list(Path.of("../detector"))) {
       detector.filter(module -> Files.exists(module.resolve("src"))).forEach(modules::add);
     }

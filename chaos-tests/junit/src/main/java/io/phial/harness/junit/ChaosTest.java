@@ -1,0 +1,29 @@
+package io.phial.harness.junit;
+
+import io.phial.harness.Cluster;
+import io.phial.harness.Isolation;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * A test that gets a new {@link Cluster} as a parameter, as do its {@code BeforeEach} and {@code
+ * AfterEach} methods. The cluster closes after the test, and its logs are kept if the test failed.
+ * The test has the tag {@code chaos}.
+ */
+@Target(ElementType.METHOD)
+@Retention(RetentionPolicy.RUNTIME)
+@Test
+@Tag("chaos")
+@ExtendWith(ChaosExtension.class)
+public @interface ChaosTest {
+  /** The number of members, 1 to 50. */
+  int members() default 3;
+
+  /** How the members are kept apart. The test is skipped if the machine cannot do that. */
+  Isolation isolation() default Isolation.PROCESSES;
+}

@@ -1,0 +1,93 @@
+package io.phial.harness.junit;
+
+import static io.phial.harness.junit.ChaosAssertions.assertDetectionTime;
+import static io.phial.harness.junit.ChaosAssertions.assertMistakeDuration;
+import static io.phial.harness.junit.ChaosAssertions.assertMistakeRate;
+import static io.phial.harness.junit.ChaosAssertions.awaitAllAlive;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.phial.harness.Cluster;
+import io.phial.harness.Fault;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The tests report the verdicts themselves, so that each assertion is seen to pass and to fail. */
+class ChaosAssertionsTest {
+  private static final Duration LONG = Duration.ofMinutes(2);
+
+  private static void start(Cluster cluster) throws IOException {
+    for (var member : cluster.members()) {
+      member.start(List.of("sleep", "300"));
+      cluster.members().forEach(other -> member.report(other.name(), true));
+    }
+  }
+
+  @ChaosTest
+  void shouldNameTheMemberThatMissedAFault(Cluster cluster) throws Exception {
+    start(cluster);
+    Fault kill = cluster.kill(cluster.member("m3"), LONG);
+    cluster.member("m1").report("m3", false);
+    assertThatThrownBy(() -> assertDetectionTime(cluster, kill, kill.age()))
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining("'kill m3': m2 did not begin to suspect m3\n")
+        .hasMessageContainingAll("fault: kill m3", "m1 suspects m3", "m3 is down on purpose");
+    cluster.member("m2").report("m3", false);
+    assertDetectionTime(cluster, kill, LONG);
+    assertThatThrownBy(() -> assertDetectionTime(cluster, kill, Duration.ZERO))
+        .isInstanceOf(AssertionError.class);
+    assertMistakeRate(cluster, 0);
+  }
+
+  @ChaosTest(members = 2)
+  void shouldForgetWhatARestartedMemberBelieved(Cluster cluster) throws Exception {
+    start(cluster);
+    awaitAllAlive(cluster, Duration.ZERO);
+    cluster.restart(cluster.member("m2"), LONG).heal();
+    assertThatThrownBy(() -> awaitAllAlive(cluster, Duration.ZERO))
+        .hasMessageContaining(": m2 does not trust m1\n");
+  }
+
+  @ChaosTest(members = 2)
+  void shouldCountASuspicionByAFrozenMemberAsItsMistake(Cluster cluster) throws Exception {
+    start(cluster);
+    cluster.freeze(cluster.member("m2"), LONG).heal();
+    cluster.member("m2").report("m1", false);
+    cluster.member("m2").report("m1", true);
+    assertMistakeDuration(cluster, LONG);
+    assertThatThrownBy(() -> assertMistakeDuration(cluster, Duration.ZERO))
+        .hasMessageContaining("m2 suspected m1 for ");
+    assertThatThrownBy(() -> assertMistakeRate(cluster, 1))
+        .hasMessageContaining("mistakes per hour, above 1.0");
+  }
+
+  @ChaosTest(members = 2)
+  void shouldNotWaitForAProgramThatHasExited(Cluster cluster) throws IOException {
+    cluster.member("m1").start(List.of("sleep", "300"));
+    cluster.member("m2").start(List.of("sh", "-c", "echo no such script >&2; exit 2"));
+    assertThatThrownBy(() -> awaitAllAlive(cluster, Duration.ofHours(1)))
+        .hasMessageStartingWith("not running: m2 exited with 2: no such script");
+  }
+
+  @ChaosTest
+  void shouldNotPassWithoutAnyVerdict(Cluster cluster) {
+    assertThatThrownBy(() -> assertMistakeRate(cluster, 0))
+        .hasMessageContaining("no member has reported");
+    assertThatThrownBy(() -> assertMistakeDuration(cluster, LONG))
+        .hasMessageContaining("no member has reported");
+  }
+
+  @Test
+  void shouldShowTheCompiledExampleInTheGuide() throws IOException {
+    String example =
+        Files.readString(
+            Path.of("src/test/java/io/phial/harness/junit/example/PeerMonitorTest.java"));
+    assertThat(Path.of("../../docs/chaos-testing.md"))
+        .content()
+        .contains(example.substring(example.indexOf("import")));
+  }
+}
