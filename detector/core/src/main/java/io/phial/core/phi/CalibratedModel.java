@@ -24,8 +24,8 @@ public final class CalibratedModel implements ArrivalModel {
   private static final double FIRST_DEVIATION = 0.1;
   // A silence that lasts this many times as long as its deadline is an outage.
   private static final long OUTAGE_FACTOR = 3;
-  // So is one that exceeds both of these. Otherwise clients that keep going down could raise the
-  // deadlines of their cohort without limit.
+  // A silence above both of these limits is an outage too. Otherwise clients that keep going down
+  // could raise the deadlines of their cohort without limit.
   private static final long LEARNED_WINDOWS_MAX = 128;
   private static final long LEARNED_NANOS_MAX = 30_000_000_000L;
   private static final float Z_EARLY = (float) LatenessBins.Z_MIN;

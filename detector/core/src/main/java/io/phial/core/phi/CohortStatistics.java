@@ -30,7 +30,7 @@ public final class CohortStatistics {
   private static final double LATENESS_WEIGHT = 10;
   private static final long POOL_NANOS = 1_000_000_000L;
 
-  // Outages begin to count after this many earlier episodes, and count fully after that many.
+  // The weight of an outage rises from 0 to 1 between these two numbers of earlier episodes.
   private static final double OUTAGES_RARE = 2;
   private static final double OUTAGES_COMMON = 8;
 

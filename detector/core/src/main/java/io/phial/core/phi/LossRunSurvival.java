@@ -124,7 +124,7 @@ final class LossRunSurvival {
    */
   void returned(long run, double intervals) {
     if (intervals > OFF_SCHEDULE) {
-      // If all beats return this late, the line of offSchedule() then stays at 1 until they do.
+      // With this weight, S* stays at 1 up to a lateness that all returning beats share.
       offSchedule[bin(run)] += 1 / Math.max(1 / OFF_SCHEDULE_WEIGHT_MAX, 0.5 - intervals);
     }
   }
