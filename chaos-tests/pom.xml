@@ -21,6 +21,16 @@
       <groupId>io.phial</groupId>
       <artifactId>phial-cluster-demo</artifactId>
     </dependency>
+    <!-- The claims are JUnit tests, which the prove command runs. -->
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>compile</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-mqtt</artifactId>

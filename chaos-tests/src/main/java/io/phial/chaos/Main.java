@@ -1,6 +1,7 @@
 package io.phial.chaos;
 
 import io.phial.chaos.bench.BenchCommand;
+import io.phial.chaos.prove.ProveCommand;
 import io.phial.chaos.qos.QosCommand;
 import io.phial.chaos.qos.RecordCommand;
 import io.phial.chaos.sim.SimCommand;

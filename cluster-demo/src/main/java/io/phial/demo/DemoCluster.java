@@ -6,6 +6,7 @@ import static io.phial.demo.VerdictEvent.NODE;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import io.phial.harness.ChildProcess;
+import io.phial.harness.Event;
 import io.phial.harness.Poll;
 import io.phial.harness.PortBlock;
 import io.phial.harness.Warden;
@@ -176,6 +177,23 @@ public final class DemoCluster implements AutoCloseable {
   /** Returns the verdicts that the nodes reported. */
   public VerdictLog verdicts() {
     return verdicts;
+  }
+
+  /** Returns the faults and verdicts so far, except first sightings. Works after closing. */
+  public List<Event> events() {
+    List<Event> events = health.events();
+    for (Sighting seen : verdicts.find(sighting -> !sighting.event().from().equals("UNKNOWN"))) {
+      VerdictEvent event = seen.event();
+      Event.Kind kind =
+          switch (event.to()) {
+            case "ALIVE" -> Event.Kind.ALIVE;
+            case "DEAD", "LEFT" -> Event.Kind.DEAD;
+            default -> Event.Kind.SUSPECT;
+          };
+      String text = seen.observer() + ": " + event.id() + " is " + event.to();
+      events.add(new Event(event.atMillis(), kind, event.id(), text + ", " + event.reason()));
+    }
+    return events;
   }
 
   /** Returns the record of injected faults. */

@@ -1,5 +1,6 @@
 package io.phial.demo;
 
+import io.phial.harness.Event;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -43,6 +44,22 @@ public final class HealthBook {
   public synchronized boolean wasIll(String kind, String id, long atMillis) {
     return illnesses.getOrDefault(new Subject(kind, id), List.of()).stream()
         .anyMatch(i -> i.covers(atMillis));
+  }
+
+  /** Returns the start and the end of each fault. */
+  synchronized List<Event> events() {
+    List<Event> events = new ArrayList<>();
+    illnesses.forEach(
+        (subject, all) -> {
+          String id = subject.id();
+          for (Illness one : all) {
+            events.add(new Event(one.fromMillis(), Event.Kind.FAULT, id, "fault at " + id));
+            if (one.untilMillis() != Long.MAX_VALUE) {
+              events.add(new Event(one.untilMillis(), Event.Kind.HEALED, id, id + " has healed"));
+            }
+          }
+        });
+    return events;
   }
 
   /** Matches DEAD verdicts about subjects that were healthy at the time. */

@@ -1,0 +1,108 @@
+package io.phial.chaos.prove;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.harness.Event;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/**
+ * Publishes the measured numbers of a test in a {@link ClaimSuite}. A missed bound fails the test
+ * when it ends, so its other claims are still measured. Thread-safe.
+ *
+ * <p>The text of a claim must make sense alone and be unique in its area. The unit may be empty.
+ */
+public final class Claims {
+  static final String SEED = "phial.seed";
+  static final String QUICK = "phial.quick";
+  static final ObjectMapper JSON = new ObjectMapper();
+  private static final int EVENTS_MAX = 1_000;
+
+  private final ExtensionContext context;
+  private final List<String> missed = new CopyOnWriteArrayList<>();
+  private final List<Supplier<List<Event>>> timelines = new CopyOnWriteArrayList<>();
+
+  Claims(ExtensionContext context) {
+    this.context = context;
+  }
+
+  /** Returns the seed for all randomness of this run. */
+  public long seed() {
+    return context.getConfigurationParameter(SEED, Long::valueOf).orElse(1L);
+  }
+
+  /** True if the test should measure at a smaller scale. */
+  public boolean isQuick() {
+    return context.getConfigurationParameter(QUICK, Boolean::valueOf).orElse(false);
+  }
+
+  /** Claims that the measured number does not exceed the bound. */
+  public void atMost(String text, double bound, String unit, double measured) {
+    publish(new Measurement(text, "<=", bound, unit, measured));
+  }
+
+  /** Claims that the measured number reaches the bound. */
+  public void atLeast(String text, double bound, String unit, double measured) {
+    publish(new Measurement(text, ">=", bound, unit, measured));
+  }
+
+  /** Claims that the measured number equals the bound. */
+  public void exactly(String text, double bound, String unit, double measured) {
+    publish(new Measurement(text, "=", bound, unit, measured));
+  }
+
+  /** Claims that something never happened. */
+  public void none(String text, String unit, double count) {
+    exactly(text, 0, unit, count);
+  }
+
+  private void publish(Measurement measurement) {
+    context.publishReportEntry("claim", JSON.valueToTree(measurement).toString());
+    if (!measurement.holds()) {
+      missed.add(measurement.toString());
+    }
+  }
+
+  /** Prints a progress message. */
+  public void note(String line) {
+    if (!line.isBlank()) {
+      context.publishReportEntry("note", line);
+    }
+  }
+
+  /** Adds a timeline to the HTML report. The events are fetched when the test or class ends. */
+  public void timeline(Supplier<List<Event>> events) {
+    timelines.add(events);
+  }
+
+  /** Publishes the timelines, and fails if a bound was missed. */
+  void finish() {
+    for (Supplier<List<Event>> timeline : timelines) {
+      List<Event> all = timeline.get();
+      // Faults are few, and verdicts make no sense without them.
+      List<Event> shown = new ArrayList<>(all.stream().filter(Claims::isFault).toList());
+      all.stream().filter(event -> !isFault(event)).limit(EVENTS_MAX).forEach(shown::add);
+      Map<String, Object> entry = Map.of("events", shown, "omitted", all.size() - shown.size());
+      context.publishReportEntry("timeline", JSON.valueToTree(entry).toString());
+    }
+    if (!missed.isEmpty()) {
+      throw new MissedBound(String.join("; ", missed));
+    }
+  }
+
+  private static boolean isFault(Event event) {
+    return event.kind() == Event.Kind.FAULT || event.kind() == Event.Kind.HEALED;
+  }
+
+  /** A failure that the published numbers already explain. */
+  static final class MissedBound extends AssertionError {
+    private static final long serialVersionUID = 1L;
+
+    MissedBound(String message) {
+      super(message);
+    }
+  }
+}

@@ -1,0 +1,89 @@
+package io.phial.chaos.prove;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.harness.Event;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+class ProveCommandTest {
+  private final StringWriter out = new StringWriter();
+  @TempDir Path directory;
+
+  /** Surefire skips static nested classes, so only the command under test runs this one. */
+  @ClaimSuite
+  @Tag("sample")
+  static class Sample {
+    @Test
+    void seeded(Claims claims) {
+      claims.atMost("the seed", 2, "ms", claims.seed());
+      claims.atLeast("a | b", 1, "", 1.23456);
+      claims.timeline(() -> List.of(new Event(0, Event.Kind.DEAD, "</script>", "gone")));
+    }
+
+    @Test
+    @Tag(ClaimSuite.SLOW)
+    void broken(Claims claims) {
+      claims.none("not a number", "", Double.NaN);
+      throw new IllegalStateException("no cluster");
+    }
+
+    @Test
+    void skipped() {
+      Assumptions.abort("no engine");
+    }
+  }
+
+  private int prove(String args) {
+    return new CommandLine(new ProveCommand(".*ProveCommandTest.Sample"))
+        .setOut(new PrintWriter(out))
+        .setErr(new PrintWriter(new StringWriter()))
+        .execute(args.split(" ", -1));
+  }
+
+  @Test
+  void shouldJudgeByTheWorstRun() {
+    assertThat(prove("--only SEEDED --seed 1 --runs 2")).isZero();
+    assertThat(prove("--only SEEDED --seed 1 --runs 3")).isOne();
+    assertThat(out.toString()).containsPattern("sample +the seed +<= 2 ms +2 ms +3 ms +NO");
+  }
+
+  @Test
+  void shouldTellAnErrorFromATestThatCannotRunHere() {
+    assertThat(prove("--quick --seed 1 --json")).isEqualTo(2);
+    assertThat(out.toString()).contains("\"ok\":null,\"reason\":\"not measured: no engine\"");
+    assertThat(prove("--seed 1 --json")).isOne();
+    assertThat(out.toString())
+        .contains("\"not a number\",\"ok\":false,\"bound\":\"= 0\",\"measured\":null")
+        .contains("NO: IllegalStateException: no cluster");
+  }
+
+  @Test
+  void shouldUpdateOnlyWhatWasMeasured() throws IOException {
+    Path page = Files.writeString(directory.resolve("page"), "## other\n\nkept\n");
+    prove("--seed 1 --docs " + page);
+    assertThat(page).content().contains("5 claims: 2 hold, 2 failed, 1 could not be measured");
+    prove("--only seeded --seed 2 --docs " + page);
+    assertThat(page)
+        .content()
+        .contains("## other\n\nkept\n\n## sample", "| not a number | = 0 | NaN | NaN | NO |")
+        .contains("| the seed | <= 2 ms | 2 ms | 2 ms | yes |", "| a \\| b | >= 1 | 1.235 |")
+        .containsOnlyOnce("the seed");
+  }
+
+  @Test
+  void shouldEscapeEventsInTheReport() {
+    Path report = directory.resolve("report");
+    prove("--only seeded --html " + report);
+    assertThat(report).content().contains("gone", "the seed").containsOnlyOnce("</script>");
+  }
+}
