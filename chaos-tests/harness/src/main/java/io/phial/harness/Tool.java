@@ -2,15 +2,37 @@ package io.phial.harness;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Runs system commands. */
 public final class Tool {
-  private static final String LIMIT_SECONDS = "20";
-  private static final int OUTPUT_BYTES_MAX = 1 << 20;
+  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final int OUTPUT_BYTES_MAX = 1 << 24;
 
   private Tool() {}
+
+  /**
+   * How a program ended.
+   *
+   * @param exitCode 124 or 137 if it ran out of time, 127 if it does not exist
+   * @param output the first 16 MiB of its standard output and error together
+   */
+  public record Result(int exitCode, String output) {}
+
+  /** Runs a program until it ends or the time is up, with empty input. */
+  public static Result attempt(Duration limit, List<String> command)
+      throws IOException, InterruptedException {
+    // Use an external timeout, because reading from a stuck program would block forever.
+    List<String> limited = new ArrayList<>(List.of("timeout", "-k", "1"));
+    limited.add(Double.toString(limit.toMillis() / 1e3));
+    limited.addAll(command);
+    Process process = new ProcessBuilder(limited).redirectErrorStream(true).start();
+    process.getOutputStream().close();
+    byte[] output = process.getInputStream().readNBytes(OUTPUT_BYTES_MAX);
+    return new Result(process.waitFor(), new String(output, StandardCharsets.UTF_8));
+  }
 
   /**
    * Runs a program to its end.
@@ -18,20 +40,17 @@ public final class Tool {
    * @return its standard output and error together
    * @throws IOException when it cannot be started, takes longer than 20 s or fails
    */
-  static String run(List<String> command) throws IOException, InterruptedException {
-    // Use an external timeout, because reading from a stuck program would block forever.
-    List<String> limited = new ArrayList<>(List.of("timeout", "-k", "1", LIMIT_SECONDS));
-    limited.addAll(command);
-    Process process = new ProcessBuilder(limited).redirectErrorStream(true).start();
-    process.getOutputStream().close();
-    byte[] output = process.getInputStream().readNBytes(OUTPUT_BYTES_MAX);
-    int code = process.waitFor();
-    String text = new String(output, StandardCharsets.UTF_8);
-    if (code != 0) {
+  public static String run(List<String> command) throws IOException, InterruptedException {
+    Result result = attempt(LIMIT, command);
+    if (result.exitCode() != 0) {
       throw new IOException(
-          String.join(" ", command) + " ended with " + code + ": " + text.strip());
+          String.join(" ", command)
+              + " ended with "
+              + result.exitCode()
+              + ": "
+              + result.output().strip());
     }
-    return text;
+    return result.output();
   }
 
   /** Runs a command and returns its combined output. */
