@@ -22,26 +22,30 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each fault has a time to live, which must be positive. A member can have only one of the
  * faults kill, freeze and restart at a time, and must be running; otherwise these methods throw
- * {@link IllegalStateException}. So do network faults without {@link Isolation#NAMESPACES}.
+ * {@link IllegalStateException}. So do network faults with {@link Isolation#PROCESSES}, and a
+ * second delay, throttle or clock jump of one member.
  *
- * <p>Closing ends all programs and removes all namespaces. A helper process does the same if this
- * JVM is interrupted or killed.
+ * <p>Closing ends all programs and removes all containers, namespaces and control groups. A helper
+ * process does the same if this JVM is interrupted or killed.
  */
 public final class Cluster implements AutoCloseable {
   private static final Duration STOP_GRACE = Duration.ofSeconds(10);
 
   private final Path directory;
+  private final Isolation isolation;
   private final Warden warden;
   private final Timeline timeline = new Timeline();
   private final List<Member> members = new ArrayList<>();
   private final Map<Member, Fault> processFaults = new HashMap<>();
+  private final Map<String, Fault> strains = new HashMap<>();
   private final AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
   private final ScheduledExecutorService healer = Executors.newSingleThreadScheduledExecutor();
   private @Nullable NetLab lab;
   private @Nullable PortBlock ports;
   private volatile boolean isClosed;
 
-  private Cluster(Path directory, Warden warden) {
+  private Cluster(Path directory, Isolation isolation, Warden warden) {
+    this.isolation = isolation;
     this.directory = directory;
     this.warden = warden;
   }
@@ -59,9 +63,9 @@ public final class Cluster implements AutoCloseable {
       throw new IllegalArgumentException(
           "members must be 1 to " + NetLab.HOSTS_MAX + ", was " + size);
     }
-    Cluster cluster = new Cluster(directory, Warden.start());
+    Cluster cluster = new Cluster(directory, isolation, Warden.start());
     try {
-      cluster.createMembers(size, isolation);
+      cluster.createMembers(size);
     } catch (IOException | InterruptedException | RuntimeException e) {
       cluster.close();
       throw e;
@@ -69,12 +73,11 @@ public final class Cluster implements AutoCloseable {
     return cluster;
   }
 
-  private synchronized void createMembers(int size, Isolation isolation)
-      throws IOException, InterruptedException {
+  private synchronized void createMembers(int size) throws IOException, InterruptedException {
     ports = PortBlock.reserve(size * Member.PORTS, new SplittableRandom());
-    if (isolation == Isolation.NAMESPACES) {
+    if (isolation != Isolation.PROCESSES) {
       lab = NetLab.open(size);
-      lab.namespaces().forEach(warden::addNamespace);
+      lab.namespaces().forEach(name -> warden.atExit("ip netns del " + name));
     }
     for (int i = 0; i < size; i++) {
       Host host = lab == null ? null : lab.hosts().get(i);
@@ -226,6 +229,75 @@ public final class Cluster implements AutoCloseable {
         "loss of " + share + " at " + member, rules, (observer, subject) -> false, timeToLive);
   }
 
+  /**
+   * Delays each packet to and from a member, so a round trip grows by twice the delay. The packets
+   * that are waiting when the fault heals are lost. Needs vde-switch and vde-wirefilter.
+   *
+   * @param delay at least 1 ms
+   */
+  public synchronized Fault delay(Member member, Duration delay, Duration timeToLive)
+      throws IOException, InterruptedException {
+    if (delay.toMillis() < 1) {
+      throw new IllegalArgumentException("delay must be at least 1 ms, was " + delay);
+    }
+    Delay link = new Delay(member, new Host(lab == null ? "" : lab.hub(), 0), warden);
+    String amount = " by " + delay.toMillis() + " ms";
+    return strain("delay " + member, amount, timeToLive, () -> link.add(delay), link::remove);
+  }
+
+  /**
+   * Limits a member's processor time in each 100 ms, also after a restart. Needs Linux and root.
+   *
+   * @param cores 0.01 to 1000; 0.5 is half of one core
+   */
+  public Fault throttle(Member member, double cores, Duration timeToLive)
+      throws IOException, InterruptedException {
+    if (!(cores >= 0.01 && cores <= 1000)) {
+      throw new IllegalArgumentException("cores must be 0.01 to 1000, was " + cores);
+    }
+    Fault.Action cause = () -> member.throttle(Math.round(cores * Quota.PERIOD_MICROS));
+    String amount = " to " + cores + " cores";
+    return strain("throttle " + member, amount, timeToLive, cause, member::unthrottle);
+  }
+
+  /**
+   * Moves a member's wall clock, and moves it back when the time is up. Each jump takes effect
+   * within a second. The monotonic clock is not affected.
+   *
+   * @param offset negative for the past
+   * @throws IllegalStateException without {@link Member#allowClockJumps}, or if the member runs a
+   *     program that has not loaded libfaketime
+   */
+  public Fault jumpClock(Member member, Duration offset, Duration timeToLive)
+      throws IOException, InterruptedException {
+    WallClock clock = member.clock();
+    return strain(
+        "move the clock of " + member,
+        " by " + offset.toMillis() + " ms",
+        timeToLive,
+        () -> clock.set(offset),
+        () -> clock.set(Duration.ZERO));
+  }
+
+  /** Injects a fault that leaves a member up and in reach. */
+  private synchronized Fault strain(
+      String what, String amount, Duration timeToLive, Fault.Action cause, Fault.Action undo)
+      throws IOException, InterruptedException {
+    Fault before = strains.get(what);
+    if (before != null && before.isActive()) {
+      throw new IllegalStateException("cannot " + what + " during: " + before);
+    }
+    Fault fault = new Fault(what + amount, (observer, subject) -> false, undo);
+    try {
+      inject(fault, timeToLive, cause);
+    } catch (IOException e) {
+      heal(fault); // it may be half done
+      throw e;
+    }
+    strains.put(what, fault);
+    return fault;
+  }
+
   private Fault filter(
       String description,
       List<NetLab.Rule> rules,
@@ -282,6 +354,10 @@ public final class Cluster implements AutoCloseable {
     return directory;
   }
 
+  Isolation isolation() {
+    return isolation;
+  }
+
   Warden warden() {
     return warden;
   }
@@ -301,7 +377,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Kills all members and removes the namespaces.
+   * Kills all members and removes their containers and namespaces.
    *
    * @throws IOException if a fault could not be healed or an output handler has thrown
    */
@@ -316,7 +392,7 @@ public final class Cluster implements AutoCloseable {
     boolean wasInterrupted = Thread.interrupted();
     try (warden) {
       for (Member member : members) {
-        member.stop(Duration.ZERO);
+        member.close();
       }
     } catch (InterruptedException e) {
       wasInterrupted = true; // the warden ends the others

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -25,6 +26,7 @@ public final class Member {
 
   private static final long POLL_MILLIS = 50;
   private static final int HTTP_MILLIS = 2_000;
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
 
   private final Cluster cluster;
   private final String name;
@@ -32,6 +34,9 @@ public final class Member {
   private final int port;
   private List<String> command = List.of();
   private Map<String, String> environment = Map.of();
+  private @Nullable Container container;
+  private @Nullable Quota quota;
+  private @Nullable WallClock clock;
   private volatile Consumer<String> output = line -> {};
   private volatile @Nullable ChildProcess process;
   private volatile @Nullable Thread poller;
@@ -76,16 +81,138 @@ public final class Member {
    */
   public synchronized void start(List<String> command, Map<String, String> environment)
       throws IOException {
-    if (process != null) {
-      throw new IllegalStateException(name + " has been started before");
-    }
-    this.command = host == null ? List.copyOf(command) : host.command(command);
-    this.environment = Map.copyOf(environment);
+    checkNotStarted();
+    this.command = onHost(command);
+    this.environment = withClock(environment);
     launch();
   }
 
+  /**
+   * Starts a container at this member's address. Faults restart the same container with its files.
+   *
+   * @param image one that the engine has already
+   * @param args for the image's entry point
+   * @throws IllegalStateException without {@link Isolation#CONTAINERS}, or after an earlier start
+   */
+  public synchronized void startContainer(
+      String image, List<String> args, Map<String, String> environment) throws IOException {
+    checkNotStarted();
+    if (cluster.isolation() != Isolation.CONTAINERS) {
+      throw new IllegalStateException("startContainer needs Isolation.CONTAINERS");
+    }
+    List<Path> files = clock == null ? List.of() : List.of(clock.library(), clock.file());
+    Tool.perform(
+        () -> {
+          container = Container.open(this, cluster.warden());
+          command = container.create(image, args, withClock(environment), files);
+        });
+    launch();
+  }
+
+  /** Wraps a command, such as a client, to run on this machine in this member's network. */
+  public List<String> onHost(List<String> command) {
+    return host == null ? List.copyOf(command) : host.command(command);
+  }
+
+  /**
+   * Preloads libfaketime, which {@link Cluster#jumpClock} needs. Call before the start.
+   *
+   * @throws IOException if libfaketime is not installed
+   */
+  public synchronized void allowClockJumps() throws IOException {
+    checkNotStarted();
+    clock = WallClock.open(cluster.directory().resolve(name + ".clock"));
+  }
+
+  private void checkNotStarted() {
+    if (process != null || container != null) {
+      throw new IllegalStateException(name + " has been started before");
+    }
+  }
+
+  private synchronized Map<String, String> withClock(Map<String, String> environment) {
+    Map<String, String> all = new HashMap<>(clock == null ? Map.of() : clock.environment());
+    all.putAll(environment);
+    return all;
+  }
+
+  synchronized WallClock clock() throws InterruptedException {
+    if (clock == null) {
+      throw new IllegalStateException("call allowClockJumps() before the start of " + name);
+    }
+    if (!Poll.until(
+        PATIENCE, () -> !isRunning() || processes().stream().anyMatch(WallClock::isLoadedBy))) {
+      throw new IllegalStateException(
+          name + " has not loaded libfaketime; its program must link glibc dynamically");
+    }
+    return clock;
+  }
+
+  synchronized void throttle(long micros) throws IOException, InterruptedException {
+    if (container != null) {
+      container.limit(micros);
+    } else if (process == null) {
+      throw new IOException("cannot throttle: " + state());
+    } else {
+      quota = Quota.open(micros, cluster.warden());
+      joinQuota();
+    }
+  }
+
+  private synchronized void joinQuota() throws IOException {
+    // The second round finds the children that were started during the first.
+    for (int round = 0; quota != null && round < 2; round++) {
+      quota.add(processes());
+    }
+  }
+
+  synchronized void unthrottle() throws IOException, InterruptedException {
+    if (container != null) {
+      container.limit(-1);
+    } else if (quota != null) {
+      quota.remove();
+      quota = null;
+    }
+  }
+
+  /** Returns the processor time of the member's present processes. A restart resets it. */
+  public Duration cpuTime() {
+    return processes().stream()
+        .flatMap(each -> each.info().totalCpuDuration().stream())
+        .reduce(Duration.ZERO, Duration::plus);
+  }
+
+  /**
+   * Returns the bytes sent to other members, with all headers. A restart does not reset it.
+   *
+   * @throws IllegalStateException with {@link Isolation#PROCESSES}
+   */
+  public long bytesSent() throws IOException, InterruptedException {
+    List<String> read = List.of("cat", "/sys/class/net/eth0/statistics/tx_bytes");
+    return Long.parseLong(Tool.run(host().command(read)).strip());
+  }
+
+  private synchronized List<ProcessHandle> processes() {
+    if (container != null) {
+      return container.processes();
+    }
+    ChildProcess child = process;
+    return child == null ? List.of() : child.withDescendants();
+  }
+
   synchronized void launch() throws IOException {
-    process = ChildProcess.start(name, command, environment, log(), this::onLine, cluster.warden());
+    ChildProcess child =
+        ChildProcess.start(name, command, environment, log(), this::onLine, cluster.warden());
+    process = child;
+    if (clock != null) {
+      // libfaketime leaves its shared memory behind when the program is killed.
+      cluster.warden().atExit("rm -f /dev/shm/*faketime_*_" + child.pid());
+    }
+    joinQuota();
+    Container started = container;
+    if (started != null) {
+      Tool.perform(() -> started.awaitStart(child));
+    }
   }
 
   private void onLine(String line) {
@@ -185,15 +312,15 @@ public final class Member {
 
   Host host() {
     if (host == null) {
-      throw new IllegalStateException("network faults need Isolation.NAMESPACES");
+      throw new IllegalStateException(
+          "network faults and counters need Isolation.NAMESPACES or CONTAINERS");
     }
     return host;
   }
 
   /** Signals the program and its children, because a script may only wrap the real server. */
   synchronized List<ProcessHandle> signal(String signal) {
-    ChildProcess child = process;
-    List<ProcessHandle> all = child == null ? List.of() : child.withDescendants();
+    List<ProcessHandle> all = processes();
     for (ProcessHandle each : all) {
       try {
         cluster.warden().signal(signal, each.pid());
@@ -211,8 +338,21 @@ public final class Member {
       List<ProcessHandle> all = signal(grace.isZero() ? "KILL" : "TERM");
       Poll.until(grace, () -> all.stream().noneMatch(ProcessHandle::isAlive));
       all.forEach(ProcessHandle::destroyForcibly);
-      child.end(Duration.ZERO);
+      // Docker's client exits when the engine is ready to start the container again.
+      child.end(container == null ? Duration.ZERO : PATIENCE);
       cluster.timeline().forget(this);
+    }
+  }
+
+  synchronized void close() throws IOException, InterruptedException {
+    stop(Duration.ZERO);
+    if (container != null) {
+      container.remove();
+    } else {
+      unthrottle();
+    }
+    if (clock != null) {
+      Files.deleteIfExists(clock.file());
     }
   }
 

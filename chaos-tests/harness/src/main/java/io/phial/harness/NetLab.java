@@ -6,8 +6,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -25,7 +23,6 @@ public final class NetLab implements AutoCloseable {
   /** The maximum number of hosts. */
   public static final int HOSTS_MAX = 50;
 
-  private static final Pattern NAME = Pattern.compile("phial-(\\d+)-\\d+-\\w+");
   private static final AtomicInteger LABS = new AtomicInteger();
 
   private final String label;
@@ -98,7 +95,7 @@ public final class NetLab implements AutoCloseable {
     }
   }
 
-  private String hub() {
+  String hub() {
     return label + "-hub";
   }
 
@@ -227,15 +224,15 @@ public final class NetLab implements AutoCloseable {
   static List<String> sweep() throws IOException, InterruptedException {
     List<String> removed = new ArrayList<>();
     for (String line : Tool.run("ip", "netns", "list").split("\n", -1)) {
-      Matcher name = NAME.matcher(line.split(" ", 2)[0]);
-      if (name.matches() && ProcessHandle.of(Long.parseLong(name.group(1))).isEmpty()) {
-        for (String pid : Tool.run("ip", "netns", "pids", name.group()).split("\\s+", -1)) {
+      String name = line.split(" ", 2)[0];
+      if (Leftovers.isOrphan(name)) {
+        for (String pid : Tool.run("ip", "netns", "pids", name).split("\\s+", -1)) {
           if (!pid.isBlank()) {
             ProcessHandle.of(Long.parseLong(pid)).ifPresent(ProcessHandle::destroyForcibly);
           }
         }
-        remove(name.group());
-        removed.add(name.group());
+        remove(name);
+        removed.add(name);
       }
     }
     return removed;

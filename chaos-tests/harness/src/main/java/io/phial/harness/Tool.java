@@ -11,7 +11,35 @@ public final class Tool {
   private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final int OUTPUT_BYTES_MAX = 1 << 24;
 
+  /** A condition whose check may fail. */
+  @FunctionalInterface
+  interface Check {
+    boolean holds() throws IOException, InterruptedException;
+  }
+
   private Tool() {}
+
+  /** Like {@link Poll#until}, but a failed check ends the wait. */
+  static boolean await(Duration limit, Check check) throws IOException, InterruptedException {
+    long startNanos = System.nanoTime();
+    while (!check.holds()) {
+      if (System.nanoTime() - startNanos > limit.toNanos()) {
+        return false;
+      }
+      Thread.sleep(20);
+    }
+    return true;
+  }
+
+  /** Runs an action for a caller that cannot throw {@link InterruptedException}. */
+  static void perform(Fault.Action action) throws IOException {
+    try {
+      action.run();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
+  }
 
   /**
    * How a program ended.

@@ -13,21 +13,20 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Warden implements AutoCloseable {
   /**
-   * Reads one command per line: {@code add PID}, {@code drop PID}, {@code netns NAME}, or a signal
-   * name and pid, which gets a reply. At end of input, remaining children get SIGTERM, then SIGKILL
-   * after five seconds. Their own children are then found by their mark and killed, and the
-   * namespaces are removed. Ignores terminal signals, because Ctrl-C reaches the whole process
-   * group.
+   * Reads one command per line: {@code add PID}, {@code drop PID}, {@code exit COMMAND}, or a
+   * signal name and pid, which gets a reply. At end of input, remaining children get SIGTERM, then
+   * SIGKILL after five seconds. Their own children are then found by their mark and killed, and the
+   * exit commands run. Ignores terminal signals, because Ctrl-C reaches the whole process group.
    */
   private static final String SCRIPT =
       """
       trap '' INT TERM HUP
       pids=
-      namespaces=
+      cleanup=
       while read -r verb pid; do
         case $verb in
           add) pids="$pids $pid" ;;
-          netns) namespaces="$namespaces $pid" ;;
+          exit) cleanup="$pid; $cleanup" ;;
           drop) kept=; for p in $pids; do [ "$p" = "$pid" ] || kept="$kept $p"; done; pids=$kept ;;
           *) if kill -"$verb" "$pid" 2>/dev/null; then echo done; else echo failed; fi ;;
         esac
@@ -44,7 +43,7 @@ public final class Warden implements AutoCloseable {
       for f in $(grep -lszx "CHAOS_HARNESS=$PPID[.]$$" /proc/[0-9]*/environ); do
         p=${f%/environ}; kill -KILL "${p#/proc/}"
       done
-      for n in $namespaces; do ip netns del "$n"; done
+      eval "$cleanup" >/dev/null
       exit 0
       """;
 
@@ -86,9 +85,9 @@ public final class Warden implements AutoCloseable {
     return ProcessHandle.current().pid() + "." + pid();
   }
 
-  /** Registers a network namespace to be removed when this process exits. */
-  synchronized void addNamespace(String name) {
-    tell("netns", name);
+  /** Registers a line of shell to run after the children have ended. The latest runs first. */
+  synchronized void atExit(String command) {
+    tell("exit", command);
   }
 
   /** Unregisters an exited child, whose pid may be reused. */

@@ -7,17 +7,27 @@ import io.phial.harness.Poll;
 import io.phial.harness.Timeline;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Assertions;
 
 /** Assertions about a cluster's verdicts. A failure's message includes the timeline. */
 public final class ChaosAssertions {
+  /** Asks a member which items it has, such as keys or message ids. */
+  @FunctionalInterface
+  public interface Listing<T> {
+    /** Returns the items. After an exception, the member is asked again. */
+    Collection<T> of(Member member) throws Exception;
+  }
+
   private ChaosAssertions() {}
 
-  /** Waits until every member considers every other alive. After a fault, nothing is then lost. */
+  /** Waits until every member considers every other alive. */
   public static void awaitAllAlive(Cluster cluster, Duration limit) throws InterruptedException {
     Supplier<List<String>> doubts =
         () ->
@@ -76,6 +86,49 @@ public final class ChaosAssertions {
   /** Checks that no false suspicion has lasted longer than this. */
   public static void assertMistakeDuration(Cluster cluster, Duration max) {
     check(cluster, "mistakes longer than " + text(max), mistakes(cluster, max));
+  }
+
+  /**
+   * Waits until every member lists all that the service has acknowledged. Members that are killed
+   * or frozen on purpose are not asked. One that has exited by itself fails the test.
+   *
+   * @throws IllegalArgumentException if nothing was acknowledged, or no member is up
+   */
+  public static <T> void assertNothingLost(
+      Cluster cluster, Collection<T> acknowledged, Listing<T> listing, Duration limit)
+      throws InterruptedException {
+    check(cluster, "not running", cluster.missing());
+    if (acknowledged.isEmpty() || cluster.members().stream().noneMatch(cluster::isUp)) {
+      throw new IllegalArgumentException("there must be an acknowledged item and a running member");
+    }
+    List<String> losses = new ArrayList<>();
+    Poll.until(
+        limit,
+        () -> {
+          losses.clear();
+          for (Member member : cluster.members().stream().filter(cluster::isUp).toList()) {
+            losses.addAll(losses(member, acknowledged, listing));
+          }
+          return losses.isEmpty();
+        });
+    check(cluster, "not running", cluster.missing());
+    check(cluster, "after " + text(limit), losses);
+  }
+
+  private static <T> List<String> losses(
+      Member member, Collection<T> acknowledged, Listing<T> listing) throws InterruptedException {
+    Set<T> lost = new LinkedHashSet<>(acknowledged);
+    try {
+      listing.of(member).forEach(lost::remove);
+    } catch (InterruptedException e) {
+      throw e;
+    } catch (Exception e) {
+      return List.of(member + " did not answer: " + e);
+    }
+    List<T> first = lost.stream().limit(10).toList();
+    return lost.isEmpty()
+        ? List.of()
+        : List.of(member + " lacks " + lost.size() + ", starting with " + first);
   }
 
   private static List<String> mistakes(Cluster cluster, Duration longerThan) {

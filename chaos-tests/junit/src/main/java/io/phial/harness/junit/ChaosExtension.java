@@ -1,9 +1,7 @@
 package io.phial.harness.junit;
 
 import io.phial.harness.Cluster;
-import io.phial.harness.Isolation;
 import io.phial.harness.Member;
-import io.phial.harness.NetLab;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,9 +24,7 @@ final class ChaosExtension implements BeforeEachCallback, AfterEachCallback, Par
   @Override
   public void beforeEach(ExtensionContext context) throws IOException, InterruptedException {
     ChaosTest test = context.getRequiredTestMethod().getAnnotation(ChaosTest.class);
-    if (test.isolation() == Isolation.NAMESPACES) {
-      NetLab.obstacle().ifPresent(Assumptions::abort);
-    }
+    test.isolation().obstacle().ifPresent(Assumptions::abort);
     Path directory = Files.createTempDirectory("phial-chaos-");
     store(context)
         .put(

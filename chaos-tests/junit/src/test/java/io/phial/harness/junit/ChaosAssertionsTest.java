@@ -3,6 +3,7 @@ package io.phial.harness.junit;
 import static io.phial.harness.junit.ChaosAssertions.assertDetectionTime;
 import static io.phial.harness.junit.ChaosAssertions.assertMistakeDuration;
 import static io.phial.harness.junit.ChaosAssertions.assertMistakeRate;
+import static io.phial.harness.junit.ChaosAssertions.assertNothingLost;
 import static io.phial.harness.junit.ChaosAssertions.awaitAllAlive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -79,6 +80,21 @@ class ChaosAssertionsTest {
         .hasMessageContaining("no member has reported");
     assertThatThrownBy(() -> assertMistakeDuration(cluster, LONG))
         .hasMessageContaining("no member has reported");
+  }
+
+  @ChaosTest(members = 2)
+  void shouldNameWhatARunningMemberHasLost(Cluster cluster) throws Exception {
+    start(cluster);
+    ChaosAssertions.Listing<Integer> has = m -> m.name().equals("m1") ? List.of(1, 2) : List.of(1);
+    assertThatThrownBy(() -> assertNothingLost(cluster, List.of(1, 2), has, Duration.ZERO))
+        .hasMessageContaining(": m2 lacks 1, starting with [2]\n");
+    cluster.kill(cluster.member("m2"), LONG);
+    assertNothingLost(cluster, List.of(1, 2), has, LONG);
+    assertThatThrownBy(
+            () ->
+                assertNothingLost(
+                    cluster, List.of("a"), m -> List.of(m.httpGet("/")), Duration.ZERO))
+        .hasMessageContaining("m1 did not answer");
   }
 
   @Test
