@@ -116,6 +116,10 @@
       <resource>
         <directory>src/main/resources</directory>
       </resource>
+      <resource>
+        <directory>scenarios</directory>
+        <targetPath>io/phial/chaos/scenario</targetPath>
+      </resource>
       <!-- Bundle the charts so that tests run the pods they render. -->
       <resource>
         <directory>../helm</directory>

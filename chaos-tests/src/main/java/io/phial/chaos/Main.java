@@ -4,6 +4,7 @@ import io.phial.chaos.bench.BenchCommand;
 import io.phial.chaos.prove.ProveCommand;
 import io.phial.chaos.qos.QosCommand;
 import io.phial.chaos.qos.RecordCommand;
+import io.phial.chaos.scenario.CompareCommand;
 import io.phial.chaos.sim.SimCommand;
 import io.phial.client.NameCache;
 import java.util.Locale;
@@ -20,10 +21,12 @@ import picocli.CommandLine.ParameterException;
     versionProvider = Main.Version.class,
     subcommands = {
       BenchCommand.class,
+      CompareCommand.class,
       HealCommand.class,
       ProveCommand.class,
       QosCommand.class,
       RecordCommand.class,
+      RunCommand.class,
       SimCommand.class
     })
 public final class Main {
@@ -51,7 +54,7 @@ public final class Main {
   }
 
   static CommandLine commandLine() {
-    CommandLine line = new CommandLine(new Main());
+    CommandLine line = new CommandLine(new Main()).setCaseInsensitiveEnumValuesAllowed(true);
     // Without a subcommand there is nothing to do, which is bad usage.
     line.setExecutionStrategy(
         parsed -> {

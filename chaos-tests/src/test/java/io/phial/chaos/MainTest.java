@@ -34,6 +34,11 @@ class MainTest {
   }
 
   @Test
+  void shouldPassTheShippedScenariosInTheSimulator() {
+    assertThat(run("run")).as("%s", out).isZero();
+  }
+
+  @Test
   void shouldAskForACommand() {
     assertThat(run()).isEqualTo(2);
     assertThat(err.toString()).contains("a command is missing");

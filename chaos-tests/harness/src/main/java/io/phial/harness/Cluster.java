@@ -160,6 +160,20 @@ public final class Cluster implements AutoCloseable {
         "restart", member, timeToLive, () -> member.stop(STOP_GRACE), member::launch);
   }
 
+  /**
+   * Kills a member. When the time is up, the action must start another program or container in it,
+   * which gets the same address.
+   */
+  public Fault replace(Member member, Duration timeToLive, Fault.Action start)
+      throws IOException, InterruptedException {
+    Fault.Action undo =
+        () -> {
+          member.reset();
+          start.run();
+        };
+    return breakProcess("replace", member, timeToLive, () -> member.stop(Duration.ZERO), undo);
+  }
+
   private synchronized Fault breakProcess(
       String verb, Member member, Duration timeToLive, Fault.Action cause, Fault.Action undo)
       throws IOException, InterruptedException {
@@ -296,6 +310,14 @@ public final class Cluster implements AutoCloseable {
     }
     strains.put(what, fault);
     return fault;
+  }
+
+  /** Drops the TCP packets that others send to one port of a member. Connections stay open. */
+  public Fault blockPort(Member member, int port, Duration timeToLive)
+      throws IOException, InterruptedException {
+    List<String> match = List.of("-i", "eth0", "-p", "tcp", "--dport", Integer.toString(port));
+    List<NetLab.Rule> rules = List.of(new NetLab.Rule(member.host(), match));
+    return filter("block port " + port + " of " + member, rules, (a, b) -> false, timeToLive);
   }
 
   private Fault filter(

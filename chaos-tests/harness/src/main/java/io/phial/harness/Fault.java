@@ -8,7 +8,8 @@ import java.util.function.BiPredicate;
 public final class Fault {
   /** A step that injects or heals a fault. */
   @FunctionalInterface
-  interface Action {
+  public interface Action {
+    /** Performs the step. */
     void run() throws IOException, InterruptedException;
   }
 

@@ -344,6 +344,15 @@ public final class Member {
     }
   }
 
+  /** Allows another start after the program has ended. */
+  synchronized void reset() throws IOException, InterruptedException {
+    if (container != null) {
+      container.remove();
+    }
+    container = null;
+    process = null;
+  }
+
   synchronized void close() throws IOException, InterruptedException {
     stop(Duration.ZERO);
     if (container != null) {

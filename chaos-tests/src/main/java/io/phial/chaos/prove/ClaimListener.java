@@ -1,12 +1,9 @@
 package io.phial.chaos.prove;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.phial.harness.Event;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.platform.engine.TestExecutionResult;
@@ -16,22 +13,14 @@ import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
-/** Collects what {@link Claims} publishes, over any number of runs. Thread-safe. */
+/** Passes what {@link Claims} publishes to a report, and prints the progress. Thread-safe. */
 final class ClaimListener implements TestExecutionListener {
-  private final Map<List<String>, Result> results = new LinkedHashMap<>();
-  private final ArrayNode timelines = Claims.JSON.createArrayNode();
+  private final Report report;
   private final PrintWriter progress;
 
-  ClaimListener(PrintWriter progress) {
+  ClaimListener(Report report, PrintWriter progress) {
+    this.report = report;
     this.progress = progress;
-  }
-
-  synchronized List<Result> results() {
-    return List.copyOf(results.values());
-  }
-
-  synchronized ArrayNode timelines() {
-    return timelines.deepCopy();
   }
 
   /** Returns the tag that names the area. */
@@ -66,15 +55,11 @@ final class ClaimListener implements TestExecutionListener {
     try {
       if (values.containsKey("claim")) {
         Measurement sample = Claims.JSON.readValue(values.get("claim"), Measurement.class);
-        Result empty = new Result(area(test), sample.text(), new ArrayList<>(), "");
-        results
-            .computeIfAbsent(List.of(area(test), sample.text()), k -> empty)
-            .samples()
-            .add(sample);
+        report.add(area(test), sample);
         say("  " + sample + (sample.holds() ? "" : "  FAILED"));
       } else if (values.containsKey("timeline")) {
-        ObjectNode timeline = Claims.JSON.readValue(values.get("timeline"), ObjectNode.class);
-        timelines.add(timeline.put("area", area(test)).put("test", name(test)));
+        Event[] events = Claims.JSON.readValue(values.get("timeline"), Event[].class);
+        report.addTimeline(area(test) + ": " + name(test), List.of(events));
       } else {
         values.values().forEach(note -> say("  " + note));
       }
@@ -89,17 +74,12 @@ final class ClaimListener implements TestExecutionListener {
     if (cause == null || cause instanceof Claims.MissedBound) {
       return;
     }
-    boolean isAborted = result.getStatus() == TestExecutionResult.Status.ABORTED;
-    String problem =
-        isAborted
-            ? Result.NOT_MEASURED + ": " + cause.getMessage()
-            : Result.FAILED + ": " + cause.getClass().getSimpleName() + ": " + cause.getMessage();
-    say("  " + problem);
-    String firstLine = problem.lines().findFirst().orElseThrow();
-    // A later run that is only skipped must not hide a failure.
-    results.putIfAbsent(
-        List.of(area(test), name(test), result.getStatus().name()),
-        new Result(area(test), name(test), List.of(), firstLine));
+    say("  " + cause);
+    if (result.getStatus() == TestExecutionResult.Status.ABORTED) {
+      report.addProblem(area(test), name(test), Result.NOT_MEASURED, "" + cause.getMessage());
+    } else {
+      report.addError(area(test), name(test), cause);
+    }
   }
 
   private void say(String line) {

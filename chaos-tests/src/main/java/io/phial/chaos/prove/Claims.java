@@ -2,9 +2,7 @@ package io.phial.chaos.prove;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.phial.harness.Event;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -19,7 +17,6 @@ public final class Claims {
   static final String SEED = "phial.seed";
   static final String QUICK = "phial.quick";
   static final ObjectMapper JSON = new ObjectMapper();
-  private static final int EVENTS_MAX = 1_000;
 
   private final ExtensionContext context;
   private final List<String> missed = new CopyOnWriteArrayList<>();
@@ -81,20 +78,11 @@ public final class Claims {
   /** Publishes the timelines, and fails if a bound was missed. */
   void finish() {
     for (Supplier<List<Event>> timeline : timelines) {
-      List<Event> all = timeline.get();
-      // Faults are few, and verdicts make no sense without them.
-      List<Event> shown = new ArrayList<>(all.stream().filter(Claims::isFault).toList());
-      all.stream().filter(event -> !isFault(event)).limit(EVENTS_MAX).forEach(shown::add);
-      Map<String, Object> entry = Map.of("events", shown, "omitted", all.size() - shown.size());
-      context.publishReportEntry("timeline", JSON.valueToTree(entry).toString());
+      context.publishReportEntry("timeline", JSON.valueToTree(timeline.get()).toString());
     }
     if (!missed.isEmpty()) {
       throw new MissedBound(String.join("; ", missed));
     }
-  }
-
-  private static boolean isFault(Event event) {
-    return event.kind() == Event.Kind.FAULT || event.kind() == Event.Kind.HEALED;
   }
 
   /** A failure that the published numbers already explain. */

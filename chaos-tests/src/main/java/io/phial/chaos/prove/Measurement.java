@@ -8,7 +8,7 @@ import java.math.RoundingMode;
  *
  * @param sign how the value must relate to the bound: {@code <=}, {@code >=} or {@code =}
  */
-record Measurement(String text, String sign, double bound, String unit, double value) {
+public record Measurement(String text, String sign, double bound, String unit, double value) {
   /** False for NaN. */
   boolean holds() {
     return excess() <= 0;
@@ -25,7 +25,9 @@ record Measurement(String text, String sign, double bound, String unit, double v
 
   /** Formats a number with this claim's unit. */
   String withUnit(double number) {
-    return (format(number) + " " + unit).strip();
+    return Double.isInfinite(number) && unit.equals("s")
+        ? "never"
+        : (format(number) + " " + unit).strip();
   }
 
   /** Formats a number with at most three decimals. */

@@ -1,9 +1,6 @@
 package io.phial.chaos.prove;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,7 +9,6 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.platform.engine.FilterResult;
@@ -29,6 +25,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -80,20 +77,13 @@ public final class ProveCommand implements Callable<Integer> {
   @Option(names = "--seed", paramLabel = "S", description = "Random seed (default: printed).")
   private long seed = System.nanoTime();
 
-  @Option(names = "--json", description = "Print one line of JSON per claim instead of a table.")
-  private boolean isJson;
-
   @Option(
       names = "--docs",
       paramLabel = "FILE",
       description = "Update the measured areas on this claims page; with --only, just their rows.")
   private @Nullable Path docs;
 
-  @Option(
-      names = "--html",
-      paramLabel = "FILE",
-      description = "Write a report with timelines of faults and verdicts. It works offline.")
-  private @Nullable Path html;
+  @Mixin private Report report = new Report();
 
   /** Creates the command for Phial's claims. */
   public ProveCommand() {
@@ -114,33 +104,15 @@ public final class ProveCommand implements Callable<Integer> {
       line.getOut().flush();
       return 0;
     }
-    ClaimListener listener = new ClaimListener(line.getErr());
+    ClaimListener listener = new ClaimListener(report, line.getErr());
     for (int run = 0; run < runs; run++) {
       line.getErr().println("seed " + (seed + run));
       LauncherFactory.create().execute(request(seed + run, this::isSelected), listener);
     }
-    List<Result> results = listener.results();
-    List<List<String>> rows = new ArrayList<>(List.of(withArea("area", Result.HEADER)));
-    results.forEach(result -> rows.add(withArea(result.area(), result.cells())));
-    if (isJson) {
-      results.forEach(result -> line.getOut().println(result.json()));
-    } else {
-      line.getOut().print(TextTable.of(rows));
-    }
-    line.getOut().flush();
-    List<String> outcomes = results.stream().map(Result::outcome).toList();
-    line.getErr().println(Result.summary(outcomes));
     if (docs != null) {
-      writeDocs(docs, results);
+      writeDocs(docs, report.results());
     }
-    if (html != null) {
-      ObjectNode data = Claims.JSON.createObjectNode().put("summary", Result.summary(outcomes));
-      writeHtml(html, data.putPOJO("rows", rows).set("timelines", listener.timelines()));
-    }
-    if (outcomes.stream().anyMatch(outcome -> outcome.startsWith(Result.FAILED))) {
-      return 1;
-    }
-    return !outcomes.isEmpty() && outcomes.stream().allMatch(Result.HOLDS::equals) ? 0 : 2;
+    return report.write(line, "area");
   }
 
   /** Returns the selected tests. Fails now rather than after hours of measuring. */
@@ -148,11 +120,8 @@ public final class ProveCommand implements Callable<Integer> {
     if (runs < 1 || runs > RUNS_MAX) {
       throw new ParameterException(line, "--runs must be 1 to " + RUNS_MAX + ", was " + runs);
     }
-    for (Path file : Stream.of(docs, html).filter(Objects::nonNull).toList()) {
-      if (Files.isDirectory(file) || !Files.isWritable(file.toAbsolutePath().getParent())) {
-        throw new ParameterException(line, "cannot write " + file);
-      }
-    }
+    Report.checkWritable(line, docs);
+    Report.checkWritable(line, report.html());
     TestPlan plan = LauncherFactory.create().discover(request(seed, test -> true));
     List<TestIdentifier> all =
         plan.getRoots().stream()
@@ -196,10 +165,6 @@ public final class ProveCommand implements Callable<Integer> {
         .build();
   }
 
-  private static List<String> withArea(String area, List<String> cells) {
-    return Stream.concat(Stream.of(area), cells.stream()).toList();
-  }
-
   private void writeDocs(Path file, List<Result> results) throws IOException {
     ClaimsPage page = new ClaimsPage(Files.exists(file) ? Files.readString(file) : "");
     String options = (isQuick ? " --quick" : "") + (runs == 1 ? "" : " --runs " + runs);
@@ -212,13 +177,5 @@ public final class ProveCommand implements Callable<Integer> {
           !only.isEmpty());
     }
     Files.writeString(file, page.toString());
-  }
-
-  private static void writeHtml(Path file, ObjectNode data) throws IOException {
-    try (InputStream in = ProveCommand.class.getResourceAsStream("report.html")) {
-      String page = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
-      // A client's id must not be able to end the script element.
-      Files.writeString(file, page.replace("DATA", data.toString().replace("<", "\\u003c")));
-    }
   }
 }

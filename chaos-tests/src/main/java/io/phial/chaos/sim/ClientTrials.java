@@ -1,8 +1,10 @@
 package io.phial.chaos.sim;
 
+import io.phial.client.Phial;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.Verdict;
 import io.phial.core.registry.VerdictChange;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -101,7 +103,17 @@ public final class ClientTrials {
     ingress = new SimIngress(time, random.split(), options, (row, change) -> onVerdict(change));
     for (int i = 0; i < count; i++) {
       String profile = PROFILES.get(i % PROFILES.size());
-      SimClient client = new SimClient(i, profile, time, random.split(), this::toNode);
+      Phial.Builder sdk =
+          Phial.builder()
+              .interval(Duration.ofSeconds(1))
+              .incarnation(1)
+              .answerEvery(profile.equals("service") ? 1 + i % 3 : 1)
+              .random(random.split());
+      if (!profile.isEmpty()) {
+        sdk.profile(profile);
+      }
+      String id = (profile.isEmpty() ? "plain" : profile) + "-" + i;
+      SimClient client = new SimClient(SimIngress.NODES + i, id, sdk, time, this::toNode);
       clients.add(client);
       byId.put(client.id, client);
     }

@@ -11,6 +11,26 @@ interface LinkRule {
    */
   double loss(int from, int to, long nowNanos);
 
+  /** Returns the delay that this rule adds to a packet. */
+  default long delayNanos(int from, int to) {
+    return 0;
+  }
+
+  /** Returns a rule that delays all packets to and from a node. */
+  static LinkRule delay(int node, long nanos) {
+    return new LinkRule() {
+      @Override
+      public double loss(int from, int to, long nowNanos) {
+        return 0;
+      }
+
+      @Override
+      public long delayNanos(int from, int to) {
+        return from == node || to == node ? nanos : 0;
+      }
+    };
+  }
+
   /** True if blocked connections are refused, as by a firewall with REJECT. */
   default boolean rejects() {
     return false;

@@ -45,7 +45,7 @@ final class Network {
     if (queued > BACKLOG_NANOS_MAX || isLost(from, to, nowNanos)) {
       return LOST;
     }
-    return queued + delayNanos();
+    return queued + delayNanos(from, to);
   }
 
   boolean isDuplicated() {
@@ -58,7 +58,7 @@ final class Network {
       return LOST;
     }
     // Connect, then send. Lost segments are retransmitted after a delay.
-    long nanos = queuedNanos(from, bytes, nowNanos) + 3 * delayNanos();
+    long nanos = queuedNanos(from, bytes, nowNanos) + 3 * delayNanos(from, to);
     int retransmits = 0;
     while (isLost(from, to, nowNanos) || isLost(to, from, nowNanos)) {
       nanos += RETRANSMIT_NANOS << Math.min(retransmits, 3);
@@ -72,7 +72,7 @@ final class Network {
   /** Nanoseconds of a connection attempt's round trip, or {@link #LOST}. */
   long connectNanos(int from, int to, long nowNanos) {
     boolean lost = isLost(from, to, nowNanos) || isLost(to, from, nowNanos);
-    return lost ? LOST : delayNanos() + delayNanos();
+    return lost ? LOST : delayNanos(from, to) + delayNanos(to, from);
   }
 
   /** True when a firewall refuses connections of this one to that one. */
@@ -127,9 +127,13 @@ final class Network {
     return (mixed >>> 11) * 0x1.0p-53 < climate.burstShare();
   }
 
-  private long delayNanos() {
+  private long delayNanos(int from, int to) {
+    long added = 0;
+    for (int i = 0; i < rules.size(); i++) {
+      added += rules.get(i).delayNanos(from, to);
+    }
     double extra = -Math.log(1 - random.nextDouble()) * climate.delayNanosMean();
     double times = random.nextDouble() < climate.tailShare() ? 10 : 1;
-    return climate.delayNanosMin() + (long) (times * extra);
+    return added + climate.delayNanosMin() + (long) (times * extra);
   }
 }

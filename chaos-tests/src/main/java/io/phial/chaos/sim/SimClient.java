@@ -3,9 +3,7 @@ package io.phial.chaos.sim;
 import io.phial.client.DrivenClient;
 import io.phial.client.Phial;
 import io.phial.core.wire.Endpoint;
-import java.time.Duration;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -33,22 +31,12 @@ final class SimClient {
   private long pausedUntilNanos;
   private long timerNanos = -1;
 
-  SimClient(int number, String profile, Timeline time, SplittableRandom random, Path path) {
-    this.index = SimIngress.NODES + number;
-    this.id = (profile.isEmpty() ? "plain" : profile) + "-" + number;
+  SimClient(int index, String id, Phial.Builder options, Timeline time, Path path) {
+    this.index = index;
+    this.id = id;
     this.time = time;
-    Phial.Builder builder =
-        Phial.builder()
-            .id(id)
-            .nodes(NODES)
-            .interval(Duration.ofSeconds(1))
-            .incarnation(1)
-            .answerEvery(profile.equals("service") ? 1 + number % 3 : 1)
-            .random(random);
-    if (!profile.isEmpty()) {
-      builder.profile(profile);
-    }
-    this.sdk = builder.driven((node, datagram) -> path.send(this, port, node, datagram));
+    this.sdk =
+        options.id(id).nodes(NODES).driven((node, data) -> path.send(this, port, node, data));
   }
 
   void start() {

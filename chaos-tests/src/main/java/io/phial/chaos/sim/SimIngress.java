@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
@@ -49,6 +50,8 @@ final class SimIngress {
   /** Per node, the sessions that must register again. */
   private final List<Set<Integer>> strangers = new ArrayList<>();
 
+  private BooleanSupplier isRunning = () -> true;
+
   SimIngress(Timeline time, RandomGenerator random, ShardOptions options, VerdictSink sink) {
     this.time = time;
     this.lan = new Network(Climate.LAN, random);
@@ -66,9 +69,16 @@ final class SimIngress {
     time.later(
         nanos,
         () -> {
-          shard.onTick(time.now());
+          if (isRunning.getAsBoolean()) {
+            shard.onTick(time.now());
+          }
           tick(nanos);
         });
+  }
+
+  /** Skips the ticks while the condition is false. */
+  void runWhile(BooleanSupplier condition) {
+    isRunning = condition;
   }
 
   Shard shard() {

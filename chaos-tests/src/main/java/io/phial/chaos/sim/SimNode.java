@@ -119,7 +119,8 @@ final class SimNode implements MembershipActions {
     world.later(world.options().tickNanos() + jitter, () -> tick(mine));
   }
 
-  private void input(Runnable what) {
+  /** Handles input now, or after the pause. */
+  void input(Runnable what) {
     if (pauses == 0) {
       what.run();
       world.after(this);

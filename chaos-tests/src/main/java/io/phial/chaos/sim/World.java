@@ -92,6 +92,10 @@ final class World {
     return time.now();
   }
 
+  Timeline time() {
+    return time;
+  }
+
   long events() {
     return time.events();
   }

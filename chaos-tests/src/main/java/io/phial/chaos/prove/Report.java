@@ -1,0 +1,121 @@
+package io.phial.chaos.prove;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.phial.harness.Event;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** Collects numbers and timelines, and writes them as its options say. Not thread-safe. */
+public final class Report {
+  private static final int VERDICTS_MAX = 1_000;
+
+  private final Map<List<String>, Result> results = new LinkedHashMap<>();
+  private final ArrayNode timelines = Claims.JSON.createArrayNode();
+
+  @Option(names = "--json", description = "Print one line of JSON per row instead of a table.")
+  private boolean isJson;
+
+  @Option(
+      names = "--html",
+      paramLabel = "FILE",
+      description = "Write a report with timelines of faults and verdicts. It works offline.")
+  private @Nullable Path html;
+
+  /** Creates an empty report. */
+  public Report() {}
+
+  /** Returns the file of the HTML report, if one is wanted. */
+  public @Nullable Path html() {
+    return html;
+  }
+
+  /** Rejects an output file now, rather than after hours of measuring. */
+  public static void checkWritable(CommandLine line, @Nullable Path file) {
+    if (file != null
+        && (Files.isDirectory(file) || !Files.isWritable(file.toAbsolutePath().getParent()))) {
+      throw new ParameterException(line, "cannot write " + file);
+    }
+  }
+
+  /** Adds a row, or another sample to the row with the same text. */
+  public void add(String area, Measurement sample) {
+    Result empty = new Result(area, sample.text(), new ArrayList<>(), "");
+    results.computeIfAbsent(List.of(area, sample.text()), key -> empty).samples().add(sample);
+  }
+
+  /** Adds a failed row for something that ended with an error. */
+  public void addError(String area, String text, Throwable cause) {
+    addProblem(
+        area, text, Result.FAILED, cause.getClass().getSimpleName() + ": " + cause.getMessage());
+  }
+
+  void addProblem(String area, String text, String outcome, String reason) {
+    String problem = (outcome + ": " + reason).lines().findFirst().orElseThrow();
+    results.putIfAbsent(List.of(area, text, outcome), new Result(area, text, List.of(), problem));
+  }
+
+  /** Adds a timeline with all of its faults and the first verdicts of the list. */
+  public void addTimeline(String title, List<Event> events) {
+    List<Event> shown = new ArrayList<>(events.stream().filter(Report::isFault).toList());
+    events.stream().filter(event -> !isFault(event)).limit(VERDICTS_MAX).forEach(shown::add);
+    ObjectNode timeline = timelines.addObject().put("title", title);
+    timeline.put("omitted", events.size() - shown.size()).putPOJO("events", shown);
+  }
+
+  private static boolean isFault(Event event) {
+    return event.kind() == Event.Kind.FAULT || event.kind() == Event.Kind.HEALED;
+  }
+
+  List<Result> results() {
+    return List.copyOf(results.values());
+  }
+
+  /**
+   * Prints the rows and writes the HTML file.
+   *
+   * @param areaHeading the heading of the first column
+   * @return the exit code: 1 if a row failed, 0 if all hold, otherwise 2
+   */
+  public int write(CommandLine line, String areaHeading) throws IOException {
+    List<List<String>> rows = new ArrayList<>(List.of(withArea(areaHeading, Result.HEADER)));
+    results().forEach(result -> rows.add(withArea(result.area(), result.cells())));
+    if (isJson) {
+      results().forEach(result -> line.getOut().println(result.json()));
+    } else {
+      line.getOut().print(TextTable.of(rows));
+    }
+    line.getOut().flush();
+    List<String> outcomes = results().stream().map(Result::outcome).toList();
+    line.getErr().println(Result.summary(outcomes));
+    if (html != null) {
+      ObjectNode data = Claims.JSON.createObjectNode().put("summary", Result.summary(outcomes));
+      data.putPOJO("rows", rows).set("timelines", timelines);
+      try (InputStream in = Report.class.getResourceAsStream("report.html")) {
+        String page = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        // A client's id must not be able to end the script element.
+        Files.writeString(html, page.replace("DATA", data.toString().replace("<", "\\u003c")));
+      }
+    }
+    if (outcomes.stream().anyMatch(outcome -> outcome.startsWith(Result.FAILED))) {
+      return 1;
+    }
+    return !outcomes.isEmpty() && outcomes.stream().allMatch(Result.HOLDS::equals) ? 0 : 2;
+  }
+
+  private static List<String> withArea(String area, List<String> cells) {
+    return Stream.concat(Stream.of(area), cells.stream()).toList();
+  }
+}

@@ -1,0 +1,212 @@
+package io.phial.chaos.scenario;
+
+import io.phial.chaos.prove.TextTable;
+import io.phial.chaos.scenario.Scenario.Kind;
+import io.phial.chaos.scenario.Scenario.Step;
+import io.phial.harness.Event;
+import io.phial.harness.Isolation;
+import io.phial.harness.Member;
+import io.phial.harness.NetLab;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code phial-chaos compare}: plays one scenario on several failure detectors. */
+@Command(
+    name = "compare",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Plays the faults of a scenario on Phial and other failure detectors, one after the other.",
+      "It leaves out the clients. Needs Linux, root, iproute2 and iptables."
+    },
+    exitCodeListHeading = "Exit codes:%n",
+    exitCodeList = {"0:all detectors were measured", "1:one could not run", "2:bad usage"})
+public final class CompareCommand implements Callable<Integer> {
+  private static final List<String> BUILT_IN =
+      List.of("pekko", "hazelcast", "hazelcast-tuned", "jgroups", "scalecube");
+
+  /** Traffic and processor time are measured for this many seconds before the first fault. */
+  private static final double IDLE = 10;
+
+  @Spec private @Nullable CommandSpec spec;
+
+  @Parameters(paramLabel = "SCENARIO", description = "A file, or a name such as kill-and-hang.")
+  private String name = "";
+
+  @Option(
+      names = "--only",
+      split = ",",
+      paramLabel = "NAME",
+      description = "Detectors to run (default: all).")
+  private List<String> only = new ArrayList<>();
+
+  @Option(
+      names = "--adapter",
+      paramLabel = "NAME=COMMAND",
+      description = "Adds a detector. The shell runs the command; see docs/comparison.md.")
+  private Map<String, String> adapters = new LinkedHashMap<>();
+
+  @Option(
+      names = "--adapters-jar",
+      paramLabel = "FILE",
+      description = "The built-in adapters (default: ${DEFAULT-VALUE}).")
+  private Path jar = Path.of("chaos-tests/adapters/target/phial-adapters.jar");
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    CommandLine line = Objects.requireNonNull(spec).commandLine();
+    Scenario scenario;
+    Map<String, Program> programs;
+    try {
+      scenario = nodesOnly(ScenarioFile.read(name));
+      programs = programs(scenario);
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(line, e.getMessage(), e);
+    }
+    Map<String, Map<String, Double>> results = new LinkedHashMap<>();
+    for (var program : programs.entrySet()) {
+      try (var backend = new RealBackend(scenario, program.getValue(), Isolation.NAMESPACES)) {
+        line.getErr().println(program.getKey() + ": running, logs in " + backend.logs());
+        results.put(program.getKey(), measure(scenario, backend));
+      } catch (IOException | IllegalStateException e) {
+        line.getErr().println(program.getKey() + ": not measured: " + e.getMessage());
+      }
+    }
+    line.getOut().print(results.isEmpty() ? "" : table(results));
+    line.getOut().flush();
+    return results.size() == programs.size() ? 0 : 1;
+  }
+
+  private static Scenario nodesOnly(Scenario all) {
+    if (all.has(Kind.REPLACE) || all.has(Kind.HANG_HAZELCAST)) {
+      throw new IllegalArgumentException("the faults replace and hang-hazelcast need Phial");
+    }
+    List<Step> steps =
+        all.faults().stream().filter(step -> all.nodes().containsAll(step.members())).toList();
+    if (steps.isEmpty()) {
+      throw new IllegalArgumentException("the scenario has no fault that hits only nodes");
+    }
+    return new Scenario(
+        "", all.cluster(), List.of(), all.warmUp(), all.duration(), steps, Map.of());
+  }
+
+  private Map<String, Program> programs(Scenario scenario) throws InterruptedException {
+    Map<String, Program> all = new LinkedHashMap<>();
+    all.put("phial", new Program.Phial("", scenario.cluster().zones()));
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    for (String kind : BUILT_IN) {
+      // The same collector, compiler and heap as Phial's nodes, so processor times are comparable.
+      List<String> command =
+          List.of(
+              java,
+              "-XX:+UseSerialGC",
+              "-XX:TieredStopAtLevel=1",
+              "-Xms48m",
+              "-Xmx192m",
+              "-jar",
+              jar.toString(),
+              kind);
+      all.put(kind, new Program.Adapter(command));
+    }
+    adapters.forEach(
+        (key, command) ->
+            all.put(key, new Program.Adapter(List.of("sh", "-c", command + " \"$@\"", "sh"))));
+    if (!all.keySet().containsAll(only)) {
+      throw new IllegalArgumentException("--only must be among " + all.keySet() + ", was " + only);
+    }
+    all.keySet().removeIf(key -> !only.isEmpty() && !only.contains(key));
+    if (!Files.exists(jar) && !Collections.disjoint(all.keySet(), BUILT_IN)) {
+      throw new IllegalArgumentException(jar + " is missing; build it or set --adapters-jar");
+    }
+    String obstacle = NetLab.obstacle().orElse("");
+    if (!obstacle.isEmpty()) {
+      throw new IllegalArgumentException(obstacle);
+    }
+    return all;
+  }
+
+  /** Returns the rows of the table for one detector. Lower is always better. */
+  private static Map<String, Double> measure(Scenario scenario, RealBackend backend)
+      throws IOException, InterruptedException {
+    Playback playback = new Playback(scenario, backend);
+    playback.start();
+    Usage before = Usage.of(backend);
+    backend.runUntil(before.at() + IDLE);
+    Usage after = Usage.of(backend);
+    playback.play();
+    Map<String, Double> rows = new LinkedHashMap<>();
+    for (int i = 0; i < scenario.faults().size(); i++) {
+      Step step = scenario.faults().get(i);
+      if (step.suspectedWithin() > 0) {
+        rows.merge(
+            step + ": suspected (s)", playback.detectionTime(i, Event.Kind.SUSPECT), Math::max);
+      }
+      if (step.deadWithin() > 0) {
+        rows.merge(step + ": dead (s)", playback.detectionTime(i, Event.Kind.DEAD), Math::max);
+      }
+    }
+    rows.put("wrong suspicions", (double) playback.wrongAboutNodes(Event.Kind.SUSPECT));
+    rows.put("wrong deaths", (double) playback.wrongAboutNodes(Event.Kind.DEAD));
+    double memberSeconds = (after.at() - before.at()) * scenario.nodes().size();
+    rows.put(
+        "idle traffic per member (kB/s)", (after.bytes() - before.bytes()) / 1e3 / memberSeconds);
+    rows.put(
+        "idle processor per member (ms/s)",
+        (after.cpuMillis() - before.cpuMillis()) / memberSeconds);
+    return rows;
+  }
+
+  /** The totals of all nodes so far. */
+  private record Usage(double at, long bytes, long cpuMillis) {
+    static Usage of(RealBackend backend) throws IOException, InterruptedException {
+      long bytes = 0;
+      long cpuMillis = 0;
+      for (Member node : backend.nodes()) {
+        bytes += node.bytesSent();
+        cpuMillis += node.cpuTime().toMillis();
+      }
+      return new Usage(backend.now(), bytes, cpuMillis);
+    }
+  }
+
+  /** Formats one column per detector, and one that names the best. */
+  static String table(Map<String, Map<String, Double>> results) {
+    List<List<String>> rows = new ArrayList<>(List.of(new ArrayList<>(List.of(""))));
+    rows.get(0).addAll(results.keySet());
+    rows.get(0).add("first");
+    for (String measure : results.values().iterator().next().keySet()) {
+      List<Double> values =
+          results.values().stream().map(one -> one.getOrDefault(measure, Double.NaN)).toList();
+      String format = measure.startsWith("wrong") ? "%.0f" : "%.2f";
+      List<String> row = new ArrayList<>(List.of(measure));
+      values.forEach(
+          v -> row.add(v.isInfinite() ? "never" : String.format(Locale.ROOT, format, v)));
+      String best = row.get(1 + values.indexOf(Collections.min(values)));
+      List<String> first = new ArrayList<>();
+      for (int i = 1; i < row.size(); i++) {
+        if (row.get(i).equals(best)) {
+          first.add(rows.get(0).get(i));
+        }
+      }
+      row.add(first.size() == values.size() ? "tie" : String.join(", ", first));
+      rows.add(row);
+    }
+    return TextTable.of(rows);
+  }
+}

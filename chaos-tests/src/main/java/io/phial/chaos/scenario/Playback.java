@@ -1,0 +1,286 @@
+package io.phial.chaos.scenario;
+
+import io.phial.chaos.scenario.Scenario.Clients;
+import io.phial.chaos.scenario.Scenario.Kind;
+import io.phial.chaos.scenario.Scenario.Step;
+import io.phial.harness.Event;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Plays a scenario on a backend, and compares the verdicts with the faults. Times are seconds, and
+ * infinity means never. Verdicts may arrive on any thread.
+ */
+public final class Playback {
+  /** A verdict this soon after a fault is still its effect, because processes start slowly. */
+  private static final double AFTERMATH = 15;
+
+  private static final double START_LIMIT = 180;
+  private static final double NEVER = Double.POSITIVE_INFINITY;
+
+  private record Verdict(double at, String observer, String subject, Event.Kind kind) {}
+
+  private record Pair(String observer, String subject) {}
+
+  /** A step as it really happened. */
+  private record Injection(Step step, double from, double until) {
+    boolean covers(double at) {
+      return at >= from && (at <= until + AFTERMATH || step.fault() == Kind.REPLACE);
+    }
+  }
+
+  private final Scenario scenario;
+  private final Backend backend;
+  private final List<Verdict> verdicts = new ArrayList<>();
+  private final Map<Pair, Verdict> latest = new HashMap<>();
+  private final List<Injection> injections = new ArrayList<>();
+  private double zero = NEVER;
+  private boolean isOver;
+  private long lostClients;
+
+  /** Prepares a run. */
+  public Playback(Scenario scenario, Backend backend) {
+    this.scenario = scenario;
+    this.backend = backend;
+  }
+
+  /** Records that an observer now considers a node or client ALIVE, SUSPECT or DEAD. */
+  public synchronized void add(String observer, String subject, Event.Kind kind) {
+    Verdict verdict = new Verdict(backend.now(), observer, subject, kind);
+    if (!isOver && !observer.equals(subject)) {
+      Verdict before = latest.get(new Pair(observer, subject));
+      if (before == null || before.kind() != kind) {
+        latest.put(new Pair(observer, subject), verdict);
+        if (verdict.at() >= zero) {
+          verdicts.add(verdict);
+        }
+      }
+    }
+  }
+
+  /** Records a state of Phial. A node that is only SUSPECT is still used, so it counts as alive. */
+  public void addState(String observer, String subject, String state) {
+    switch (state) {
+      case "ALIVE" -> add(observer, subject, Event.Kind.ALIVE);
+      case "UNREACHABLE" -> add(observer, subject, Event.Kind.SUSPECT);
+      case "SUSPECT" ->
+          add(observer, subject, isClient(subject) ? Event.Kind.SUSPECT : Event.Kind.ALIVE);
+      case "DEAD", "LEFT" -> add(observer, subject, Event.Kind.DEAD);
+      default -> {} // UNKNOWN is no verdict
+    }
+  }
+
+  private static boolean isClient(String id) {
+    return id.contains("-");
+  }
+
+  /** Returns a node's name, or the group of a client. */
+  private static String memberOf(String id) {
+    return id.split("-", 2)[0];
+  }
+
+  /**
+   * Starts the cluster and waits until it is complete and warm.
+   *
+   * @throws IOException if it does not become complete
+   */
+  public void start() throws IOException, InterruptedException {
+    backend.start(this);
+    double limit = backend.now() + START_LIMIT;
+    int clients = scenario.clients().stream().mapToInt(Clients::count).sum();
+    while (allAliveSince() == NEVER || (clients > 0 && backend.aliveClients() < clients)) {
+      if (backend.now() > limit) {
+        String who = allAliveSince() == NEVER ? "nodes" : "clients";
+        throw new IOException("not all " + who + " were alive within three minutes");
+      }
+      backend.runUntil(backend.now() + 1);
+    }
+    backend.runUntil(backend.now() + scenario.warmUp());
+  }
+
+  /** Injects the faults and runs to the end of the scenario. */
+  public void play() throws IOException, InterruptedException {
+    synchronized (this) {
+      zero = backend.now();
+    }
+    for (Step step : scenario.faults()) {
+      backend.runUntil(zero + step.at());
+      double from = backend.now();
+      backend.inject(step);
+      synchronized (this) {
+        injections.add(new Injection(step, from, backend.now() + step.lasts()));
+        if (endsProcess(step)) {
+          latest.keySet().removeIf(pair -> step.members().contains(pair.observer()));
+        }
+      }
+    }
+    backend.runUntil(zero + scenario.duration());
+    synchronized (this) {
+      isOver = true;
+    }
+    int living =
+        scenario.clients().stream().filter(c -> isUpAtEnd(c.name())).mapToInt(Clients::count).sum();
+    lostClients = living == 0 ? 0 : Math.max(0, living - backend.aliveClients());
+  }
+
+  private static boolean endsProcess(Step step) {
+    return step.fault().stopsProcess() && step.fault() != Kind.FREEZE;
+  }
+
+  private boolean isUpAtEnd(String member) {
+    return injections.stream()
+        .map(Injection::step)
+        .noneMatch(
+            s ->
+                s.fault().stopsProcess()
+                    && s.members().contains(member)
+                    && s.end() >= scenario.duration());
+  }
+
+  /** Returns since when all nodes that run at the end consider each other alive. */
+  private synchronized double allAliveSince() {
+    List<String> ids = new ArrayList<>(scenario.nodes().stream().filter(this::isUpAtEnd).toList());
+    for (Injection injection : injections) {
+      if (injection.step().fault() == Kind.REPLACE) {
+        ids.replaceAll(id -> injection.step().members().contains(id) ? Scenario.successor(id) : id);
+      }
+    }
+    return ids.stream()
+        .flatMap(a -> ids.stream().filter(b -> !a.equals(b)).map(b -> latest.get(new Pair(a, b))))
+        .mapToDouble(last -> last != null && last.kind() == Event.Kind.ALIVE ? last.at() : NEVER)
+        .max()
+        .orElse(0);
+  }
+
+  /** Returns the time from the end of the last fault of nodes until all nodes trust each other. */
+  public double recoveryTime() {
+    double healed =
+        injections.stream()
+            .filter(one -> one.step().members().stream().anyMatch(scenario.nodes()::contains))
+            .filter(one -> one.step().end() < scenario.duration())
+            .mapToDouble(Injection::until)
+            .max()
+            .orElse(zero);
+    return Math.max(0, allAliveSince() - healed);
+  }
+
+  /** Returns how many of the clients that run at the end are not listed as ALIVE. */
+  public long lostClients() {
+    return lostClients;
+  }
+
+  /**
+   * Returns how long it took until a step's members were all detected. A node must be detected by
+   * all others that keep running; a client by any node.
+   *
+   * @param kind SUSPECT, which DEAD also satisfies, or DEAD
+   */
+  public double detectionTime(int stepIndex, Event.Kind kind) {
+    Injection injection = injections.get(stepIndex);
+    Step step = injection.step();
+    Map<Pair, Double> first = new HashMap<>();
+    for (Verdict v : verdicts) {
+      if (injection.covers(v.at()) && (v.kind() == kind || v.kind() == Event.Kind.DEAD)) {
+        String observer = isClient(v.subject()) ? "" : v.observer();
+        first.putIfAbsent(new Pair(observer, v.subject()), v.at() - injection.from());
+      }
+    }
+    Stream<Pair> nodes =
+        step.members().stream()
+            .filter(scenario.nodes()::contains)
+            .flatMap(id -> observers(step).map(observer -> new Pair(observer, id)));
+    Stream<Pair> clients =
+        scenario.clients().stream()
+            .filter(group -> step.members().contains(group.name()))
+            .flatMap(group -> group.ids().stream().map(id -> new Pair("", id)));
+    return Stream.concat(nodes, clients)
+        .mapToDouble(pair -> first.getOrDefault(pair, NEVER))
+        .max()
+        .orElse(NEVER);
+  }
+
+  private Stream<String> observers(Step step) {
+    List<String> down =
+        scenario.faults().stream()
+            .filter(s -> s.fault().stopsProcess() && s.at() < step.end())
+            .filter(s -> s.end() > step.at() || s.fault() == Kind.REPLACE)
+            .flatMap(s -> s.members().stream())
+            .toList();
+    return step.others().stream().filter(node -> !down.contains(node));
+  }
+
+  /** Counts the verdicts of this kind about nodes that no fault explains. */
+  public long wrongAboutNodes(Event.Kind kind) {
+    return wrong(kind).filter(verdict -> !isClient(verdict.subject())).count();
+  }
+
+  /** Counts the clients that got a verdict of this kind which no fault explains. */
+  public long wrongAboutClients(Event.Kind kind) {
+    return wrong(kind).map(Verdict::subject).filter(Playback::isClient).distinct().count();
+  }
+
+  private Stream<Verdict> wrong(Event.Kind kind) {
+    return verdicts.stream().filter(verdict -> verdict.kind() == kind && isWrong(verdict));
+  }
+
+  private boolean isWrong(Verdict verdict) {
+    return verdict.kind() != Event.Kind.ALIVE
+        && injections.stream()
+            .noneMatch(i -> i.covers(verdict.at()) && explains(i.step(), verdict));
+  }
+
+  private boolean explains(Step step, Verdict verdict) {
+    boolean isHit = step.members().contains(memberOf(verdict.subject()));
+    if (!step.fault().cutsLinks()) {
+      return isHit
+          && (step.fault().stopsProcess()
+              || step.fault() == Kind.LOSS
+              || step.fault() == Kind.THROTTLE);
+    }
+    // While some link works, the nodes could learn from each other that all are alive.
+    boolean isComplete = step.members().size() + step.others().size() == scenario.nodes().size();
+    boolean isCutOffObserver = step.members().contains(verdict.observer());
+    return isComplete
+        && (isHit
+            || (isCutOffObserver
+                && verdict.kind() == Event.Kind.SUSPECT
+                && !isClient(verdict.subject())));
+  }
+
+  /** Returns the faults and verdicts, those about nodes first. */
+  public List<Event> events() {
+    List<Event> events = new ArrayList<>();
+    for (Injection one : injections) {
+      for (String member : one.step().members()) {
+        String text = one.step().fault() + " " + member;
+        events.add(event(one.from(), Event.Kind.FAULT, member, text));
+        if (one.step().end() < scenario.duration()) {
+          events.add(event(one.until(), Event.Kind.HEALED, member, "end of " + text));
+        }
+      }
+    }
+    // Every node repeats a verdict about a client. Show it once.
+    Map<String, Event.Kind> shown = new HashMap<>();
+    List<Event> clients = new ArrayList<>();
+    for (Verdict v : verdicts) {
+      String text = v.observer() + ": " + v.subject() + " is " + v.kind();
+      Event event =
+          event(v.at(), v.kind(), memberOf(v.subject()), text + (isWrong(v) ? " (wrong)" : ""));
+      if (!isClient(v.subject())) {
+        events.add(event);
+      } else if (shown.put(v.subject(), v.kind()) != v.kind()) {
+        clients.add(event);
+      }
+    }
+    events.addAll(clients);
+    return events;
+  }
+
+  private Event event(double at, Event.Kind kind, String subject, String text) {
+    return new Event(Math.round((at - zero) * 1000), kind, subject, text);
+  }
+}

@@ -1,0 +1,114 @@
+package io.phial.chaos.scenario;
+
+import static io.phial.harness.Event.Kind.DEAD;
+import static io.phial.harness.Event.Kind.SUSPECT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.harness.Event;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+class PlaybackTest {
+  /** Plays one fault of m1 from 10 s to 20 s, with verdicts such as "12 m2 m1 DEAD". */
+  private static Playback play(String fault, String... verdicts) throws Exception {
+    Scenario scenario = ScenarioFileTest.with("{at: 10, for: 10, members: [m1], " + fault + "}");
+    Playback playback = new Playback(scenario, new Puppet(new ArrayDeque<>(List.of(verdicts))));
+    playback.start();
+    playback.play();
+    return playback;
+  }
+
+  @Test
+  void shouldTimeTheSlowestObserver() throws Exception {
+    Playback run =
+        play(
+            "fault: freeze",
+            "11 m2 m1 SUSPECT",
+            "13 m3 m1 DEAD",
+            "22 m2 m1 ALIVE",
+            "24 m3 m1 ALIVE");
+    assertThat(run.detectionTime(0, SUSPECT)).isEqualTo(3);
+    assertThat(run.detectionTime(0, DEAD)).isInfinite();
+    assertThat(run.recoveryTime()).isEqualTo(4);
+    assertThat(run.wrongAboutNodes(SUSPECT) + run.wrongAboutNodes(DEAD)).isZero();
+  }
+
+  @Test
+  void shouldCountWhatNoFaultExplains() throws Exception {
+    Playback run =
+        play(
+            "fault: partition",
+            "5 m2 m1 SUSPECT",
+            "12 m1 m2 SUSPECT",
+            "15 m1 m2 DEAD",
+            "16 m3 m1 DEAD",
+            "50 m2 m1 DEAD");
+    assertThat(run.wrongAboutNodes(SUSPECT)).isOne();
+    assertThat(run.wrongAboutNodes(DEAD)).isEqualTo(2);
+    assertThat(run.recoveryTime()).isInfinite();
+  }
+
+  @Test
+  void shouldExcuseNothingWhileOneLinkWorks() throws Exception {
+    Playback run = play("fault: block, others: [m2]", "12 m2 m1 SUSPECT", "15 m2 m1 DEAD");
+    assertThat(run.wrongAboutNodes(SUSPECT)).isOne();
+    assertThat(run.wrongAboutNodes(DEAD)).isOne();
+  }
+
+  @Test
+  void shouldExpectARestartedNodeToReportAgain() throws Exception {
+    assertThat(play("fault: kill", "25 m1 m2 ALIVE").recoveryTime()).isInfinite();
+  }
+
+  @Test
+  void shouldNameTheBestDetector() {
+    String table =
+        CompareCommand.table(
+            Map.of("slow", Map.of("time", Double.POSITIVE_INFINITY), "fast", Map.of("time", 1.0)));
+    assertThat(table).contains("never", "1.00").endsWith(" fast\n");
+  }
+
+  private static final class Puppet implements Backend {
+    private final Queue<String> script;
+    private Consumer<String[]> report = words -> {};
+    private double now;
+
+    Puppet(Queue<String> script) {
+      this.script = script;
+    }
+
+    @Override
+    public void start(Playback log) {
+      report = words -> log.add(words[1], words[2], Event.Kind.valueOf(words[3]));
+      List<String> nodes = Scenario.nodeNames(3);
+      nodes.forEach(a -> nodes.forEach(b -> log.add(a, b, Event.Kind.ALIVE)));
+    }
+
+    @Override
+    public double now() {
+      return now;
+    }
+
+    @Override
+    public void runUntil(double time) {
+      while (!script.isEmpty() && Double.parseDouble(script.peek().split(" ", 2)[0]) <= time) {
+        String[] words = script.remove().split(" ", -1);
+        now = Double.parseDouble(words[0]);
+        report.accept(words);
+      }
+      now = time;
+    }
+
+    @Override
+    public void inject(Scenario.Step step) {}
+
+    @Override
+    public long aliveClients() {
+      return 0;
+    }
+  }
+}
