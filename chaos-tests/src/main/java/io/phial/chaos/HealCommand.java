@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
     name = "heal",
     mixinStandardHelpOptions = true,
     description = {
-      "Ends the processes and removes the network namespaces that a killed test has left on Linux.",
+      "Removes the processes, containers, namespaces and control groups that a killed test has left.",
       "Tests that still run are not affected."
     })
 final class HealCommand implements Callable<Integer> {

@@ -31,6 +31,7 @@ public final class Leftovers {
     for (ProcessHandle process : ProcessHandle.allProcesses().toList()) {
       String program = process.info().command().orElse("unknown");
       if (isOrphan(process) && process.destroyForcibly()) {
+        Tool.run("sh", "-c", WallClock.cleanup(process.pid()));
         removed.add("killed process " + process.pid() + " (" + program + ")");
       }
     }

@@ -140,8 +140,13 @@ public final class Member {
     if (clock == null) {
       throw new IllegalStateException("call allowClockJumps() before the start of " + name);
     }
-    if (!Poll.until(
-        PATIENCE, () -> !isRunning() || processes().stream().anyMatch(WallClock::isLoadedBy))) {
+    // A process with children may be only a wrapper around the real server.
+    Poll.Question isLoaded =
+        () ->
+            processes().stream()
+                .filter(each -> each.children().findAny().isEmpty())
+                .allMatch(WallClock::isLoadedBy);
+    if (!Poll.until(PATIENCE, isLoaded)) {
       throw new IllegalStateException(
           name + " has not loaded libfaketime; its program must link glibc dynamically");
     }
@@ -205,8 +210,7 @@ public final class Member {
         ChildProcess.start(name, command, environment, log(), this::onLine, cluster.warden());
     process = child;
     if (clock != null) {
-      // libfaketime leaves its shared memory behind when the program is killed.
-      cluster.warden().atExit("rm -f /dev/shm/*faketime_*_" + child.pid());
+      cluster.warden().atExit(WallClock.cleanup(child.pid()));
     }
     joinQuota();
     Container started = container;

@@ -45,6 +45,11 @@ record WallClock(Path library, Path file) {
     Files.writeString(file, seconds, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
   }
 
+  /** Returns the shell command that removes the shared memory of a killed program's library. */
+  static String cleanup(long pid) {
+    return "rm -f /dev/shm/*faketime_*_" + pid;
+  }
+
   static boolean isLoadedBy(ProcessHandle process) {
     try {
       return Files.readString(Path.of("/proc/" + process.pid() + "/maps"), ISO_8859_1)
