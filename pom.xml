@@ -27,6 +27,7 @@
     <module>detector/bench</module>
     <module>chaos-tests/harness</module>
     <module>chaos-tests/junit</module>
+    <module>chaos-tests/adapters</module>
     <module>cluster-demo</module>
     <module>chaos-tests</module>
   </modules>
@@ -69,8 +70,10 @@
     <jmh.version>1.37</jmh.version>
     <jol.version>0.17</jol.version>
 
-    <!-- Only in detector/bench: other detectors to compare against. -->
+    <!-- Only in detector/bench and chaos-tests/adapters: other detectors to compare against. -->
     <pekko.version>1.7.0</pekko.version>
+    <jgroups.version>5.5.7.Final</jgroups.version>
+    <scalecube.version>2.7.10</scalecube.version>
     <cassandra.version>5.0.6</cassandra.version>
     <!-- Dependencies of Cassandra's detector. -->
     <semver4j.version>3.1.0</semver4j.version>
@@ -272,21 +275,31 @@
         <groupId>org.apache.pekko</groupId>
         <artifactId>pekko-remote_2.13</artifactId>
         <version>${pekko.version}</version>
-        <exclusions>
-          <!-- The detector does not need the transport dependencies. -->
-          <exclusion>
-            <groupId>org.apache.pekko</groupId>
-            <artifactId>pekko-stream_2.13</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>org.apache.pekko</groupId>
-            <artifactId>pekko-pki_2.13</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>org.agrona</groupId>
-            <artifactId>agrona</artifactId>
-          </exclusion>
-        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.pekko</groupId>
+        <artifactId>pekko-cluster_2.13</artifactId>
+        <version>${pekko.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jgroups</groupId>
+        <artifactId>jgroups</artifactId>
+        <version>${jgroups.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.scalecube</groupId>
+        <artifactId>scalecube-cluster</artifactId>
+        <version>${scalecube.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.scalecube</groupId>
+        <artifactId>scalecube-transport-netty</artifactId>
+        <version>${scalecube.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.slf4j</groupId>
+        <artifactId>slf4j-simple</artifactId>
+        <version>${slf4j.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.cassandra</groupId>

@@ -36,6 +36,21 @@
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-remote_2.13</artifactId>
+      <exclusions>
+        <!-- The detector does not need the transport dependencies. -->
+        <exclusion>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-stream_2.13</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-pki_2.13</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.agrona</groupId>
+          <artifactId>agrona</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.apache.cassandra</groupId>

@@ -1,0 +1,8 @@
+/**
+ * Runs one member of another library's cluster and prints its verdicts. Must not import other Phial
+ * modules. See {@code docs/comparison.md}.
+ */
+@NullMarked
+package io.phial.adapters;
+
+import org.jspecify.annotations.NullMarked;
