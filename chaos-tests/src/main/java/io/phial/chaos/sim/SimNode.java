@@ -11,6 +11,7 @@ import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.NodeInfo;
 import java.util.ArrayDeque;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 
 /** A simulated node: its process, sockets, clock and actual health. */
@@ -58,6 +59,9 @@ final class SimNode implements MembershipActions {
   /** When it last woke from a pause; far in the past when never. */
   long wokeNanos = Long.MIN_VALUE / 2;
 
+  /** How late a tick can be. Raise it to simulate a busy machine. */
+  long tickJitterNanos;
+
   long sentBytes;
   long sentDatagrams;
 
@@ -70,6 +74,7 @@ final class SimNode implements MembershipActions {
     // Some clocks overflow early, to test that instants are compared only by subtraction.
     this.clockOffsetNanos =
         random.nextInt(4) == 0 ? Long.MAX_VALUE - 40_000_000_000L : random.nextLong() >> 8;
+    this.tickJitterNanos = world.options().tickNanos() / 10;
     this.membership = create(0);
   }
 
@@ -115,7 +120,7 @@ final class SimNode implements MembershipActions {
       membership.onTick(clock());
       world.after(this);
     }
-    long jitter = world.random().nextLong(world.options().tickNanos() / 10);
+    long jitter = world.random().nextLong(tickJitterNanos);
     world.later(world.options().tickNanos() + jitter, () -> tick(mine));
   }
 
@@ -127,6 +132,11 @@ final class SimNode implements MembershipActions {
     } else if (waiting.size() < WAITING_MAX) {
       waiting.add(what);
     }
+  }
+
+  /** Returns the ids of the nodes that this one observes. */
+  Set<String> subjects() {
+    return subjects.keySet();
   }
 
   boolean isPaused() {

@@ -1,0 +1,284 @@
+package io.phial.chaos.sim;
+
+import static io.phial.core.member.MemberState.ALIVE;
+import static io.phial.core.member.MemberState.DEAD;
+import static io.phial.core.member.MemberState.LEFT;
+import static io.phial.core.member.MemberState.SUSPECT;
+import static io.phial.core.member.MemberState.UNREACHABLE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberOptions;
+import io.phial.core.member.MemberState;
+import io.phial.core.wire.Endpoint;
+import java.util.List;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
+
+/** Nodes that start, crash, hang, return and leave, each case with many seeds. */
+class NodeFaultsTest extends ScriptedCluster {
+  /** Returns a network without loss in which a packet takes 1.5 times this long on average. */
+  private static Climate delay(long millis) {
+    return new Climate("slow", millis * World.MILLI, millis * World.MILLI / 2, 0, 0, 0, 0, 1e8);
+  }
+
+  @Property(tries = 12)
+  void shouldFormAClusterOfThree(@ForAll long seed) {
+    // On a faster network, the drift of the clocks can hide the round trip.
+    start(seed, 3, MemberOptions.defaults(), delay(1));
+    run(4);
+    assertConverged();
+    assertEvents(MemberState.values()).hasSize(6);
+    for (SimNode node : allBut()) {
+      assertThat(node.subjects()).hasSize(2);
+      Member other = member(node, allBut(node).get(0));
+      assertThat(other.roundTripNanos()).isBetween(1L, 20 * World.MILLI);
+      assertThat(other.observed()).isTrue();
+    }
+  }
+
+  @Property(tries = 5)
+  void shouldFormAClusterOfTwentyAtOnce(@ForAll long seed) {
+    start(seed, 20);
+    run(15);
+    assertConverged();
+    assertEvents(SUSPECT).isEmpty();
+    hang(2.5, 4.2, 6.5, n(7));
+    assertOnly(n(7));
+  }
+
+  /** Pauses nodes for 10 s, and checks when each of the others gives its verdicts. */
+  private void hang(double unreachableMax, double deadMin, double deadMax, SimNode... hung) {
+    startTiming();
+    List.of(hung).forEach(SimNode::pause);
+    run(10);
+    for (SimNode node : allBut(hung)) {
+      for (SimNode subject : hung) {
+        assertSeconds(node, subject, UNREACHABLE).isLessThan(unreachableMax);
+        assertSeconds(node, subject, DEAD).isBetween(deadMin, deadMax);
+      }
+    }
+  }
+
+  @Property(tries = 200)
+  void shouldKnowAKilledNodeAtOnce(
+      @ForAll long seed, @ForAll @IntRange(min = 2, max = 6) int size) {
+    warm(seed, size);
+    n(2).kill();
+    run(3);
+    for (SimNode node : allBut()) {
+      assertSeconds(node, n(2), DEAD).isLessThan(0.5);
+      assertThat(member(node, n(2)).reason()).as(this::story).contains("probe refused");
+    }
+    assertOnly(n(2));
+  }
+
+  /** With these seeds, a survivor disputed the verdict although its own probe was refused. */
+  @Example
+  void shouldNotContradictADeathThatItsOwnProbeConfirms() {
+    List.of(31, 34, 36).forEach(seed -> shouldKnowAKilledNodeAtOnce(seed, 4));
+  }
+
+  /** A node that missed the gossip learns of the death from a roster, and still learns why. */
+  @Property
+  void shouldTellTheEvidenceInARowOfTheRoster(@ForAll long seed) {
+    warm(seed, 6);
+    network(cut((from, to) -> from == n(6) || to == n(6)));
+    n(2).kill();
+    run(20);
+    network(cut((from, to) -> from == n(6) && to == n(2)));
+    run(20);
+    assertState(allBut(), List.of(n(2)), DEAD);
+    assertThat(member(n(6), n(2)).reason()).as(this::story).contains("probe refused");
+  }
+
+  @Property
+  void shouldKnowAKilledNodeWithoutAReset(@ForAll long seed) {
+    warm(seed, 3);
+    killWithoutReset(n(2));
+    run(3);
+    assertState(allBut(), List.of(n(2)), DEAD);
+  }
+
+  private static void killWithoutReset(SimNode node) {
+    node.vanish();
+    node.hostDown = false;
+  }
+
+  @Property(tries = 12)
+  void shouldForgiveAPauseOfFourSeconds(
+      @ForAll long seed, @ForAll @IntRange(min = 3, max = 6) int size) {
+    warm(seed, size);
+    n(2).pause();
+    run(4);
+    n(2).resume();
+    allBut(n(2)).forEach(node -> assertSeconds(node, n(2), UNREACHABLE).isLessThan(2.0));
+    run(6);
+    assertEvents(DEAD).isEmpty();
+    assertOnly(n(2));
+    assertAllAlive();
+  }
+
+  @Property(tries = 15)
+  void shouldConvictAHungNodeAndTakeItBack(
+      @ForAll long seed, @ForAll @IntRange(min = 3, max = 6) int size) {
+    warm(seed, size);
+    hangAndReturn(0);
+  }
+
+  @Property
+  void shouldConvictAHungNodeOnABusyMachine(@ForAll long seed) {
+    start(seed, 3, MemberOptions.defaults(), delay(20));
+    allBut().forEach(node -> node.tickJitterNanos = 200 * World.MILLI);
+    run(15);
+    hangAndReturn(0);
+  }
+
+  @Property
+  void shouldLearnOfItsDeathThoughTheFirstWordsAreLost(@ForAll long seed) {
+    warm(seed, 3);
+    hangAndReturn(0.6);
+  }
+
+  private void hangAndReturn(double deafSeconds) {
+    long incarnation = n(2).membership.incarnation();
+    hang(2.0, 4.2, 6.0, n(2));
+    n(2).resume();
+    network(cut((from, to) -> to == n(2)));
+    run(deafSeconds);
+    heal();
+    run(5);
+    assertThat(n(2).membership.incarnation()).isGreaterThan(incarnation);
+    // The node learns exactly once that its clients were taken over, whichever message it reads
+    // first.
+    assertEvents(ALIVE).filteredOn(s -> s.observer() == n(2) && s.subject() == n(2)).hasSize(1);
+    assertOnly(n(2));
+    assertAllAlive();
+  }
+
+  @Example
+  void shouldMeetItsTimes() {
+    for (int seed = 0; seed < 30; seed++) {
+      warm(seed, seed < 15 ? 3 : 5);
+      // The last beat is up to an interval older than the fault.
+      hang(1.3, 4.45, 5.2, n(2));
+    }
+  }
+
+  @Property
+  void shouldSurviveTwoHungOfFive(@ForAll long seed) {
+    warm(seed, 5);
+    hang(2.0, 4.2, 6.0, n(2), n(3));
+  }
+
+  @Property
+  void shouldHoldASilentPeerOfTwoUnreachableAndNeverDead(@ForAll long seed) {
+    warm(seed, 2);
+    n(2).pause();
+    run(60);
+    assertSeconds(n(1), n(2), UNREACHABLE).isLessThan(3.0);
+    assertEvents(DEAD).isEmpty();
+    n(2).resume();
+    run(5);
+    assertAllAlive();
+  }
+
+  @Property
+  void shouldNotKillAloneInThree(@ForAll long seed) {
+    warm(seed, 3);
+    allBut(n(1)).forEach(SimNode::kill);
+    run(20);
+    assertEvents(DEAD).isEmpty();
+    assertState(List.of(n(1)), List.of(n(2), n(3)), UNREACHABLE);
+  }
+
+  /** An isolated node withdraws its accusations, but that is no evidence about the accused. */
+  @Property(tries = 30)
+  void shouldNotTakeBackASuspicionBecauseItIsDeaf(@ForAll long seed) {
+    warm(seed, 3);
+    long pausedNanos = world.now();
+    allBut(n(1)).forEach(SimNode::pause);
+    run(20);
+    assertEvents(ALIVE).noneMatch(s -> s.atNanos() > pausedNanos);
+    allBut(n(1)).forEach(SimNode::resume);
+    run(15);
+    assertAllAlive();
+  }
+
+  @Property
+  void shouldStartThoughItsOnlyPeerDiesAtOnce(@ForAll long seed) {
+    start(seed, 2);
+    run(0.9);
+    n(2).kill();
+    run(20);
+    assertImpaired(n(1), false);
+    assertState(List.of(n(1)), List.of(n(2)), UNREACHABLE);
+  }
+
+  @Property
+  void shouldReplaceARestartedNode(@ForAll long seed) {
+    warm(seed, 3);
+    n(2).kill();
+    run(0.05 + world.random().nextDouble());
+    n(2).boot(world.wallSeconds());
+    run(5);
+    assertAllAlive();
+    for (SimNode node : allBut(n(2))) {
+      assertThat(member(node, n(2)).incarnation()).isGreaterThanOrEqualTo(n(2).birth);
+      assertSeconds(node, n(2), DEAD).isPositive();
+    }
+    assertOnly(n(2));
+  }
+
+  @Property
+  void shouldTakeBackANodeWhoseClockWentBack(@ForAll long seed) {
+    warm(seed, 3);
+    n(2).kill();
+    run(1);
+    n(2).boot(1_600_000_000L);
+    run(5);
+    assertAllAlive();
+    assertThat(n(2).membership.incarnation()).isGreaterThan(n(1).birth);
+  }
+
+  /** A node without a disk or clock battery restarts with a new address and a clock far behind. */
+  @Property
+  void shouldTakeBackANodeFromElsewhereWhoseClockWentBack(@ForAll long seed) {
+    warm(seed, 4);
+    n(4).kill();
+    run(1);
+    world.create("n4", new Endpoint("10.0.0.44", 7946)).boot(1_600_000_000L);
+    run(10);
+    assertAllAlive();
+    assertThat(member(n(1), n(4)).node().gossip().host()).isEqualTo("10.0.0.44");
+  }
+
+  @Example
+  void shouldKnowThatAnAddressHasANewOwner() {
+    warm(1, 3);
+    killWithoutReset(n(2));
+    world.create("other", n(2).info.gossip()).boot(world.wallSeconds());
+    run(5);
+    assertState(List.of(n(1), n(3)), List.of(n(2)), DEAD);
+    assertAllAlive();
+  }
+
+  @Property
+  void shouldSeeANodeLeave(@ForAll long seed) {
+    warm(seed, 4);
+    n(2).leave();
+    run(10);
+    assertState(allBut(), List.of(n(2)), LEFT);
+    assertEvents(SUSPECT).isEmpty();
+  }
+
+  @Example
+  void shouldStayBelowItsByteBudget() {
+    for (int size : List.of(3, 5, 20)) {
+      Cluster cluster = Cluster.formed(7, size, MemberOptions.defaults(), Climate.LAN);
+      assertThat(cluster.bytesPerSecond(30)).isLessThan(size <= 5 ? 640 : 1300);
+    }
+  }
+}
