@@ -1,26 +1,16 @@
 package io.phial.chaos.bench;
 
-import io.phial.client.ConnectionStatusListener;
-import io.phial.core.wire.AddressCharacterException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.phial.core.wire.Endpoint;
 import io.phial.node.cli.StopSignals;
-import io.phial.node.config.Durations;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.PrintWriter;
-import java.net.InetAddress;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
-import org.HdrHistogram.ConcurrentHistogram;
-import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -45,133 +35,31 @@ import picocli.CommandLine.Spec;
           + " exits."
     })
 public final class BenchCommand implements Callable<Integer> {
-  private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
   private static final long TURN_MILLIS = 50;
   private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final ObjectMapper JSON = new ObjectMapper();
 
   private final StopSignals signals = StopSignals.ofProcess();
-  private final Histogram roundTrips = new ConcurrentHistogram(1_000, LATENCY_NANOS_MAX, 3);
-  private final Histogram lateness = new ConcurrentHistogram(1_000, LATENCY_NANOS_MAX, 3);
-  private final RefusalCounts refused = new RefusalCounts();
-  private final AtomicLong redirected = new AtomicLong();
   private volatile boolean stopAsked;
-  private volatile @Nullable VerdictCounts verdicts;
 
-  @Option(
-      names = "--protocol",
-      paramLabel = "NAME",
-      defaultValue = "udp",
-      description = "Protocol: udp, tcp, websocket, mqtt or http (default: ${DEFAULT-VALUE}).")
-  private String protocol = "";
-
-  @Option(
-      names = "--nodes",
-      paramLabel = "HOST:PORT,…",
-      split = ",",
-      defaultValue = "127.0.0.1:7070",
-      description = "Nodes, assigned to clients round-robin (default: ${DEFAULT-VALUE}).")
-  private List<String> nodes = List.of();
-
-  @Option(
-      names = "--clients",
-      paramLabel = "N",
-      defaultValue = "1000",
-      description = "Number of clients, 1 to 1000000 (default: ${DEFAULT-VALUE}).")
-  private int clients;
-
-  @Option(
-      names = "--interval",
-      paramLabel = "DURATION",
-      defaultValue = "10s",
-      description = "Declared heartbeat interval (default: ${DEFAULT-VALUE}).")
-  private String interval = "";
+  @Mixin private FleetOptions options = new FleetOptions();
 
   @Option(
       names = "--duration",
       paramLabel = "DURATION",
-      defaultValue = "60s",
-      description = "Length of the run (default: ${DEFAULT-VALUE}).")
-  private String duration = "";
-
-  @Option(
-      names = "--jitter",
-      paramLabel = "DURATION",
-      defaultValue = "0s",
-      description = "Maximum random delay per beat (default: ${DEFAULT-VALUE}).")
-  private String jitter = "";
-
-  @Option(
-      names = "--loss",
-      paramLabel = "PERCENT",
-      defaultValue = "0",
-      description =
-          "Percentage of beats to drop. With udp, applies to all datagrams in both"
-              + " directions (default: ${DEFAULT-VALUE}).")
-  private double lossPercent;
-
-  @Option(
-      names = "--churn",
-      paramLabel = "N",
-      defaultValue = "0",
-      description =
-          "Clients per second that say goodbye and come back (default: ${DEFAULT-VALUE}).")
-  private double churnPerSecond;
-
-  @Option(
-      names = "--payload",
-      paramLabel = "BYTES",
-      defaultValue = "0",
-      description = "Payload of each beat, 0 to 64 (default: ${DEFAULT-VALUE}).")
-  private int payloadBytes;
+      converter = FleetOptions.Time.class,
+      description = "Length of the run (default: 60s).")
+  private Duration duration = Duration.ofMinutes(1);
 
   @Option(
       names = "--api",
       paramLabel = "HOST:PORT",
+      converter = FleetOptions.Address.class,
       description = "API address of a node, used to count false verdicts.")
-  private @Nullable String api;
-
-  @Option(names = "--progress", description = "Show a progress bar on standard error.")
-  private boolean progress;
+  private @Nullable Endpoint api;
 
   @Option(names = "--abandon", description = "End without goodbyes, so the clients become DEAD.")
   private boolean abandon;
-
-  @Option(
-      names = "--id-prefix",
-      paramLabel = "TEXT",
-      defaultValue = "bench-",
-      description = "Client id prefix, followed by a number from 0 (default: ${DEFAULT-VALUE}).")
-  private String idPrefix = "";
-
-  @Option(
-      names = "--sockets",
-      paramLabel = "N",
-      defaultValue = "4",
-      description = "Shared sockets per node address, 1 to 256 (default: ${DEFAULT-VALUE}).")
-  private int sockets;
-
-  @Option(
-      names = "--starts-per-second",
-      paramLabel = "N",
-      defaultValue = "5000",
-      description = "Clients started, and stopped, per second (default: ${DEFAULT-VALUE}).")
-  private int startsPerSecond;
-
-  @Option(
-      names = "--seed",
-      paramLabel = "N",
-      defaultValue = "1",
-      description = "Random seed for phases and jitter (default: ${DEFAULT-VALUE}).")
-  private long seed;
-
-  @Option(
-      names = "--sessions-url",
-      paramLabel = "URL,…",
-      split = ",",
-      description = "API URLs at which udp clients get their keys under access control.")
-  private List<String> sessionsUrls = List.of();
-
-  @Mixin private Credentials credentials = new Credentials();
 
   @Spec private CommandSpec spec;
 
@@ -179,279 +67,97 @@ public final class BenchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    Duration lasts = duration("--duration", duration);
     // By default Netty runs tasks for up to a second before it reads the answers.
     System.getProperties().putIfAbsent("io.netty.eventLoop.maxTaskProcessingQuantumMs", "100");
     // Fail now if the token file is unreadable.
-    credentials.token();
-    Fleet fleet = fleet();
+    String token = options.credentials.token();
     signals.install(TimeUnit.SECONDS.toMillis(10));
-    try (VerdictCounts heard = api == null ? null : verdicts(api)) {
-      verdicts = heard;
-      fleet.start();
-      startSteering(fleet);
+    try (VerdictCounts verdicts =
+            api == null ? null : new VerdictCounts(api, options.idPrefix, token);
+        Fleet<?> fleet = startFleet()) {
+      startSteering(fleet, verdicts);
       long begun = System.nanoTime();
       long reported = begun;
-      while (!isOver(begun, lasts)) {
+      while (!stopAsked
+          && !signals.isRequested()
+          && System.nanoTime() - begun <= duration.toNanos()) {
         TimeUnit.MILLISECONDS.sleep(TURN_MILLIS);
         if (System.nanoTime() - reported >= REPORT_NANOS) {
           reported += REPORT_NANOS;
-          report("status", fleet.totals(), begun);
-          showProgress(begun, lasts);
+          report("status", fleet, verdicts, begun);
         }
       }
       // Wait for the last update of the totals.
       TimeUnit.MILLISECONDS.sleep(4 * TURN_MILLIS);
-      report("summary", fleet.totals(), begun);
+      report("summary", fleet, verdicts, begun);
       if (!abandon) {
         fleet.leave();
       }
-      return fleet.totals().acknowledged() > 0 ? ExitCode.OK : ExitCode.SOFTWARE;
+      return fleet.totals.acknowledged() > 0 ? ExitCode.OK : ExitCode.SOFTWARE;
     } finally {
-      fleet.close();
       signals.finished();
     }
   }
 
-  private boolean isOver(long begun, Duration lasts) {
-    return stopAsked || signals.isRequested() || System.nanoTime() - begun > lasts.toNanos();
-  }
-
-  private Fleet fleet() {
-    if (protocol.equals("udp")) {
-      return udpFleet();
-    }
-    ConnectionProtocol spoken =
-        ConnectionProtocol.named(protocol)
-            .orElseThrow(
-                () ->
-                    new ParameterException(
-                        spec.commandLine(),
-                        "--protocol must be udp, tcp, websocket, mqtt or http, was " + protocol));
-    return new ConnectionFleet(
-        loadOptions(spoken), this::roundTrip, this::late, InetAddress::getAllByName, credentials);
-  }
-
-  private UdpFleet udpFleet() {
-    if (sessionsUrls.isEmpty() != (credentials.tokenFile() == null)) {
-      throw new ParameterException(
-          spec.commandLine(), "with udp, --token-file and --sessions-url must be given together");
-    }
-    List<URI> urls =
-        sessionsUrls.stream()
-            .map(url -> read("--sessions-url", "https://host:port", url, SessionFetcher::url))
-            .toList();
-    UdpFleet fleet = new UdpFleet(options(), faultOptions(), new Listener(), this::late);
-    if (!urls.isEmpty()) {
-      try {
-        fleet.fetchSessionsWith(new SessionFetcher(urls, credentials::token, credentials.caFile()));
-      } catch (IOException e) {
-        throw new ParameterException(spec.commandLine(), "--ca-file: " + e.getMessage(), e);
-      }
-    }
-    return fleet;
-  }
-
-  private ConnectionFleetOptions loadOptions(ConnectionProtocol spoken) {
+  private Fleet<?> startFleet() {
     try {
-      return new ConnectionFleetOptions(
-          spoken,
-          endpoints(),
-          clients,
-          idPrefix,
-          duration("--interval", interval),
-          duration("--jitter", jitter).toNanos(),
-          lossPercent / 100,
-          churnPerSecond,
-          payloadBytes,
-          startsPerSecond,
-          System.currentTimeMillis(),
-          seed);
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), "--" + e.getMessage(), e);
+      return Fleet.start(options);
+    } catch (IllegalArgumentException | IOException e) {
+      throw new ParameterException(spec.commandLine(), e.getMessage(), e);
     }
-  }
-
-  private VerdictCounts verdicts(String address) {
-    return new VerdictCounts(
-        read("--api", "host:port", address, Endpoint::parse), idPrefix, credentials.token());
-  }
-
-  private List<Endpoint> endpoints() {
-    return nodes.stream()
-        .map(node -> read("--nodes", "host:port", node.strip(), Endpoint::parse))
-        .toList();
-  }
-
-  // Redraws a 40-character bar on the same line.
-  private void showProgress(long begun, Duration lasts) {
-    if (progress) {
-      double done = Math.min(1, (System.nanoTime() - begun) / (double) lasts.toNanos());
-      int filled = (int) (40 * done);
-      PrintWriter err = spec.commandLine().getErr();
-      err.printf(
-          Locale.ROOT,
-          "\r[%s%s] %3.0f %%",
-          "#".repeat(filled),
-          "-".repeat(40 - filled),
-          100 * done);
-      err.flush();
-    }
-  }
-
-  private UdpFleetOptions options() {
-    List<Endpoint> endpoints = endpoints();
-    try {
-      return new UdpFleetOptions(
-          endpoints,
-          clients,
-          idPrefix,
-          duration("--interval", interval),
-          duration("--jitter", jitter).toNanos(),
-          sockets,
-          startsPerSecond,
-          System.currentTimeMillis(),
-          seed);
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), "--" + e.getMessage(), e);
-    }
-  }
-
-  private UdpFaultOptions faultOptions() {
-    try {
-      return new UdpFaultOptions(lossPercent / 100, churnPerSecond, payloadBytes);
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), "--" + e.getMessage(), e);
-    }
-  }
-
-  private Duration duration(String option, String text) {
-    return read(option, "a duration such as 500ms", text, Durations::parse);
-  }
-
-  private void roundTrip(long nanos) {
-    roundTrips.recordValue(Math.max(0, Math.min(nanos, LATENCY_NANOS_MAX)));
-  }
-
-  private void late(long nanos) {
-    lateness.recordValue(Math.max(0, Math.min(nanos, LATENCY_NANOS_MAX)));
   }
 
   /** Reads commands on a daemon thread, because reading standard input cannot be interrupted. */
-  private void startSteering(Fleet fleet) {
+  private void startSteering(Fleet<?> fleet, @Nullable VerdictCounts verdicts) {
+    var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     Thread reader =
-        new Thread(
-            () -> {
-              try (BufferedReader in =
-                  new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
-                for (String line = in.readLine(); line != null; line = in.readLine()) {
-                  steer(fleet, line.strip());
-                }
-              } catch (IOException e) {
-                // No more commands.
-              }
-            },
-            "phial-bench-stdin");
+        new Thread(() -> in.lines().forEach(line -> steer(line.strip(), fleet, verdicts)));
     reader.setDaemon(true);
     reader.start();
   }
 
-  private void steer(Fleet fleet, String line) {
-    if (line.equals("stop")) {
+  private void steer(String command, Fleet<?> fleet, @Nullable VerdictCounts verdicts) {
+    String[] words = command.split(" ", -1);
+    if (command.equals("stop")) {
       stopAsked = true;
-    } else if (line.equals("reset")) {
-      roundTrips.reset();
-      lateness.reset();
-    } else if (line.matches("abandon \\d{1,7} \\d{1,7}")) {
-      String[] words = line.split(" ", -1);
+    } else if (command.equals("reset")) {
+      fleet.statistics.reset();
+    } else if (command.matches("abandon \\d{1,7} \\d{1,7}")) {
       int from = Integer.parseInt(words[1]);
       int until = Integer.parseInt(words[2]);
-      VerdictCounts heard = verdicts;
-      if (heard != null) {
-        heard.expect(from, until);
+      if (verdicts != null) {
+        verdicts.expect(from, until);
       }
       fleet.abandon(from, until);
-      out(
-          "{\"line\":\"abandoned\",\"at\":%d,\"from\":%s,\"until\":%s}",
-          System.currentTimeMillis(), words[1], words[2]);
-    } else if (line.matches("rejoin -?\\d{1,3}")) {
-      fleet.rejoin(Integer.parseInt(line.substring("rejoin ".length())));
-      out("{\"line\":\"rejoined\",\"at\":%d}", System.currentTimeMillis());
-    } else if (!line.isEmpty()) {
+      long now = System.currentTimeMillis();
+      print(line("abandoned").put("at", now).put("from", from).put("until", until));
+    } else if (command.matches("rejoin -?\\d{1,3}")) {
+      fleet.rejoin(Integer.parseInt(words[1]));
+      print(line("rejoined").put("at", System.currentTimeMillis()));
+    } else if (!command.isEmpty()) {
       spec.commandLine()
           .getErr()
           .println("command must be abandon FROM UNTIL, rejoin N, reset or stop");
     }
   }
 
-  private void report(String kind, Fleet.Totals totals, long begun) {
-    Histogram trips = roundTrips.copy();
-    Histogram late = lateness.copy();
-    out(
-        "{\"line\":\"%s\",\"seconds\":%.1f,\"started\":%d,\"registered\":%d,\"beats\":%d,"
-            + "\"acknowledged\":%d,\"registrations\":%d,\"refused\":%d,\"refusals\":%s,"
-            + "\"redirected\":%d,"
-            + "\"sendsFailed\":%d,\"roundTripMs\":%s,\"lateMs\":%s%s}",
-        kind,
-        (System.nanoTime() - begun) / 1e9,
-        totals.started(),
-        totals.registered(),
-        totals.beats(),
-        totals.acknowledged(),
-        totals.registrations(),
-        refused.sum(),
-        refused.json(),
-        redirected.get(),
-        totals.sendsFailed(),
-        percentiles(trips),
-        percentiles(late),
-        verdicts == null ? "" : verdicts.json());
+  private void report(String kind, Fleet<?> fleet, @Nullable VerdictCounts verdicts, long begun) {
+    ObjectNode line =
+        line(kind).put("seconds", Math.round((System.nanoTime() - begun) / 1e8) / 1e1);
+    line.setAll(JSON.<ObjectNode>valueToTree(fleet.totals));
+    fleet.statistics.addTo(line);
+    if (verdicts != null) {
+      verdicts.addTo(line);
+    }
+    print(line);
   }
 
-  private static String percentiles(Histogram nanos) {
-    return String.format(
-        Locale.ROOT,
-        "{\"p50\":%.3f,\"p99\":%.3f,\"p999\":%.3f,\"max\":%.3f}",
-        nanos.getValueAtPercentile(50) / 1e6,
-        nanos.getValueAtPercentile(99) / 1e6,
-        nanos.getValueAtPercentile(99.9) / 1e6,
-        nanos.getMaxValue() / 1e6);
+  private static ObjectNode line(String kind) {
+    return JSON.createObjectNode().put("line", kind);
   }
 
-  private void out(String format, Object... values) {
-    PrintWriter out = spec.commandLine().getOut();
-    synchronized (out) {
-      out.println(String.format(Locale.ROOT, format, values));
-      out.flush();
-    }
-  }
-
-  private <T> T read(String option, String bound, String text, Function<String, T> reader) {
-    try {
-      return reader.apply(text);
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(
-          spec.commandLine(),
-          option + " must be " + bound + ", was " + text + AddressCharacterException.hint(e),
-          e);
-    }
-  }
-
-  /** Receives the callbacks of all clients. */
-  private final class Listener implements ConnectionStatusListener {
-    @Override
-    public void onAcknowledged(Endpoint node, Duration roundTrip) {
-      roundTrip(roundTrip.toNanos());
-    }
-
-    @Override
-    public void onRefused(Endpoint node, String reason, Duration retryAfter) {
-      refused.add(reason);
-    }
-
-    @Override
-    public void onRedirected(Endpoint from, Endpoint to) {
-      redirected.incrementAndGet();
-    }
+  private void print(ObjectNode line) {
+    spec.commandLine().getOut().println(line);
+    spec.commandLine().getOut().flush();
   }
 }

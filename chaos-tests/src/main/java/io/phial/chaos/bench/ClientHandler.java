@@ -1,58 +1,80 @@
 package io.phial.chaos.bench;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.phial.core.wire.Endpoint;
-import java.time.Duration;
 
 /** The client side of a protocol for one connection. Confined to its event loop. */
-abstract class ClientHandler extends ChannelInboundHandlerAdapter {
-  /** Receives connection events. */
-  interface Listener {
-    /** The node accepted the client. */
-    void onWelcome();
-
-    /** The node acknowledged the oldest pending beat. */
-    void onAck();
-
-    /** The connection closed. */
-    void onEnd();
-  }
+abstract class ClientHandler extends SimpleChannelInboundHandler<Object> {
+  static final int ANSWER_BYTES_MAX = 8_192;
 
   /**
    * The client behind a connection.
    *
    * @param id the client
-   * @param incarnation increases when the client returns
+   * @param incarnation the same for all its connections
    * @param node the node to connect to
-   * @param interval the declared interval
-   * @param payload of each beat; may be empty
-   * @param credentials supplies the token
-   * @param listener receives connection events
+   * @param options give the interval, the payload and the token
+   * @param onAnswer runs when the node accepts the client, and then for each acknowledged beat
    */
   record Role(
-      String id,
-      long incarnation,
-      Endpoint node,
-      Duration interval,
-      String payload,
-      Credentials credentials,
-      Listener listener) {}
+      String id, long incarnation, Endpoint node, FleetOptions options, Runnable onAnswer) {}
 
   final Role role;
+  final Channel channel;
+  final String payload;
 
-  ClientHandler(Role role) {
+  ClientHandler(Role role, Channel channel) {
     this.role = role;
+    this.channel = channel;
+    this.payload = role.options().payload();
   }
 
-  /** Adds the protocol's codecs ahead of this handler, before the connection opens. */
-  void prepare(io.netty.channel.ChannelPipeline pipeline) {}
+  /** Adds the codecs and the handler of the role's protocol to a channel that is not open yet. */
+  static ClientHandler install(Role role, Channel channel) {
+    ClientHandler handler =
+        switch (role.options().protocol) {
+          case TCP -> new TcpClientHandler(role, channel);
+          case WEBSOCKET -> new WebSocketClientHandler(role, channel);
+          case MQTT -> new MqttClientHandler(role, channel);
+          case HTTP -> new HttpClientHandler(role, channel);
+          case UDP -> throw new IllegalArgumentException("udp has no connections");
+        };
+    channel.pipeline().addLast(handler);
+    return handler;
+  }
+
+  /** Sends a beat that expects one acknowledgement. */
+  abstract void beat();
+
+  /** Sends a goodbye, which ends the connection. */
+  abstract void goodbye();
+
+  final void send(Object message) {
+    var unused = channel.writeAndFlush(message, channel.voidPromise());
+  }
+
+  final void close() {
+    var unused = channel.close();
+  }
+
+  final ByteBuf ascii(String text) {
+    return ByteBufUtil.writeAscii(channel.alloc(), text);
+  }
+
+  /** Returns the next token, or an empty string. */
+  final String token() {
+    return role.options().credentials.token();
+  }
 
   /** Adds the token, if there is one, to the headers of a request. */
   final HttpHeaders authorize(HttpHeaders headers) {
-    String token = role.credentials().token();
+    String token = token();
     return token.isEmpty()
         ? headers
         : headers.set(HttpHeaderNames.AUTHORIZATION, "Bearer " + token);
@@ -63,19 +85,14 @@ abstract class ClientHandler extends ChannelInboundHandlerAdapter {
     return role.id().replace("/", "%2F");
   }
 
-  /** Sends a beat that expects one acknowledgement. */
-  abstract void beat(ChannelHandlerContext context);
-
-  /** Sends a goodbye, which ends the connection. */
-  abstract void goodbye(ChannelHandlerContext context);
-
-  @Override
-  public void channelInactive(ChannelHandlerContext context) {
-    role.listener().onEnd();
+  /** Returns the interval and the incarnation as parameters. */
+  final String declaration(String separator) {
+    long millis = role.options().interval.toMillis();
+    return "interval=" + millis + "ms" + separator + "incarnation=" + role.incarnation();
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    var unused = context.close();
+    close();
   }
 }

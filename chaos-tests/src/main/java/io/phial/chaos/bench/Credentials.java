@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -36,10 +37,6 @@ final class Credentials {
     return tokenFile;
   }
 
-  @Nullable Path caFile() {
-    return caFile;
-  }
-
   /** Returns the next token, or an empty string. Keeps the tokens while the file is replaced. */
   synchronized String token() {
     if (tokenFile != null && System.nanoTime() - readNanos >= REREAD_NANOS) {
@@ -61,13 +58,23 @@ final class Credentials {
   }
 
   /** Returns the TLS context for connections, or null if they are plain. */
-  @Nullable SslContext tls() {
+  @Nullable SslContext tls() throws IOException {
     try {
       return caFile == null
           ? null
           : SslContextBuilder.forClient().trustManager(caFile.toFile()).build();
+    } catch (IOException | IllegalArgumentException e) {
+      throw new IOException("--ca-file: " + e.getMessage(), e);
+    }
+  }
+
+  /** Returns the TLS context for the JDK's HTTP client. */
+  SSLContext jdkTls() throws IOException {
+    var none = io.phial.client.access.Credentials.NONE;
+    try {
+      return (caFile == null ? none : none.withCaFile(caFile)).tlsContext();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot read --ca-file " + caFile, e);
+      throw new IOException("--ca-file: " + e.getMessage(), e);
     }
   }
 }

@@ -1,8 +1,7 @@
 package io.phial.chaos.bench;
 
-import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.mqtt.MqttConnAckMessage;
 import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
 import io.netty.handler.codec.mqtt.MqttDecoder;
@@ -12,7 +11,6 @@ import io.netty.handler.codec.mqtt.MqttMessageBuilders;
 import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.handler.codec.mqtt.MqttQoS;
 import io.netty.handler.codec.mqtt.MqttVersion;
-import io.netty.util.ReferenceCountUtil;
 import java.nio.charset.StandardCharsets;
 
 /** MQTT 3.1.1: PINGREQ is a beat, or PUBLISH with QoS 1 when there is a payload. */
@@ -21,22 +19,17 @@ final class MqttClientHandler extends ClientHandler {
 
   private int packetId;
 
-  MqttClientHandler(Role role) {
-    super(role);
-  }
-
-  @Override
-  void prepare(ChannelPipeline pipeline) {
-    pipeline.addLast(MqttEncoder.INSTANCE, new MqttDecoder());
+  MqttClientHandler(Role role, Channel channel) {
+    super(role, channel);
+    channel.pipeline().addLast(MqttEncoder.INSTANCE, new MqttDecoder());
   }
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    String token = role.credentials().token();
+    String token = token();
     // MQTT uses whole seconds, so round up.
-    long seconds = Math.max(1, (role.interval().toMillis() + 999) / 1000);
+    long seconds = (role.options().interval.toMillis() + 999) / 1000;
     send(
-        context,
         MqttMessageBuilders.connect()
             .clientId(role.id())
             .protocolVersion(MqttVersion.MQTT_3_1_1)
@@ -48,49 +41,39 @@ final class MqttClientHandler extends ClientHandler {
   }
 
   @Override
-  void beat(ChannelHandlerContext context) {
-    if (role.payload().isEmpty()) {
-      send(context, MqttMessage.PINGREQ);
+  void beat() {
+    if (payload.isEmpty()) {
+      send(MqttMessage.PINGREQ);
       return;
     }
     packetId = packetId % 65_535 + 1;
     send(
-        context,
         MqttMessageBuilders.publish()
             .topicName("phial/beats/" + idSegment())
             .qos(MqttQoS.AT_LEAST_ONCE)
             .messageId(packetId)
-            .payload(ByteBufUtil.writeAscii(context.alloc(), role.payload()))
+            .payload(ascii(payload))
             .build());
   }
 
   @Override
-  void goodbye(ChannelHandlerContext context) {
-    send(context, MqttMessage.DISCONNECT);
-    var unused = context.close();
-  }
-
-  private static void send(ChannelHandlerContext context, MqttMessage message) {
-    var unused = context.writeAndFlush(message, context.voidPromise());
+  void goodbye() {
+    send(MqttMessage.DISCONNECT);
+    close();
   }
 
   @Override
-  public void channelRead(ChannelHandlerContext context, Object message) {
-    try {
-      MqttMessage packet = (MqttMessage) message;
-      if (packet.decoderResult().isFailure()) {
-        var unused = context.close();
-      } else if (packet instanceof MqttConnAckMessage answer) {
-        if (answer.variableHeader().connectReturnCode()
-            == MqttConnectReturnCode.CONNECTION_ACCEPTED) {
-          role.listener().onWelcome();
-        }
-      } else if (packet.fixedHeader().messageType() == MqttMessageType.PINGRESP
-          || packet.fixedHeader().messageType() == MqttMessageType.PUBACK) {
-        role.listener().onAck();
+  protected void channelRead0(ChannelHandlerContext context, Object message) {
+    MqttMessage packet = (MqttMessage) message;
+    if (packet.decoderResult().isFailure()) {
+      close();
+    } else if (packet instanceof MqttConnAckMessage ack) {
+      if (ack.variableHeader().connectReturnCode() == MqttConnectReturnCode.CONNECTION_ACCEPTED) {
+        role.onAnswer().run();
       }
-    } finally {
-      ReferenceCountUtil.release(message);
+    } else if (packet.fixedHeader().messageType() == MqttMessageType.PINGRESP
+        || packet.fixedHeader().messageType() == MqttMessageType.PUBACK) {
+      role.onAnswer().run();
     }
   }
 }

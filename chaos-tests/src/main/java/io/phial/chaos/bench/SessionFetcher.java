@@ -2,13 +2,11 @@ package io.phial.chaos.bench;
 
 import io.phial.client.DrivenClient;
 import io.phial.client.access.AccessProblems;
-import io.phial.client.access.Credentials;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.List;
@@ -18,8 +16,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Sends {@code POST /v1/sessions} for a whole fleet over a few connections. Each client waits for
@@ -36,7 +32,7 @@ final class SessionFetcher implements AutoCloseable {
   }
 
   private final List<URI> urls;
-  private final Supplier<String> token;
+  private final Credentials credentials;
   private final HttpClient http;
   private final Deque<Runnable> waiting = new ConcurrentLinkedDeque<>();
   private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
@@ -47,20 +43,14 @@ final class SessionFetcher implements AutoCloseable {
    * @param urls base URLs of the nodes' APIs; each request goes to a random one
    * @throws IOException if the CA file is unusable
    */
-  SessionFetcher(List<URI> urls, Supplier<String> token, @Nullable Path caFile) throws IOException {
+  SessionFetcher(List<URI> urls, Credentials credentials) throws IOException {
     this.urls = urls;
-    this.token = token;
-    Credentials trust = caFile == null ? Credentials.NONE : Credentials.NONE.withCaFile(caFile);
+    this.credentials = credentials;
     this.http =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .sslContext(trust.tlsContext())
+            .sslContext(credentials.jdkTls())
             .build();
-  }
-
-  /** Parses an http or https URL, or throws {@link IllegalArgumentException}. */
-  static URI url(String text) {
-    return HttpRequest.newBuilder(URI.create(text)).build().uri();
   }
 
   /** Queues a request. Its outcome arrives on another thread. */
@@ -86,7 +76,7 @@ final class SessionFetcher implements AutoCloseable {
     URI url = urls.get(ThreadLocalRandom.current().nextInt(urls.size()));
     HttpRequest request =
         HttpRequest.newBuilder(url.resolve(target))
-            .header("Authorization", "Bearer " + token.get())
+            .header("Authorization", "Bearer " + credentials.token())
             .timeout(TIMEOUT)
             .POST(HttpRequest.BodyPublishers.noBody())
             .build();

@@ -2,6 +2,7 @@ package io.phial.chaos.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.phial.core.wire.Endpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -70,7 +71,7 @@ final class VerdictCounts implements AutoCloseable {
     }
   }
 
-  void onLine(String line) {
+  private void onLine(String line) {
     if (!line.startsWith(DATA)) {
       return;
     }
@@ -91,10 +92,7 @@ final class VerdictCounts implements AutoCloseable {
   }
 
   private boolean isWrong(String id) {
-    if (!id.startsWith(idPrefix)) {
-      return false;
-    }
-    String number = id.substring(idPrefix.length());
+    String number = id.startsWith(idPrefix) ? id.substring(idPrefix.length()) : "";
     if (!number.matches("\\d{1,7}")) {
       return false;
     }
@@ -110,16 +108,12 @@ final class VerdictCounts implements AutoCloseable {
     }
   }
 
-  /** Returns JSON fields. {@code verdictsKnown} is false if events were missed. */
-  String json() {
-    return ",\"wrongSuspect\":"
-        + suspect.get()
-        + ",\"wrongDead\":"
-        + dead.get()
-        + ",\"verdictsMissed\":"
-        + missed.get()
-        + ",\"verdictsKnown\":"
-        + !(broken.get() || missed.get() > 0);
+  /** Adds the counts to a status line. {@code verdictsKnown} is false if events were missed. */
+  void addTo(ObjectNode line) {
+    line.put("wrongSuspect", suspect.get())
+        .put("wrongDead", dead.get())
+        .put("verdictsMissed", missed.get())
+        .put("verdictsKnown", !broken.get() && missed.get() == 0);
   }
 
   @Override

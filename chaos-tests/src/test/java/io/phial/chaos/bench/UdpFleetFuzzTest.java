@@ -2,9 +2,7 @@ package io.phial.chaos.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.client.ConnectionStatusListener;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.SessionMasterSecret;
@@ -12,7 +10,6 @@ import io.phial.testkit.Fuzz;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -43,14 +40,11 @@ class UdpFleetFuzzTest {
   void shouldRegisterAFleetAtANodeThatTalksNonsenseFirst() throws Exception {
     try (DatagramSocket node = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       node.setSoTimeout(20_000);
-      Endpoint endpoint = new Endpoint("127.0.0.1", node.getLocalPort());
-      UdpFleetOptions options =
-          new UdpFleetOptions(List.of(endpoint), 1, "f-", Duration.ofMillis(10), 0, 1, 1_000, 1, 7);
+      String args = "--clients=1 --interval=10ms --nodes=127.0.0.1:" + node.getLocalPort();
       Fuzz fuzz = new Fuzz(7);
-      try (UdpFleet fleet = new UdpFleet(options, new ConnectionStatusListener() {}, late -> {})) {
-        fleet.start();
+      try (Fleet<?> fleet = Fleet.start(FleetTest.options(args))) {
         DatagramPacket packet = new DatagramPacket(new byte[512], 512);
-        for (int asks = 0; fleet.totals().acknowledged() < 20; asks++) {
+        for (int asks = 0; fleet.totals.acknowledged() < 20; asks++) {
           assertThat(asks).as("questions until twenty beats were acknowledged").isLessThan(20_000);
           packet.setLength(512);
           node.receive(packet);

@@ -1,11 +1,9 @@
 package io.phial.chaos.bench;
 
+import static io.phial.chaos.bench.FleetTest.until;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.phial.client.ConnectionStatusListener;
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
 import java.io.IOException;
@@ -13,17 +11,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,7 +30,6 @@ class UdpFleetTest {
 
   private final Set<String> ids = ConcurrentHashMap.newKeySet();
   private final Map<Integer, AtomicLong> beats = new ConcurrentHashMap<>();
-  private final Set<Long> incarnations = ConcurrentHashMap.newKeySet();
   private final Set<BeatCodec.Kind> kinds = ConcurrentHashMap.newKeySet();
   private DatagramChannel socket;
   private Thread node;
@@ -87,7 +80,6 @@ class UdpFleetTest {
         return new RegistrationMessage.Challenge(hello.nonce(), 77).encode();
       }
       ids.add(hello.id());
-      incarnations.add(hello.incarnation());
       int given = sessions.computeIfAbsent(hello.id(), id -> sessions.size() + 1);
       return new RegistrationMessage.Welcome(hello.nonce(), given, keyOf(given), 100).encode();
     }
@@ -98,21 +90,15 @@ class UdpFleetTest {
 
   @Test
   void shouldKeepManyClientsRegisteredAndBeatingOverAFewSockets() throws Exception {
-    Endpoint endpoint =
-        new Endpoint("127.0.0.1", ((InetSocketAddress) socket.getLocalAddress()).getPort());
-    UdpFleetOptions options =
-        new UdpFleetOptions(
-            List.of(endpoint), CLIENTS, "f-", Duration.ofMillis(100), 1_000_000, 2, 5_000, 7, 1);
-    AtomicLong late = new AtomicLong();
-    try (UdpFleet fleet =
-        new UdpFleet(options, new ConnectionStatusListener() {}, nanos -> late.incrementAndGet())) {
-      fleet.start();
-      until(() -> fleet.totals().registered() == CLIENTS);
-      until(() -> fleet.totals().acknowledged() >= 3 * CLIENTS);
+    String nodes = "--nodes=127.0.0.1:" + socket.socket().getLocalPort();
+    String args = " --id-prefix=f- --interval=100ms --jitter=1ms --payload=8 --clients=" + CLIENTS;
+    try (Fleet<?> fleet = Fleet.start(FleetTest.options(nodes + args))) {
+      until(() -> fleet.totals.registered() == CLIENTS);
+      until(() -> fleet.totals.acknowledged() >= 3 * CLIENTS);
       assertThat(ids).hasSize(CLIENTS).contains("f-0", "f-299");
-      assertThat(late).hasPositiveValue();
+      assertThat(kinds).containsExactly(BeatCodec.Kind.PAYLOAD_BEAT);
       fleet.abandon(0, 100);
-      until(() -> fleet.totals().registered() == CLIENTS - 100);
+      until(() -> fleet.totals.registered() == CLIENTS - 100);
       Map<Integer, Long> before = new HashMap<>();
       beats.forEach((session, count) -> before.put(session, count.get()));
       Set<Integer> still = new HashSet<>();
@@ -126,54 +112,6 @@ class UdpFleetTest {
                 });
             return still.size() == CLIENTS - 100;
           });
-    }
-  }
-
-  @Test
-  void shouldLoseDatagramsAndLeaveAndComeBackWithAPayloadInEachBeat() throws Exception {
-    Endpoint endpoint =
-        new Endpoint("127.0.0.1", ((InetSocketAddress) socket.getLocalAddress()).getPort());
-    UdpFleetOptions options =
-        new UdpFleetOptions(List.of(endpoint), 20, "f-", Duration.ofMillis(50), 0, 2, 5_000, 7, 1);
-    UdpFaultOptions faultOptions = new UdpFaultOptions(0.2, 50, 8);
-    try (UdpFleet fleet =
-        new UdpFleet(options, faultOptions, new ConnectionStatusListener() {}, nanos -> {})) {
-      fleet.start();
-      until(() -> fleet.totals().registrations() > 60 && incarnations.size() > 40);
-      until(() -> fleet.totals().beats() - fleet.totals().acknowledged() > 20);
-      assertThat(kinds)
-          .containsExactlyInAnyOrder(BeatCodec.Kind.PAYLOAD_BEAT, BeatCodec.Kind.GOODBYE);
-    }
-  }
-
-  @Test
-  void shouldRefuseFaultOptionsOutOfBounds() {
-    assertThatThrownBy(() -> new UdpFaultOptions(1.5, 0, 0))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("loss must be 0 to 99%, was 1.5");
-  }
-
-  @Test
-  void shouldRefuseOptionsOutOfBounds() {
-    assertThatThrownBy(
-            () ->
-                new UdpFleetOptions(
-                    List.of(new Endpoint("127.0.0.1", 1)),
-                    0,
-                    "f-",
-                    Duration.ofSeconds(1),
-                    0,
-                    1,
-                    1,
-                    7,
-                    1))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("clients must be 1 to 1000000, was 0");
-  }
-
-  private static void until(BooleanSupplier condition) throws InterruptedException {
-    while (!condition.getAsBoolean()) {
-      TimeUnit.MILLISECONDS.sleep(5);
     }
   }
 }
