@@ -72,45 +72,21 @@ public record ClusterSpec(
     return new ClusterSpec(count, javaHome, jvmArgs, nodeArgs, link, interval, python, logs, seed);
   }
 
-  /** Returns a copy with this Java installation and these JVM options for the nodes. */
-  public ClusterSpec withNodeJvm(Path home, List<String> args) {
-    return new ClusterSpec(nodes, home, args, nodeArgs, link, interval, python, logs, seed);
-  }
-
   /** Returns a copy with these JVM options for the nodes. */
   public ClusterSpec withJvmArgs(String... args) {
-    return withNodeJvm(javaHome, List.of(args));
+    List<String> all = List.of(args);
+    return new ClusterSpec(nodes, javaHome, all, nodeArgs, link, interval, python, logs, seed);
   }
 
   /** Returns a copy with these node settings, each {@code name=value}. */
   public ClusterSpec withSettings(List<String> settings) {
-    return withNodeArgs(settings.stream().flatMap(setting -> Stream.of("--set", setting)).toList());
-  }
-
-  /** Returns a copy with these extra node arguments. */
-  public ClusterSpec withNodeArgs(List<String> args) {
+    List<String> args = settings.stream().flatMap(setting -> Stream.of("--set", setting)).toList();
     return new ClusterSpec(nodes, javaHome, jvmArgs, args, link, interval, python, logs, seed);
   }
 
   /** Returns a copy with these network conditions. */
   public ClusterSpec withLink(Link other) {
     return new ClusterSpec(nodes, javaHome, jvmArgs, nodeArgs, other, interval, python, logs, seed);
-  }
-
-  /** Returns a copy with this beat interval. */
-  public ClusterSpec withInterval(Duration other) {
-    return new ClusterSpec(nodes, javaHome, jvmArgs, nodeArgs, link, other, python, logs, seed);
-  }
-
-  /** Returns a copy with this Python executable. */
-  public ClusterSpec withPython(String program) {
-    return new ClusterSpec(nodes, javaHome, jvmArgs, nodeArgs, link, interval, program, logs, seed);
-  }
-
-  /** Returns a copy with this log directory; null selects a temporary one. */
-  public ClusterSpec withLogs(@Nullable Path directory) {
-    return new ClusterSpec(
-        nodes, javaHome, jvmArgs, nodeArgs, link, interval, python, directory, seed);
   }
 
   /** Returns a copy with this seed. */

@@ -9,8 +9,8 @@ import io.phial.harness.ChildProcess;
 import io.phial.harness.Event;
 import io.phial.harness.Poll;
 import io.phial.harness.PortBlock;
-import io.phial.harness.Warden;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,22 +39,20 @@ public final class DemoCluster implements AutoCloseable {
   private static final int START_ATTEMPTS_MAX = 3;
   private static final Duration GRACEFUL_LIMIT = Duration.ofSeconds(8);
   private static final Duration HEAD_START_LIMIT = Duration.ofSeconds(2);
+  private static final String CONNECTED = "connected from ";
 
   private final ClusterSpec spec;
   private final String token;
   private final VerdictLog verdicts = new VerdictLog();
   private final HealthBook health = new HealthBook();
   private final SplittableRandom random;
-  private final List<ChildProcess> children = new CopyOnWriteArrayList<>();
   private final List<LossyRelay> relays = new CopyOnWriteArrayList<>();
   private final Thread hook = new Thread(this::close, "demo-shutdown");
   private final NodeLauncher.Identity identity = NodeLauncher.Identity.create();
-  private @Nullable LogDir logs;
-  private @Nullable Warden warden;
+  private volatile @Nullable NodeLauncher launcher;
   private @Nullable PortBlock ports;
   private @Nullable Programs programs;
   private List<DemoNode> nodes = List.of();
-  private @Nullable Fleet fleet;
   private Runnable beforeLaunch = () -> {};
   private boolean headStart;
   private int clientsStarted;
@@ -76,20 +76,16 @@ public final class DemoCluster implements AutoCloseable {
    * @throws DemoException when a node ends or is not ready in time
    */
   public void start() throws IOException, InterruptedException {
-    LogDir dir = LogDir.open(spec.logs());
-    Warden shell = Warden.start();
-    synchronized (this) {
-      logs = dir;
-      warden = shell;
-    }
+    NodeLauncher processes = new NodeLauncher(spec, identity, verdicts);
+    launcher = processes;
     Runtime.getRuntime().addShutdownHook(hook);
-    programs = Programs.prepare(dir.path(), spec.python());
+    programs = Programs.prepare(logs(), spec.python(), processes.warden);
     for (int attempt = 1; ; attempt++) {
       try {
-        startNodes(new NodeLauncher(spec, identity, dir, shell, verdicts, children::add));
+        startNodes(processes);
         break;
       } catch (NodeLauncher.PortClash clash) {
-        endAll(children);
+        endAll(processes.children);
         if (attempt == START_ATTEMPTS_MAX) {
           throw new DemoException(clash.getMessage());
         }
@@ -203,17 +199,12 @@ public final class DemoCluster implements AutoCloseable {
 
   /** Returns the log directory, which {@link #close()} deletes unless logs are kept. */
   public Path logs() {
-    return started(logs).path();
+    return started(launcher).logs.path();
   }
 
   /** Keeps the logs for troubleshooting and returns their directory, if any. */
   public Optional<Path> keepLogs() {
-    LogDir dir = logs;
-    if (dir == null) {
-      return Optional.empty();
-    }
-    dir.keep();
-    return Optional.of(dir.path());
+    return Optional.ofNullable(launcher).map(processes -> processes.logs.keep());
   }
 
   /** False if Java equivalents replace the Python programs. */
@@ -257,7 +248,7 @@ public final class DemoCluster implements AutoCloseable {
   /** Sends SIGTERM for a clean exit and returns the time just before the signal. */
   public long leave(DemoNode node) {
     health.ill(NODE, node.id(), System.currentTimeMillis());
-    node.leaving();
+    node.leaving = true;
     return node.process().terminate();
   }
 
@@ -268,16 +259,14 @@ public final class DemoCluster implements AutoCloseable {
 
   /** Restarts exited nodes together and waits until all nodes see each other. */
   public void restart(List<DemoNode> ended) throws IOException, InterruptedException {
-    NodeLauncher launcher =
-        new NodeLauncher(spec, identity, started(logs), started(warden), verdicts, children::add);
     try {
       for (DemoNode node : ended) {
         if (node.process().isRunning()) {
           throw new IllegalStateException("node=" + node + " is still running");
         }
-        launcher.spawn(node, nodes);
+        respawn(node);
       }
-      launcher.awaitReady(ended, nodes);
+      started(launcher).awaitReady(ended, nodes);
       for (DemoNode node : ended) {
         health.well(NODE, node.id(), System.currentTimeMillis());
       }
@@ -288,45 +277,44 @@ public final class DemoCluster implements AutoCloseable {
 
   /** Restarts an exited node without waiting for it. */
   ChildProcess respawn(DemoNode node) throws IOException {
-    children.removeIf(child -> !child.isRunning());
-    new NodeLauncher(spec, identity, started(logs), started(warden), verdicts, children::add)
-        .spawn(node, nodes);
+    started(launcher).spawn(node, nodes);
     return node.process();
   }
 
   /** Starts or restarts a UDP client that beats to these addresses. */
   ChildProcess spawnUdpClient(String id, List<Endpoint> targets) throws IOException {
-    children.removeIf(child -> !child.isRunning());
     List<String> command = started(programs).udp(id, targets, spec.interval());
     return startChild(id.replace('/', '-'), command, line -> {});
   }
 
-  /** Starts the fleet; there is one at most. */
+  /** Starts the fleet. Call it at most once, because the ids are always the same. */
   public Fleet startFleet(int udpClients, int tcpClients) throws IOException {
-    if (fleet != null) {
-      throw new IllegalStateException("the fleet is already running");
-    }
     List<Endpoint> tcp = nodes.stream().map(n -> n.ports().tcpEndpoint()).toList();
     List<String> command =
-        Fleet.command(relayEndpoints(), tcp, udpClients, tcpClients, spec.interval());
-    fleet = new Fleet(startChild("fleet", command, line -> {}), udpClients, tcpClients);
-    return fleet;
+        Programs.fleet(udpClients, relayEndpoints(), tcpClients, tcp, spec.interval());
+    List<String> ids = new ArrayList<>(Fleet.idsOf("udp", udpClients));
+    ids.addAll(Fleet.idsOf("tcp", tcpClients));
+    return new Fleet(startChild("fleet", command, line -> {}), List.copyOf(ids));
   }
 
   /** Starts the plain program {@code HEARTBEAT}/{@code ACK} against one node. */
   public DemoClient startSeedClient(DemoNode node, Duration interval) throws IOException {
-    DemoClient client = DemoClient.anonymous(DemoClient.Program.SEED);
+    CompletableFuture<String> id = new CompletableFuture<>();
+    Consumer<String> lines =
+        line -> {
+          if (line.startsWith(CONNECTED)) {
+            id.complete("tcp:" + line.substring(CONNECTED.length()).strip());
+          }
+        };
     List<String> command = started(programs).seed(node.ports().tcpEndpoint(), interval);
-    client.process(startChild("seed-" + ++clientsStarted, command, client::onLine));
-    return client;
+    return new DemoClient(startChild("seed-" + ++clientsStarted, command, lines), id);
   }
 
   /** Starts a UDP client that reaches every node through the lossy relays. */
   public DemoClient startUdpClient(String id, Duration interval) throws IOException {
-    DemoClient client = DemoClient.named(DemoClient.Program.UDP, id);
     List<String> command = started(programs).udp(id, relayEndpoints(), interval);
-    client.process(startChild("udp-" + ++clientsStarted, command, client::onLine));
-    return client;
+    ChildProcess process = startChild("udp-" + ++clientsStarted, command, line -> {});
+    return new DemoClient(process, CompletableFuture.completedFuture(id));
   }
 
   /** Sends SIGKILL and returns the time just before the signal. */
@@ -351,27 +339,14 @@ public final class DemoCluster implements AutoCloseable {
     return client.process().resume();
   }
 
-  /** Stops a fleet client without a goodbye. Returns the time just before the request. */
-  public long abandon(String fleetClientId) {
-    long at = System.currentTimeMillis();
-    health.ill(CLIENT, fleetClientId, at);
-    started(fleet).abandon(fleetClientId);
-    return at;
-  }
-
   private List<Endpoint> relayEndpoints() {
     return relays.stream().map(LossyRelay::endpoint).toList();
   }
 
   /** Starts a process that shares the log directory and stops with the cluster. */
-  public ChildProcess startChild(
-      String childName, List<String> command, java.util.function.Consumer<String> lines)
+  public ChildProcess startChild(String childName, List<String> command, Consumer<String> lines)
       throws IOException {
-    Path log = started(logs).file(childName + ".log");
-    ChildProcess child =
-        ChildProcess.start(childName, command, Map.of(), log, lines, started(warden));
-    children.add(child);
-    return child;
+    return started(launcher).start(childName, command, Map.of(), lines);
   }
 
   private static <T> T started(@Nullable T part) {
@@ -384,40 +359,30 @@ public final class DemoCluster implements AutoCloseable {
   /** Ends every process, clients first, and removes the logs unless they are to be kept. */
   @Override
   public synchronized void close() {
-    if (closed) {
+    NodeLauncher processes = launcher;
+    if (closed || processes == null) {
       return;
     }
     closed = true;
-    List<ChildProcess> nodeProcesses =
-        nodes.stream().filter(DemoNode::isStarted).map(DemoNode::process).toList();
-    endAll(children.stream().filter(c -> !nodeProcesses.contains(c)).toList());
-    endAll(children);
-    closeParts();
+    List<String> ids = nodeIds(spec.nodes());
+    endAll(processes.children.stream().filter(child -> !ids.contains(child.name())).toList());
+    endAll(processes.children);
+    relays.forEach(LossyRelay::close);
+    processes.warden.close();
+    try {
+      if (ports != null) {
+        ports.close();
+      }
+      processes.logs.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     if (Thread.currentThread() != hook) {
       try {
         Runtime.getRuntime().removeShutdownHook(hook);
       } catch (IllegalStateException e) {
         // The JVM is already ending; the hook will find everything closed.
       }
-    }
-  }
-
-  private void closeParts() {
-    try {
-      for (LossyRelay relay : relays) {
-        relay.close();
-      }
-      if (warden != null) {
-        warden.close();
-      }
-      if (ports != null) {
-        ports.close();
-      }
-      if (logs != null) {
-        logs.close();
-      }
-    } catch (IOException e) {
-      throw new java.io.UncheckedIOException(e);
     }
   }
 

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -24,7 +25,6 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = DemoCommand.Version.class,
     sortOptions = false,
-    subcommands = {FleetCommand.class, SeedCommand.class, UdpCommand.class},
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {
       "0:success",
@@ -126,14 +126,13 @@ final class DemoCommand implements Callable<Integer> {
     ClusterSpec cluster = check();
     Narrator narrator = new Narrator(System.out, json);
     try (DemoCluster processes = new DemoCluster(cluster)) {
-      int tcpClients = clients / 2;
-      LiveStage stage = new LiveStage(processes, cluster, clients - tcpClients, tcpClients);
       try {
         if (!script) {
           new Show(processes, cluster, narrator, clients, port).run();
           return 0;
         }
-        boolean ok = new Tour(stage, seed, Patience.USUAL, narrator).play();
+        Stage stage = new LiveStage(processes, clients);
+        boolean ok = new Tour(stage, cluster, Tour.Patience.USUAL, narrator).play();
         if (!ok) {
           keepLogs(processes);
         }
@@ -166,17 +165,16 @@ final class DemoCommand implements Callable<Integer> {
       require(usable, "--node-java-home", "a directory with bin/java", javaHome);
     }
     try {
-      ClusterSpec defaults = ClusterSpec.defaults();
-      return defaults
-          .withNodes(nodes)
-          .withInterval(Duration.ofMillis(intervalMillis))
-          .withLink(new Link(loss, Duration.ofMillis(jitterMillis)))
-          .withNodeJvm(
-              javaHome == null ? defaults.javaHome() : javaHome,
-              script ? jvmArgs : JavaCommand.withQuickStart(jvmArgs))
-          .withPython(python)
-          .withLogs(logs)
-          .withSeed(seed);
+      return new ClusterSpec(
+          nodes,
+          javaHome == null ? ClusterSpec.defaults().javaHome() : javaHome,
+          script ? jvmArgs : JavaCommand.withQuickStart(jvmArgs),
+          List.of(),
+          new Link(loss, Duration.ofMillis(jitterMillis)),
+          Duration.ofMillis(intervalMillis),
+          python,
+          logs,
+          seed);
     } catch (IllegalArgumentException e) {
       throw refusal(e.getMessage());
     }
@@ -189,9 +187,6 @@ final class DemoCommand implements Callable<Integer> {
   }
 
   private ParameterException refusal(String message) {
-    if (spec == null) {
-      throw new IllegalStateException("not parsed by picocli");
-    }
-    return new ParameterException(spec.commandLine(), message);
+    return new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
   }
 }

@@ -10,14 +10,16 @@ public final class DemoNode {
   private final String id;
   private final NodePorts ports;
   private final NodeApi api;
-  private final AtomicLong oddLines = new AtomicLong();
   private volatile @Nullable ChildProcess process;
-  private volatile boolean leaving;
-  private volatile List<String> extraArgs = List.of();
 
-  DemoNode(String id, NodePorts ports) {
-    this(id, ports, "");
-  }
+  /** Counts standard output lines that were not events. Should be 0. */
+  final AtomicLong oddLines = new AtomicLong();
+
+  /** True when the present process was asked to leave. */
+  volatile boolean leaving;
+
+  /** Arguments for every start of this node alone. */
+  volatile List<String> extraArgs = List.of();
 
   DemoNode(String id, NodePorts ports, String token) {
     this.id = id;
@@ -55,35 +57,9 @@ public final class DemoNode {
     return now != null && now.isRunning() && !now.isPaused() && !leaving;
   }
 
-  /** Counts standard output lines that were not events. Should be 0. */
-  public long oddLines() {
-    return oddLines.get();
-  }
-
   void process(ChildProcess started) {
     process = started;
     leaving = false;
-  }
-
-  /** Arguments for every start of this node alone. */
-  List<String> extraArgs() {
-    return extraArgs;
-  }
-
-  void extraArgs(List<String> args) {
-    extraArgs = List.copyOf(args);
-  }
-
-  boolean isStarted() {
-    return process != null;
-  }
-
-  void leaving() {
-    leaving = true;
-  }
-
-  void oddLine() {
-    oddLines.incrementAndGet();
   }
 
   @Override

@@ -144,7 +144,8 @@ final class DemoServer {
         .otherwiseEmpty();
   }
 
-  private static String resource(String name) {
+  /** Reads a text file from the jar. */
+  static String resource(String name) {
     try (InputStream in = DemoServer.class.getResourceAsStream(name)) {
       return new String(Objects.requireNonNull(in, name).readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {

@@ -31,13 +31,10 @@ public final class HealthBook {
 
   /** Marks the subject as healthy from this time on. */
   public synchronized void well(String kind, String id, long atMillis) {
-    illnesses.computeIfPresent(
-        new Subject(kind, id),
-        (subject, all) -> {
-          all.replaceAll(
-              i -> i.untilMillis() == Long.MAX_VALUE ? new Illness(i.fromMillis(), atMillis) : i);
-          return all;
-        });
+    illnesses
+        .getOrDefault(new Subject(kind, id), new ArrayList<>())
+        .replaceAll(
+            i -> i.untilMillis() == Long.MAX_VALUE ? new Illness(i.fromMillis(), atMillis) : i);
   }
 
   /** True if the subject was faulty at that time. */

@@ -83,17 +83,6 @@ public final class JavaCommand {
     return command;
   }
 
-  /** A hidden subcommand of the demo itself. */
-  static List<String> demo(int heapMegabytes, List<String> args) {
-    List<String> command = new ArrayList<>();
-    command.add(program(Path.of(System.getProperty("java.home"))));
-    command.addAll(SMALL);
-    command.add("-Xmx" + heapMegabytes + "m");
-    command.addAll(List.of("-cp", classPath(), Main.class.getName()));
-    command.addAll(args);
-    return command;
-  }
-
   private static String program(Path javaHome) {
     return javaHome.resolve("bin").resolve("java").toString();
   }

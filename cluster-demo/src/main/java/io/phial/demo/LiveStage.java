@@ -4,8 +4,10 @@ import io.phial.harness.ChildProcess;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** Runs the tour against real processes. */
@@ -16,50 +18,12 @@ final class LiveStage implements Stage {
   private static final Duration SEED_INTERVAL = Duration.ofMillis(500);
 
   private final DemoCluster cluster;
-  private final List<String> ids;
-  private final int udpClients;
-  private final int tcpClients;
-  private final Map<Actor.Role, Actor> actors = new EnumMap<>(Actor.Role.class);
-  private List<String> fleet = List.of();
+  private final int fleetSize;
+  private final Map<String, DemoClient> clients = new HashMap<>();
 
-  LiveStage(DemoCluster cluster, ClusterSpec spec, int udpClients, int tcpClients) {
+  LiveStage(DemoCluster cluster, int fleetSize) {
     this.cluster = cluster;
-    this.ids = DemoCluster.nodeIds(spec.nodes());
-    this.udpClients = udpClients;
-    this.tcpClients = tcpClients;
-  }
-
-  /** A client process in a role. */
-  private record Player(DemoCluster cluster, DemoClient client) implements Actor {
-    @Override
-    public String id() throws InterruptedException {
-      return client.id();
-    }
-
-    @Override
-    public long kill() throws InterruptedException {
-      return cluster.kill(client);
-    }
-
-    @Override
-    public long hang() throws InterruptedException {
-      return cluster.hang(client);
-    }
-
-    @Override
-    public long pause() {
-      return cluster.pause(client);
-    }
-
-    @Override
-    public long resume() {
-      return cluster.resume(client);
-    }
-  }
-
-  @Override
-  public List<String> nodeIds() {
-    return ids;
+    this.fleetSize = fleetSize;
   }
 
   @Override
@@ -73,19 +37,24 @@ final class LiveStage implements Stage {
   }
 
   @Override
-  public void startClients(String seedNode) throws IOException, InterruptedException {
-    fleet = cluster.startFleet(udpClients, tcpClients).ids();
-    DemoNode node = cluster.node(seedNode);
-    for (Actor.Role role : Actor.Role.values()) {
-      DemoClient client =
-          switch (role) {
-            case UDP_KILLED -> cluster.startUdpClient("tour-killed", UDP_INTERVAL);
-            case UDP_PAUSED -> cluster.startUdpClient("tour-paused", UDP_INTERVAL);
-            case SEED_KILLED, SEED_HUNG, SEED_SPARED ->
-                cluster.startSeedClient(node, SEED_INTERVAL);
-          };
-      actors.put(role, new Player(cluster, client));
+  public List<String> startFleet() throws IOException {
+    return cluster.startFleet(fleetSize - fleetSize / 2, fleetSize / 2).ids();
+  }
+
+  @Override
+  public Map<Role, String> startClients(String seedNode) throws IOException, InterruptedException {
+    Map<Role, DemoClient> started = new EnumMap<>(Role.class);
+    started.put(Role.UDP_KILLED, cluster.startUdpClient("tour-killed", UDP_INTERVAL));
+    started.put(Role.UDP_PAUSED, cluster.startUdpClient("tour-paused", UDP_INTERVAL));
+    for (Role role : List.of(Role.SEED_KILLED, Role.SEED_HUNG, Role.SEED_SPARED)) {
+      started.put(role, cluster.startSeedClient(cluster.node(seedNode), SEED_INTERVAL));
     }
+    Map<Role, String> ids = new EnumMap<>(Role.class);
+    for (Map.Entry<Role, DemoClient> client : started.entrySet()) {
+      ids.put(client.getKey(), client.getValue().id());
+      clients.put(client.getValue().id(), client.getValue());
+    }
+    return ids;
   }
 
   @Override
@@ -96,20 +65,6 @@ final class LiveStage implements Stage {
   @Override
   public HealthBook health() {
     return cluster.health();
-  }
-
-  @Override
-  public List<String> fleet() {
-    return fleet;
-  }
-
-  @Override
-  public Actor actor(Actor.Role role) {
-    Actor actor = actors.get(role);
-    if (actor == null) {
-      throw new IllegalStateException("role=" + role + " was not started");
-    }
-    return actor;
   }
 
   @Override
@@ -128,23 +83,15 @@ final class LiveStage implements Stage {
   }
 
   @Override
-  public long killNode(String id) {
-    return cluster.kill(cluster.node(id));
-  }
-
-  @Override
-  public long pauseNode(String id) {
-    return cluster.pause(cluster.node(id));
-  }
-
-  @Override
-  public long resumeNode(String id) {
-    return cluster.resume(cluster.node(id));
-  }
-
-  @Override
-  public long leaveNode(String id) {
-    return cluster.leave(cluster.node(id));
+  public long act(Action action, String id) throws InterruptedException {
+    DemoClient client = clients.get(id);
+    return switch (action) {
+      case KILL -> client == null ? cluster.kill(cluster.node(id)) : cluster.kill(client);
+      case HANG -> client == null ? cluster.pause(cluster.node(id)) : cluster.hang(client);
+      case PAUSE -> cluster.pause(Objects.requireNonNull(client, id));
+      case RESUME -> client == null ? cluster.resume(cluster.node(id)) : cluster.resume(client);
+      case LEAVE -> cluster.leave(cluster.node(id));
+    };
   }
 
   @Override
@@ -160,7 +107,7 @@ final class LiveStage implements Stage {
 
   @Override
   public long oddLines() {
-    return cluster.nodes().stream().mapToLong(DemoNode::oddLines).sum();
+    return cluster.nodes().stream().mapToLong(node -> node.oddLines.get()).sum();
   }
 
   @Override

@@ -36,9 +36,10 @@ final class LogDir implements AutoCloseable {
     return path.resolve(name);
   }
 
-  /** Keeps the directory after closing. */
-  void keep() {
+  /** Keeps the directory after closing, and returns it. */
+  Path keep() {
     kept = true;
+    return path;
   }
 
   /** Returns the end of a log, for error messages. */

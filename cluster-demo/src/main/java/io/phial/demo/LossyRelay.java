@@ -1,98 +1,85 @@
 package io.phial.demo;
 
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.DatagramPacket;
+import io.netty.channel.socket.nio.NioDatagramChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.phial.core.wire.Endpoint;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.SocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.DatagramChannel;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
 import java.util.HashMap;
-import java.util.Iterator;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A loopback UDP relay that drops and delays datagrams in both directions, without needing
  * privileges. Like a NAT, it maps each client to its own port and expires idle mappings.
  *
- * <p>The relay runs on one thread; {@link #link(Link)} and the counters are thread-safe. Beyond
- * {@value #CLIENTS_MAX} clients or {@value #PARCELS_MAX} datagrams in flight, it drops datagrams
- * and counts them as overflow.
+ * <p>The relay runs on one thread of its own; its methods are thread-safe. Beyond {@value
+ * #CLIENTS_MAX} clients or {@value #IN_FLIGHT_MAX} datagrams in flight, it drops datagrams and
+ * counts them as overflow.
  */
 public final class LossyRelay implements AutoCloseable {
   private static final int CLIENTS_MAX = 20_000;
-  private static final int PARCELS_MAX = 65_536;
-  private static final int DATAGRAM_BYTES_MAX = 65_536;
-  private static final long FORGET_NANOS = 120_000_000_000L;
-  private static final long SWEEP_NANOS = 10_000_000_000L;
+  private static final int IN_FLIGHT_MAX = 65_536;
+  private static final long SWEEP_SECONDS = 120;
 
-  /** A client's address and its socket to the node. */
-  private static final class Mapping {
-    final SocketAddress client;
-    final DatagramChannel towardsNode;
-    long usedNanos;
-
-    Mapping(SocketAddress client, DatagramChannel towardsNode) {
-      this.client = client;
-      this.towardsNode = towardsNode;
-    }
-  }
-
-  /** A datagram in flight. */
-  private record Parcel(long dueNanos, long number, ByteBuffer bytes, Mapping of, boolean up) {}
-
+  private final EventLoopGroup loop =
+      new MultiThreadIoEventLoopGroup(
+          1, new DefaultThreadFactory("lossy-relay", true), NioIoHandler.newFactory());
   private final InetSocketAddress node;
   private final RandomGenerator random;
-  private final Selector selector;
-  private final DatagramChannel front;
-  private final Map<SocketAddress, Mapping> mappings = new HashMap<>();
-  private final PriorityQueue<Parcel> parcels =
-      new PriorityQueue<>(
-          (a, b) ->
-              a.dueNanos() == b.dueNanos()
-                  ? Long.compare(a.number(), b.number())
-                  : Long.signum(a.dueNanos() - b.dueNanos()));
-  private final ByteBuffer buffer = ByteBuffer.allocate(DATAGRAM_BYTES_MAX);
   private final AtomicLong relayed = new AtomicLong();
   private final AtomicLong lost = new AtomicLong();
   private final AtomicLong overflowed = new AtomicLong();
-  private final Thread thread = new Thread(this::run, "lossy-relay");
+  private final ChannelFuture front;
   private volatile Link link;
-  private volatile boolean closed;
-  private volatile boolean rebinding;
-  private long numbers;
-  private long sweptNanos;
 
-  private LossyRelay(
-      Endpoint node, Link link, RandomGenerator random, Selector selector, DatagramChannel front) {
+  // The fields below are confined to the relay's thread.
+  private final Map<InetSocketAddress, ChannelFuture> mappings = new HashMap<>();
+  private final Set<InetSocketAddress> idle = new HashSet<>();
+  private int inFlight;
+
+  private LossyRelay(Endpoint node, Link link, RandomGenerator random) {
     this.node = new InetSocketAddress(node.host(), node.port());
     this.link = link;
     this.random = random;
-    this.selector = selector;
-    this.front = front;
+    this.front = socket(this::onClientDatagram).bind(NodePorts.HOST, 0);
   }
 
   /** Starts a relay to the node on a free port; see {@link #endpoint()}. */
   public static LossyRelay start(Endpoint node, Link link, RandomGenerator random)
       throws IOException {
-    DatagramChannel front = DatagramChannel.open();
-    front.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)).configureBlocking(false);
-    LossyRelay relay = new LossyRelay(node, link, random, Selector.open(), front);
-    front.register(relay.selector, SelectionKey.OP_READ);
-    relay.thread.setDaemon(true);
-    relay.thread.start();
+    LossyRelay relay = new LossyRelay(node, link, random);
+    if (!relay.front.awaitUninterruptibly().isSuccess()) {
+      relay.close();
+      throw new IOException("cannot open a relay to " + node, relay.front.cause());
+    }
+    var unused =
+        relay.loop.scheduleWithFixedDelay(relay::sweep, 0, SWEEP_SECONDS, TimeUnit.SECONDS);
     return relay;
   }
 
   /** Returns the address that clients use instead of the node's. */
   public Endpoint endpoint() {
-    return new Endpoint(NodePorts.HOST, front.socket().getLocalPort());
+    int port = ((InetSocketAddress) front.channel().localAddress()).getPort();
+    return new Endpoint(NodePorts.HOST, port);
   }
 
   /** Changes the network conditions. Datagrams in flight are unaffected. */
@@ -105,8 +92,7 @@ public final class LossyRelay implements AutoCloseable {
    * are lost.
    */
   public void rebind() {
-    rebinding = true;
-    selector.wakeup();
+    loop.execute(() -> List.copyOf(mappings.keySet()).forEach(this::forget));
   }
 
   /** Datagrams that got through, both directions. */
@@ -124,155 +110,80 @@ public final class LossyRelay implements AutoCloseable {
     return overflowed.get();
   }
 
-  private void run() {
-    sweptNanos = System.nanoTime();
-    try {
-      while (!closed) {
-        selector.select(this::onReadable, waitMillis());
-        if (rebinding) {
-          rebinding = false;
-          mappings.values().forEach(m -> closeQuietly(m.towardsNode));
-          mappings.clear();
-        }
-        deliver();
-        sweep();
-      }
-    } catch (IOException e) {
-      // Only the selector itself can fail here, and only because it was closed.
-      closed = true;
-    } finally {
-      mappings.values().forEach(m -> closeQuietly(m.towardsNode));
-    }
+  private Bootstrap socket(Consumer<DatagramPacket> receiver) {
+    return new Bootstrap()
+        .group(loop)
+        .channel(NioDatagramChannel.class)
+        .handler(
+            new SimpleChannelInboundHandler<DatagramPacket>() {
+              @Override
+              protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
+                receiver.accept(packet);
+              }
+
+              @Override
+              public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+                // A dead node's port causes an ICMP error.
+                lost.incrementAndGet();
+              }
+            });
   }
 
-  private long waitMillis() {
-    Parcel first = parcels.peek();
-    if (first == null) {
-      return SWEEP_NANOS / 1_000_000;
+  private void onClientDatagram(DatagramPacket packet) {
+    InetSocketAddress client = packet.sender();
+    idle.remove(client);
+    if (mappings.size() >= CLIENTS_MAX && !mappings.containsKey(client)) {
+      overflowed.incrementAndGet();
+      return;
     }
-    // Rounded up: a delay may be a little longer, never shorter, and 0 would wait for ever.
-    return Math.max(1, (first.dueNanos() - System.nanoTime() + 999_999) / 1_000_000);
+    ChannelFuture own =
+        mappings.computeIfAbsent(
+            client, c -> socket(answer -> carry(answer, front, client)).connect(node));
+    carry(packet, own, node);
   }
 
-  private void onReadable(SelectionKey key) {
-    try {
-      if (key.channel() == front) {
-        readFromClients();
-      } else {
-        readFromNode((Mapping) key.attachment());
-      }
-    } catch (IOException e) {
-      // A dead node's port causes an ICMP error. Count it as a lost datagram.
-      lost.incrementAndGet();
-    }
-  }
-
-  private void readFromClients() throws IOException {
-    buffer.clear();
-    for (SocketAddress from = front.receive(buffer); from != null; from = front.receive(buffer)) {
-      Mapping mapping = mapping(from);
-      if (mapping == null) {
-        overflowed.incrementAndGet();
-        buffer.clear();
-      } else {
-        send(mapping, true);
-      }
-    }
-  }
-
-  private void readFromNode(Mapping mapping) throws IOException {
-    buffer.clear();
-    while (mapping.towardsNode.read(buffer) > 0) {
-      send(mapping, false);
-    }
-  }
-
-  private @Nullable Mapping mapping(SocketAddress client) throws IOException {
-    Mapping known = mappings.get(client);
-    if (known != null || mappings.size() >= CLIENTS_MAX) {
-      return known;
-    }
-    DatagramChannel channel = DatagramChannel.open();
-    channel
-        .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-        .connect(node)
-        .configureBlocking(false);
-    Mapping mapping = new Mapping(client, channel);
-    channel.register(selector, SelectionKey.OP_READ, mapping);
-    mappings.put(client, mapping);
-    return mapping;
-  }
-
-  /** Drops or schedules the buffered datagram, then clears the buffer. */
-  private void send(Mapping mapping, boolean up) {
-    long nowNanos = System.nanoTime();
-    mapping.usedNanos = nowNanos;
+  /** Drops a datagram, or sends it through a socket after its delay. */
+  private void carry(DatagramPacket packet, ChannelFuture socket, InetSocketAddress to) {
     long fateNanos = link.fateNanos(random);
     if (fateNanos == Link.LOST) {
       lost.incrementAndGet();
-    } else if (parcels.size() >= PARCELS_MAX) {
+    } else if (inFlight >= IN_FLIGHT_MAX) {
       overflowed.incrementAndGet();
     } else {
-      ByteBuffer copy = ByteBuffer.allocate(buffer.position()).put(buffer.flip()).flip();
-      parcels.add(new Parcel(nowNanos + fateNanos, numbers++, copy, mapping, up));
-    }
-    buffer.clear();
-  }
-
-  private void deliver() {
-    long nowNanos = System.nanoTime();
-    for (Parcel p = parcels.peek(); p != null && p.dueNanos() - nowNanos <= 0; p = parcels.peek()) {
-      parcels.remove();
-      deliver(p);
+      inFlight++;
+      ByteBuf copy = Unpooled.wrappedBuffer(ByteBufUtil.getBytes(packet.content()));
+      Runnable delivery = () -> deliver(socket, new DatagramPacket(copy, to));
+      var unused = loop.schedule(delivery, fateNanos, TimeUnit.NANOSECONDS);
     }
   }
 
-  private void deliver(Parcel parcel) {
-    try {
-      int sent =
-          parcel.up()
-              ? parcel.of().towardsNode.write(parcel.bytes())
-              : front.send(parcel.bytes(), parcel.of().client);
-      (sent > 0 ? relayed : overflowed).incrementAndGet();
-    } catch (IOException e) {
-      lost.incrementAndGet();
-    }
+  private void deliver(ChannelFuture socket, DatagramPacket packet) {
+    inFlight--;
+    var unused = socket.addListener(opened -> write(socket.channel(), packet));
   }
 
+  private void write(Channel socket, DatagramPacket packet) {
+    ChannelFuture written = socket.writeAndFlush(packet);
+    var unused = written.addListener(done -> (done.isSuccess() ? relayed : lost).incrementAndGet());
+  }
+
+  /** Forgets the clients that sent nothing since the last sweep. */
   private void sweep() {
-    long nowNanos = System.nanoTime();
-    if (nowNanos - sweptNanos < SWEEP_NANOS) {
-      return;
-    }
-    sweptNanos = nowNanos;
-    for (Iterator<Mapping> all = mappings.values().iterator(); all.hasNext(); ) {
-      Mapping mapping = all.next();
-      if (nowNanos - mapping.usedNanos > FORGET_NANOS) {
-        all.remove();
-        closeQuietly(mapping.towardsNode);
-      }
-    }
+    idle.forEach(this::forget);
+    idle.clear();
+    idle.addAll(mappings.keySet());
   }
 
-  private static void closeQuietly(DatagramChannel channel) {
-    try {
-      channel.close();
-    } catch (IOException e) {
-      // Nothing depends on a socket that is being thrown away.
+  private void forget(InetSocketAddress client) {
+    ChannelFuture own = mappings.remove(client);
+    if (own != null) {
+      var unused = own.channel().close();
     }
   }
 
   /** Stops the relay and drops datagrams in flight. */
   @Override
-  public void close() throws IOException {
-    closed = true;
-    selector.wakeup();
-    try {
-      thread.join(5_000);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    front.close();
-    selector.close();
+  public void close() {
+    var unused = loop.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly();
   }
 }

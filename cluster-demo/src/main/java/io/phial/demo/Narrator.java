@@ -28,16 +28,16 @@ final class Narrator {
   }
 
   /** A step has ended. */
-  void end(StepReport report) {
+  void end(Step step) {
     if (json) {
-      out.println(toJson(report.toMap()));
+      out.println(toJson(step.toMap()));
       return;
     }
-    Map<String, Object> plain = new LinkedHashMap<>(report.values());
+    Map<String, Object> plain = new LinkedHashMap<>(step.values);
     plain.values().removeIf(v -> v instanceof Map);
     out.println("          " + words(plain));
-    report.values().forEach(this::printGroup);
-    report.failures().forEach(f -> out.println("          FAILED: " + f));
+    step.values.forEach(this::printGroup);
+    step.failures.forEach(f -> out.println("          FAILED: " + f));
   }
 
   private void printGroup(String name, Object value) {

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** A client for one node's HTTP API. Results are empty on timeout. Thread-safe. */
 public final class NodeApi {
@@ -43,8 +45,8 @@ public final class NodeApi {
     Map<String, ClientRow> all = new LinkedHashMap<>();
     String after = "";
     for (int page = 0; page < PAGES_MAX; page++) {
-      Optional<JsonNode> answer = json("/v1/clients?limit=" + PAGE + "&after=" + after);
-      if (answer.isEmpty() || answer.get().path("partial").asBoolean(true)) {
+      Optional<JsonNode> answer = list("limit=" + PAGE + "&after=" + after);
+      if (answer.isEmpty()) {
         return Optional.empty();
       }
       JsonNode rows = answer.get().path("clients");
@@ -53,7 +55,7 @@ public final class NodeApi {
         return Optional.of(all);
       }
       String last = rows.get(rows.size() - 1).path("id").asText();
-      after = java.net.URLEncoder.encode(last, StandardCharsets.UTF_8);
+      after = URLEncoder.encode(last, StandardCharsets.UTF_8);
     }
     return Optional.empty();
   }
@@ -61,11 +63,10 @@ public final class NodeApi {
   /**
    * How many clients the whole cluster holds with this verdict; empty when the answer is partial.
    */
-  public java.util.OptionalLong count(String verdict) throws InterruptedException {
-    Optional<JsonNode> answer = json("/v1/clients?limit=0&verdict=" + verdict);
-    return answer.isEmpty() || answer.get().path("partial").asBoolean(true)
-        ? java.util.OptionalLong.empty()
-        : java.util.OptionalLong.of(answer.get().path("total").asLong());
+  public OptionalLong count(String verdict) throws InterruptedException {
+    return list("limit=0&verdict=" + verdict).stream()
+        .mapToLong(answer -> answer.path("total").asLong())
+        .findAny();
   }
 
   /**
@@ -74,31 +75,28 @@ public final class NodeApi {
    * @param max 1 to 10000; the rest is left out
    */
   public Optional<List<ClientRow>> clients(String prefix, int max) throws InterruptedException {
-    String text = java.net.URLEncoder.encode(prefix, StandardCharsets.UTF_8);
-    return json("/v1/clients?limit=" + max + "&prefix=" + text)
-        .filter(answer -> !answer.path("partial").asBoolean(true))
-        .map(
-            answer -> {
-              List<ClientRow> rows = new ArrayList<>();
-              answer.path("clients").forEach(row -> rows.add(readClient(row)));
-              return rows;
-            });
+    String text = URLEncoder.encode(prefix, StandardCharsets.UTF_8);
+    return list("limit=" + max + "&prefix=" + text)
+        .map(answer -> answer.path("clients").valueStream().map(NodeApi::readClient).toList());
+  }
+
+  /** Queries the list of clients. Empty when there is no answer or only a partial one. */
+  private Optional<JsonNode> list(String query) throws InterruptedException {
+    return json("/v1/clients?" + query).filter(answer -> !answer.path("partial").asBoolean(true));
   }
 
   /** The owner of each slot; empty when there is no view or no answer. */
   public List<String> owners() throws InterruptedException {
-    List<String> owners = new ArrayList<>();
-    json("/v1/view")
-        .ifPresent(
-            view ->
-                view.path("owners")
-                    .forEach(owner -> owners.add(view.path("nodes").path(owner.asInt()).asText())));
-    return owners;
+    JsonNode view = json("/v1/view").orElseGet(Json.MAPPER::missingNode);
+    return view.path("owners")
+        .valueStream()
+        .map(owner -> view.path("nodes").path(owner.asInt()).asText())
+        .toList();
   }
 
   /** One client; empty when unknown here. */
   public Optional<ClientRow> client(String id) throws InterruptedException {
-    String path = java.net.URLEncoder.encode(id, StandardCharsets.UTF_8);
+    String path = URLEncoder.encode(id, StandardCharsets.UTF_8);
     return json("/v1/clients/" + path).map(NodeApi::readClient);
   }
 
@@ -137,11 +135,8 @@ public final class NodeApi {
 
   private Optional<JsonNode> json(String path) throws InterruptedException {
     Optional<byte[]> answer = get(path);
-    if (answer.isEmpty()) {
-      return Optional.empty();
-    }
     try {
-      return Optional.of(Json.MAPPER.readTree(answer.get()));
+      return answer.isEmpty() ? Optional.empty() : Optional.of(Json.MAPPER.readTree(answer.get()));
     } catch (IOException e) {
       return Optional.empty();
     }

@@ -6,7 +6,6 @@ import io.phial.harness.Poll;
 import io.phial.harness.Warden;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -17,11 +16,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Starts a node process and waits until it has joined the cluster. */
+/** Starts the processes of a cluster, and waits until its nodes have joined. */
 final class NodeLauncher {
   private static final Duration READY_LIMIT = Duration.ofSeconds(90);
   private static final String CLASH = "already in use";
@@ -40,17 +40,17 @@ final class NodeLauncher {
   record Identity(String name, String secret, KeyRing gossipKeys) {
     /** Generates a random identity. */
     static Identity create() {
-      SecureRandom random = new SecureRandom();
-      byte[] bytes = new byte[SECRET_BYTES];
-      random.nextBytes(bytes);
-      String secret = HexFormat.of().formatHex(bytes);
       long pid = ProcessHandle.current().pid();
-      String name = "phial-demo-" + pid + "-" + Integer.toString(random.nextInt(1 << 20), 36);
-      byte[] key = new byte[SECRET_BYTES];
-      random.nextBytes(key);
-      byte[] cluster = new byte[KeyRing.CLUSTER_BYTES];
-      random.nextBytes(cluster);
-      return new Identity(name, secret, KeyRing.of(1, key).withCluster(cluster));
+      String name = "phial-demo-" + pid + "-" + HexFormat.of().formatHex(randomBytes(3));
+      KeyRing keys =
+          KeyRing.of(1, randomBytes(SECRET_BYTES)).withCluster(randomBytes(KeyRing.CLUSTER_BYTES));
+      return new Identity(name, HexFormat.of().formatHex(randomBytes(SECRET_BYTES)), keys);
+    }
+
+    private static byte[] randomBytes(int count) {
+      byte[] bytes = new byte[count];
+      new SecureRandom().nextBytes(bytes);
+      return bytes;
     }
   }
 
@@ -63,26 +63,33 @@ final class NodeLauncher {
     }
   }
 
+  /** Every process that was started and may still run. */
+  final List<ChildProcess> children = new CopyOnWriteArrayList<>();
+
+  final LogDir logs;
+  final Warden warden;
+
   private final ClusterSpec spec;
   private final Identity identity;
-  private final LogDir logs;
-  private final Warden warden;
   private final VerdictLog verdicts;
-  private final Consumer<ChildProcess> started;
 
-  NodeLauncher(
-      ClusterSpec spec,
-      Identity identity,
-      LogDir logs,
-      Warden warden,
-      VerdictLog verdicts,
-      Consumer<ChildProcess> started) {
+  NodeLauncher(ClusterSpec spec, Identity identity, VerdictLog verdicts) throws IOException {
     this.spec = spec;
     this.identity = identity;
-    this.logs = logs;
-    this.warden = warden;
     this.verdicts = verdicts;
-    this.started = started;
+    this.logs = LogDir.open(spec.logs());
+    this.warden = Warden.start();
+  }
+
+  /** Starts a process whose standard error goes to a log of this name. */
+  ChildProcess start(
+      String name, List<String> command, Map<String, String> environment, Consumer<String> lines)
+      throws IOException {
+    children.removeIf(child -> !child.isRunning());
+    Path log = logs.file(name + ".log");
+    ChildProcess child = ChildProcess.start(name, command, environment, log, lines, warden);
+    children.add(child);
+    return child;
   }
 
   /** Starts a node without waiting. */
@@ -90,17 +97,9 @@ final class NodeLauncher {
     List<String> command =
         JavaCommand.node(
             spec.javaHome(), spec.jvmArgs(), arguments(spec, identity.name(), node, all));
-    Path log = logs.file(node.id() + ".log");
-    Map<String, String> environment =
-        Map.of(
-            SECRET_VARIABLE,
-            identity.secret(),
-            KEYS_VARIABLE,
-            identity.gossipKeys().text().strip());
-    ChildProcess process =
-        ChildProcess.start(node.id(), command, environment, log, lines(node), warden);
-    started.accept(process);
-    node.process(process);
+    String keys = identity.gossipKeys().text().strip();
+    var environment = Map.of(SECRET_VARIABLE, identity.secret(), KEYS_VARIABLE, keys);
+    node.process(start(node.id(), command, environment, lines(node)));
   }
 
   /** Waits until the starting nodes are ready and all running nodes see each other as ALIVE. */
@@ -158,10 +157,10 @@ final class NodeLauncher {
     Path copy = logs.file(node.id() + ".events");
     return line -> {
       Optional<VerdictEvent> event = VerdictEvent.parse(line);
-      event.ifPresentOrElse(e -> verdicts.add(Sighting.now(node.id(), e)), node::oddLine);
-      try (Writer writer =
-          Files.newBufferedWriter(copy, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
-        writer.write(line + "\n");
+      event.ifPresentOrElse(
+          e -> verdicts.add(Sighting.now(node.id(), e)), node.oddLines::incrementAndGet);
+      try {
+        Files.writeString(copy, line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -182,7 +181,7 @@ final class NodeLauncher {
     args.addAll(List.of("--join", gossip(all)));
     args.addAll(List.of("--view", "hazelcast", "--print-events"));
     spec.nodeArgs().forEach(arg -> args.add(arg.replace("{node}", node.id())));
-    args.addAll(node.extraArgs());
+    args.addAll(node.extraArgs);
     return args;
   }
 

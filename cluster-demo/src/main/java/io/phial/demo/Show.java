@@ -2,6 +2,7 @@ package io.phial.demo;
 
 import io.phial.harness.Poll;
 import io.phial.harness.PortBlock;
+import io.phial.harness.Tool;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -16,10 +17,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +35,7 @@ final class Show {
   private static final Duration PACE = Duration.ofSeconds(10);
   private static final Duration READY_LIMIT = Duration.ofMinutes(2);
   private static final int VERDICTS_SHOWN_MAX = 8;
+  private static final Set<String> ALARMS = Set.of("SUSPECT", "DEAD");
 
   private final DemoCluster cluster;
   private final ClusterSpec spec;
@@ -96,19 +100,37 @@ final class Show {
     String url = origins.get(0) + "/";
     narrator.tell(url, Map.of("page", url));
     narrator.say("Open this page. Starting " + nodes.size() + " nodes and their clients...");
-    DesktopBrowser.open(url);
+    openBrowser(url);
     var gossip =
         new FaultyNetwork(vertx, nodes, network.faults(), new SplittableRandom(spec.seed()));
     vertx.deployVerticle(context -> new GossipRelay(gossip, firstHiddenPort).start()).await();
+    String cors = "--http-cors-origins=" + String.join(",", origins);
     for (int i = 0; i < nodes.size(); i++) {
-      nodes
-          .get(i)
-          .extraArgs(
-              List.of(
-                  "--gossip-bind-port=" + (firstHiddenPort + i),
-                  "--http-cors-origins=" + String.join(",", origins)));
+      nodes.get(i).extraArgs = List.of("--gossip-bind-port=" + (firstHiddenPort + i), cors);
     }
     execute(() -> startClients(faults));
+  }
+
+  /**
+   * Opens an address in the user's browser. AWT could do it, but is slow to load and may be absent.
+   * Does nothing without a desktop, or when a script rather than a person runs the demo.
+   */
+  @SuppressWarnings("SystemConsoleNull") // On JDK 22 to 24, a script gets a browser too.
+  private static void openBrowser(String url) {
+    Predicate<String> isSet = variable -> !System.getenv().getOrDefault(variable, "").isEmpty();
+    boolean mac = System.getProperty("os.name").startsWith("Mac");
+    boolean desktop =
+        mac
+            ? !isSet.test("SSH_CONNECTION")
+            : isSet.test("DISPLAY") || isSet.test("WAYLAND_DISPLAY");
+    try {
+      if (desktop && System.console() != null) {
+        // In a session of its own, a newly started browser survives the demo's Ctrl-C.
+        Tool.launch(mac ? List.of("open", url) : List.of("setsid", "xdg-open", url));
+      }
+    } catch (IOException e) {
+      // The address is on the screen, so the user can open it.
+    }
   }
 
   // Clients that are refused back off, so starting them earlier would make them later.
@@ -170,7 +192,7 @@ final class Show {
     }
   }
 
-  private java.util.function.Predicate<Sighting> isNews(long position) {
+  private Predicate<Sighting> isNews(long position) {
     List<Sighting> old = cluster.verdicts().since(Math.max(0, position - 1));
     long sinceMillis = old.isEmpty() ? 0 : old.get(0).event().atMillis();
     return s -> s.event().kind().equals(VerdictEvent.NODE) && s.event().atMillis() > sinceMillis;
@@ -185,16 +207,9 @@ final class Show {
       object.put("http", node.ports().url());
       object.put("tcp", node.ports().tcpEndpoint().toString());
       object.put("udp", node.ports().udpEndpoint().toString());
-      narrator.tell(
-          String.format(
-              Locale.ROOT,
-              "  %-4s pid %-7d %s   tcp %d  udp %d",
-              node.id(),
-              node.process().pid(),
-              node.ports().url(),
-              node.ports().tcp(),
-              node.ports().udp()),
-          object);
+      NodePorts ports = node.ports();
+      String who = String.format(Locale.ROOT, "  %-4s pid %-7d ", node, node.process().pid());
+      narrator.tell(who + ports.url() + "   tcp " + ports.tcp() + "  udp " + ports.udp(), object);
     }
     String url = first.ports().url();
     narrator.say("  client programs: " + (cluster.usesPython() ? "Python" : "Java"));
@@ -211,22 +226,13 @@ final class Show {
     List<Sighting> notable =
         news.stream()
             .filter(
-                s ->
-                    s.event().kind().equals(VerdictEvent.NODE)
-                        || s.event().to().equals("DEAD")
-                        || s.event().to().equals("SUSPECT"))
+                s -> s.event().kind().equals(VerdictEvent.NODE) || ALARMS.contains(s.event().to()))
             .filter(s -> s.observer().equals(s.event().judge()))
             .toList();
     for (Sighting s : notable.subList(0, Math.min(VERDICTS_SHOWN_MAX, notable.size()))) {
       VerdictEvent event = s.event();
-      narrator.say(
-          String.format(
-              Locale.ROOT,
-              "  %tT  %-7s %s: %s",
-              event.atMillis(),
-              event.to(),
-              event.id(),
-              event.reason()));
+      String what = String.format(Locale.ROOT, "  %tT  %-7s ", event.atMillis(), event.to());
+      narrator.say(what + event.id() + ": " + event.reason());
     }
     if (notable.size() > VERDICTS_SHOWN_MAX) {
       narrator.say("  and " + (notable.size() - VERDICTS_SHOWN_MAX) + " more");

@@ -16,19 +16,7 @@ public record Sighting(String observer, VerdictEvent event, long readMillis) {
   /** Formats the sighting for messages. */
   @Override
   public String toString() {
-    return observer
-        + " at "
-        + event.atMillis()
-        + ": "
-        + event.kind()
-        + " "
-        + event.id()
-        + " "
-        + event.from()
-        + " -> "
-        + event.to()
-        + " ("
-        + event.reason()
-        + ")";
+    String change = String.join(" ", event.kind(), event.id(), event.from(), "->", event.to());
+    return observer + " at " + event.atMillis() + ": " + change + " (" + event.reason() + ")";
   }
 }

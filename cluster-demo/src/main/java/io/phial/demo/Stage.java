@@ -6,10 +6,35 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The cluster under the tour: real, or scripted in tests. Fault methods return their time. */
+/** The cluster under the tour: real, or scripted in tests. */
 interface Stage {
-  /** Every node's id. */
-  List<String> nodeIds();
+  /** What happens to a node's or client's process. */
+  enum Action {
+    /** SIGKILL. */
+    KILL,
+    /** SIGSTOP for so long that DEAD is the right verdict. */
+    HANG,
+    /** SIGSTOP for a client that will resume within its grace period. */
+    PAUSE,
+    /** SIGCONT. */
+    RESUME,
+    /** SIGTERM for a node. */
+    LEAVE
+  }
+
+  /** The kind of a client that has its own process, and the fault that it receives. */
+  enum Role {
+    /** A UDP client that is killed. */
+    UDP_KILLED,
+    /** A plain TCP client that is killed. */
+    SEED_KILLED,
+    /** A plain TCP client that is stopped for good: its connection stays open. */
+    SEED_HUNG,
+    /** A UDP client that is paused and resumes within its grace period. */
+    UDP_PAUSED,
+    /** A plain TCP client to which nothing happens. */
+    SEED_SPARED
+  }
 
   /** The nodes that run, are not paused and are not leaving. */
   List<String> nodesUp();
@@ -17,19 +42,17 @@ interface Stage {
   /** Starts all nodes; returns when they see each other. */
   void startNodes() throws IOException, InterruptedException;
 
-  /** Starts the fleet and the actors; the plain TCP ones connect to the given node. */
-  void startClients(String seedNode) throws IOException, InterruptedException;
+  /** Starts the fleet and returns its ids. */
+  List<String> startFleet() throws IOException;
+
+  /** Starts a client for each role and returns their ids. Plain TCP ones connect to this node. */
+  Map<Role, String> startClients(String seedNode) throws IOException, InterruptedException;
 
   /** Returns the verdicts that the nodes reported. */
   VerdictLog verdicts();
 
   /** Returns the record of injected faults. */
   HealthBook health();
-
-  /** The ids of the fleet. */
-  List<String> fleet();
-
-  Actor actor(Actor.Role role);
 
   /** The nodes as one of them sees them; empty when it does not answer. */
   Optional<NodesView> nodes(String observer) throws InterruptedException;
@@ -40,17 +63,8 @@ interface Stage {
   /** One client as one node sees it. */
   Optional<ClientRow> client(String observer, String id) throws InterruptedException;
 
-  /** SIGKILL for a node. */
-  long killNode(String id);
-
-  /** SIGSTOP for a node. */
-  long pauseNode(String id);
-
-  /** SIGCONT for a node. */
-  long resumeNode(String id);
-
-  /** SIGTERM for a node. */
-  long leaveNode(String id);
+  /** Acts on a node or client, and returns the time just before. */
+  long act(Action action, String id) throws InterruptedException;
 
   /** Waits for a node to exit. Returns its exit code, or empty on timeout. */
   Optional<Integer> awaitExit(String id, Duration limit) throws InterruptedException;

@@ -23,8 +23,7 @@ class DemoCommandTest {
   void shouldExplainItself() {
     assertThat(run("--help")).isZero();
     assertThat(out.toString())
-        .contains("--script", "--json", "--nodes", "--clients", "--loss", "--jitter", "--seed")
-        .doesNotContain("Runs many clients", "Beats over");
+        .contains("--script", "--json", "--nodes", "--clients", "--loss", "--jitter", "--seed");
   }
 
   @Test

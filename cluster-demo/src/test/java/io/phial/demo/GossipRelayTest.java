@@ -34,8 +34,8 @@ class GossipRelayTest {
   private FaultyNetwork relay(int first) {
     List<DemoNode> nodes =
         List.of(
-            new DemoNode("n1", NodePorts.from(first)),
-            new DemoNode("n2", NodePorts.from(first + 1)));
+            new DemoNode("n1", NodePorts.from(first), ""),
+            new DemoNode("n2", NodePorts.from(first + 1), ""));
     FaultyNetwork network = new FaultyNetwork(vertx, nodes, faults, new SplittableRandom(1));
     vertx.deployVerticle(context -> new GossipRelay(network, first + 2).start()).await();
     return network;

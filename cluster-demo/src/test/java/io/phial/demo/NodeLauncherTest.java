@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 class NodeLauncherTest {
   @Test
   void shouldTellANodeItsPortsAndItsPeers() {
-    DemoNode one = new DemoNode("n1", NodePorts.from(20_001));
-    DemoNode two = new DemoNode("n2", NodePorts.from(20_006));
+    DemoNode one = new DemoNode("n1", NodePorts.from(20_001), "");
+    DemoNode two = new DemoNode("n2", NodePorts.from(20_006), "");
     ClusterSpec spec = ClusterSpec.defaults().withSettings(List.of("log.level=debug"));
 
     assertThat(String.join(" ", NodeLauncher.arguments(spec, "demo", two, List.of(one, two))))

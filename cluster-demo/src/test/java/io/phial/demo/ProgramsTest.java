@@ -61,10 +61,8 @@ class ProgramsTest {
   }
 
   private Programs programs(String python) throws Exception {
-    if (!python.equals(ClusterSpec.NO_PYTHON)) {
-      assumeTrue(Programs.isPython3(python), "there is no Python 3 here");
-    }
-    Programs programs = Programs.prepare(directory, python);
+    Programs programs = Programs.prepare(directory, python, warden);
+    assumeTrue(programs.isPython() || !python.equals(PYTHON), "there is no Python 3 here");
     assertThat(programs.isPython()).isEqualTo(python.equals(PYTHON));
     return programs;
   }

@@ -11,6 +11,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,17 +50,9 @@ final class PuppetStage implements Stage {
 
   /** Emits an observer's event at this offset from the last fault. */
   void line(String observer, long afterMillis, String kind, String id, String from, String to) {
-    String line =
-        String.format(
-                Locale.ROOT,
-                "{\"at\":%d,\"kind\":\"%s\",\"id\":\"%s\",\"from\":\"%s\",\"to\":\"%s\",",
-                nowMillis + afterMillis,
-                kind,
-                id,
-                from,
-                to)
-            + "\"reason\":\"recorded\",\"phi\":4.5}";
-    verdicts.add(Sighting.now(observer, VerdictEvent.parse(line).orElseThrow()));
+    long at = nowMillis + afterMillis;
+    verdicts.add(
+        Sighting.now(observer, new VerdictEvent(at, kind, id, from, to, "recorded", 4, "")));
     if (kind.equals(VerdictEvent.NODE)) {
       nodeStates.get(observer).put(id, to);
     } else {
@@ -97,8 +91,7 @@ final class PuppetStage implements Stage {
     return nowMillis;
   }
 
-  @Override
-  public List<String> nodeIds() {
+  List<String> nodeIds() {
     return List.of("n1", "n2", "n3");
   }
 
@@ -113,16 +106,16 @@ final class PuppetStage implements Stage {
   }
 
   @Override
-  public void startClients(String seedNode) {
+  public List<String> startFleet() {
     client(FLEET_UDP, "ALIVE", "n1");
     client(FLEET_TCP, "ALIVE", "n2");
-    for (Actor.Role role : Actor.Role.values()) {
-      client(id(role), "ALIVE", seedNode);
-    }
+    return List.of(FLEET_UDP, FLEET_TCP);
   }
 
-  static String id(Actor.Role role) {
-    return "actor-" + role;
+  @Override
+  public Map<Role, String> startClients(String seedNode) {
+    Stream.of(Role.values()).forEach(role -> client(role.name(), "ALIVE", seedNode));
+    return Stream.of(Role.values()).collect(Collectors.toMap(role -> role, Role::name));
   }
 
   @Override
@@ -133,52 +126,6 @@ final class PuppetStage implements Stage {
   @Override
   public HealthBook health() {
     return health;
-  }
-
-  @Override
-  public List<String> fleet() {
-    return List.of(FLEET_UDP, FLEET_TCP);
-  }
-
-  /** A fake actor that reports its faults to the stage. */
-  private final class Puppet implements Actor {
-    private final Role role;
-
-    Puppet(Role role) {
-      this.role = role;
-    }
-
-    @Override
-    public String id() {
-      return PuppetStage.id(role);
-    }
-
-    @Override
-    public long kill() {
-      health.ill(VerdictEvent.CLIENT, id(), nowMillis);
-      return fault("kill " + id());
-    }
-
-    @Override
-    public long hang() {
-      health.ill(VerdictEvent.CLIENT, id(), nowMillis);
-      return fault("hang " + id());
-    }
-
-    @Override
-    public long pause() {
-      return fault("pause " + id());
-    }
-
-    @Override
-    public long resume() {
-      return fault("resume " + id());
-    }
-  }
-
-  @Override
-  public Actor actor(Actor.Role role) {
-    return new Puppet(role);
   }
 
   @Override
@@ -201,32 +148,18 @@ final class PuppetStage implements Stage {
   }
 
   @Override
-  public long killNode(String id) {
-    up.remove(id);
-    health.ill(VerdictEvent.NODE, id, nowMillis);
-    return fault("kill " + id);
-  }
-
-  @Override
-  public long pauseNode(String id) {
-    up.remove(id);
-    health.ill(VerdictEvent.NODE, id, nowMillis);
-    return fault("pause " + id);
-  }
-
-  @Override
-  public long resumeNode(String id) {
-    up.add(id);
-    long at = fault("resume " + id);
-    health.well(VerdictEvent.NODE, id, at);
+  public long act(Action action, String id) {
+    String kind = nodeIds().contains(id) ? VerdictEvent.NODE : VerdictEvent.CLIENT;
+    if (action != Action.PAUSE && action != Action.RESUME) {
+      up.remove(id);
+      health.ill(kind, id, nowMillis);
+    }
+    long at = fault(action.name().toLowerCase(Locale.ROOT) + " " + id);
+    if (action == Action.RESUME && kind.equals(VerdictEvent.NODE)) {
+      up.add(id);
+      health.well(kind, id, at);
+    }
     return at;
-  }
-
-  @Override
-  public long leaveNode(String id) {
-    up.remove(id);
-    health.ill(VerdictEvent.NODE, id, nowMillis);
-    return fault("leave " + id);
   }
 
   @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.demo.Tour.Patience;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -19,10 +20,10 @@ class TourTest {
   private static final Patience NONE = new Patience(Duration.ZERO, Duration.ZERO, Duration.ZERO);
   private static final String CLIENT = VerdictEvent.CLIENT;
   private static final String NODE = VerdictEvent.NODE;
-  private static final String UDP_KILLED = PuppetStage.id(Actor.Role.UDP_KILLED);
-  private static final String SEED_KILLED = PuppetStage.id(Actor.Role.SEED_KILLED);
-  private static final String SEED_HUNG = PuppetStage.id(Actor.Role.SEED_HUNG);
-  private static final String UDP_PAUSED = PuppetStage.id(Actor.Role.UDP_PAUSED);
+  private static final String UDP_KILLED = Stage.Role.UDP_KILLED.name();
+  private static final String SEED_KILLED = Stage.Role.SEED_KILLED.name();
+  private static final String SEED_HUNG = Stage.Role.SEED_HUNG.name();
+  private static final String UDP_PAUSED = Stage.Role.UDP_PAUSED.name();
 
   private final PuppetStage stage = new PuppetStage();
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -52,7 +53,7 @@ class TourTest {
           onAll(s, killed, 0, "DEAD", "ALIVE");
         });
     stage.after(
-        "pause " + stopped,
+        "hang " + stopped,
         s -> {
           onAll(s, stopped, 1_500, "ALIVE", "UNREACHABLE");
           onAll(s, stopped, 5_100, "UNREACHABLE", "DEAD");
@@ -88,7 +89,7 @@ class TourTest {
 
   private boolean play() throws InterruptedException {
     PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
-    return new Tour(stage, 1, NONE, new Narrator(print, true)).play();
+    return new Tour(stage, ClusterSpec.defaults(), NONE, new Narrator(print, true)).play();
   }
 
   private List<String> lines() {
@@ -132,7 +133,7 @@ class TourTest {
             "resume " + UDP_PAUSED,
             "kill " + killed,
             "restart " + killed,
-            "pause " + stopped,
+            "hang " + stopped,
             "resume " + stopped,
             "leave " + killed);
   }
@@ -251,7 +252,7 @@ class TourTest {
   @Test
   void shouldTellPeopleTheSameAndEndWithTheSummary() throws Exception {
     PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
-    new Tour(stage, 1, NONE, new Narrator(print, false)).play();
+    new Tour(stage, ClusterSpec.defaults(), NONE, new Narrator(print, false)).play();
 
     assertThat(lines()).anyMatch(l -> l.contains("stop-node: SIGSTOP " + stopped));
     assertThat(lines()).anyMatch(l -> l.contains(spared + ": ") && l.contains("deadMs=5100"));

@@ -85,4 +85,12 @@ public final class Tool {
   public static String run(String... command) throws IOException, InterruptedException {
     return run(List.of(command));
   }
+
+  /** Starts a program that may outlive this one, such as a browser, and discards its output. */
+  public static void launch(List<String> command) throws IOException {
+    new ProcessBuilder(command)
+        .redirectErrorStream(true)
+        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+        .start();
+  }
 }
