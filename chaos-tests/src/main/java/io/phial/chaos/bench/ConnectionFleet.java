@@ -27,6 +27,7 @@ final class ConnectionFleet extends Fleet<ConnectionFleet.ConnectedClient> {
   private static final long TURN_NANOS = 10_000_000L;
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final long BACKOFF_NANOS_MAX = 30 * SECOND_NANOS;
+  private static final int STARTS_PER_TURN_MAX = 500;
   private static final int SOURCE_CLIENTS = 20_000;
 
   private final @Nullable SslContext tls;
@@ -62,7 +63,7 @@ final class ConnectionFleet extends Fleet<ConnectionFleet.ConnectedClient> {
   }
 
   private void turn() {
-    startSome(System.nanoTime());
+    startSome(System.nanoTime(), STARTS_PER_TURN_MAX);
     totals = new Totals(clients.size(), registered, beats, acknowledged, registrations, failed);
     later(TURN_NANOS, this::turn);
   }

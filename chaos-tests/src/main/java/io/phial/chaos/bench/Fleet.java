@@ -19,9 +19,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 abstract class Fleet<C extends Fleet.Client> implements AutoCloseable {
   private static final Duration GOODBYE_LIMIT = Duration.ofSeconds(5);
 
-  /** Like real clients, ours must send soon after they start, even if the thread is behind. */
-  private static final int STARTS_AT_ONCE_MAX = 500;
-
   /** One client. Confined to the fleet's thread. */
   interface Client {
     /** Says goodbye, and then stops. */
@@ -101,13 +98,17 @@ abstract class Fleet<C extends Fleet.Client> implements AutoCloseable {
   /** Creates and starts the client of this number. */
   abstract C startClient(int index, long nowNanos);
 
-  /** Starts the clients that are due. Only for the fleet's thread. */
-  final void startSome(long nowNanos) {
+  /**
+   * Starts the clients that are due. Only for the fleet's thread.
+   *
+   * @param max limits a batch, so that its clients send soon even if the thread is behind
+   */
+  final void startSome(long nowNanos, int max) {
     if (clients.isEmpty()) {
       beganNanos = nowNanos;
     }
     long due = (long) ((nowNanos - beganNanos) / 1e9 * options.startsPerSecond) + 1;
-    long until = Math.min(due, Math.min(options.clients, clients.size() + STARTS_AT_ONCE_MAX));
+    long until = Math.min(due, Math.min(options.clients, clients.size() + max));
     while (!ending && clients.size() < until) {
       clients.add(startClient(clients.size(), nowNanos));
     }

@@ -22,7 +22,7 @@ final class Statistics implements ConnectionStatusListener {
 
   @Override
   public void onAcknowledged(Endpoint node, Duration roundTrip) {
-    record(roundTrips, roundTrip.toNanos());
+    add(roundTrips, roundTrip.toNanos());
   }
 
   /** Reasons are free text, so only the first few get their own counter. */
@@ -39,10 +39,10 @@ final class Statistics implements ConnectionStatusListener {
 
   /** Records how long after its time a client got its turn. */
   void onLate(long nanos) {
-    record(lateness, nanos);
+    add(lateness, nanos);
   }
 
-  private static void record(Histogram histogram, long nanos) {
+  private static void add(Histogram histogram, long nanos) {
     histogram.recordValue(Math.max(0, Math.min(nanos, LATENCY_NANOS_MAX)));
   }
 

@@ -193,7 +193,7 @@ final class UdpFleet extends Fleet<UdpFleet.UdpClient> {
     try {
       while (!closed) {
         long now = System.nanoTime();
-        startSome(now);
+        startSome(now, WAKES_MAX);
         wakeSome(now);
         long pauseNanos = Math.min(COUNT_PAUSE_NANOS_MAX, COUNT_SHARE * countTookNanos);
         if (now - counted > Math.max(COUNT_NANOS, pauseNanos)) {
