@@ -1,48 +1,57 @@
 package io.phial.chaos.detectors;
 
+import java.util.Arrays;
+import java.util.List;
+
 /**
- * NFD-E: a constant safety margin after the expected arrival, which is estimated from the last 1000
- * arrivals by their sequence numbers (Chen, Toueg, Aguilera, IEEE Trans. Computers 51(5), 2002,
- * section 6). Suspicion is the time past the expected arrival in seconds, so a threshold is their
- * margin alpha.
+ * NFD-E: a constant safety margin after the expected arrival (Chen, Toueg, Aguilera, IEEE Trans.
+ * Computers 51(5), 2002, section 6). That is the mean of the last arrivals, each shifted to the
+ * next beat by its sequence number. The threshold is the margin in seconds.
+ *
+ * <p>With several windows, the latest expected arrival counts. Windows of 1 and 1000 beats give
+ * 2W-FD (Tomsic, Sens, Garcia, Arantes, Sopena, IPDPS 2015).
  */
-public final class Chen implements Detector {
-  /** Arrivals remembered. */
-  public static final int WINDOW = 1000;
+class Chen extends Detector {
+  private final List<SlidingWindow> offsets;
+  private long originNanos;
+  private long originSequence;
+  long intervalNanos;
 
-  private static final double SECOND_NANOS = 1e9;
+  /** The time from the last arrival to the expected one; negative if that has passed. */
+  double aheadNanos;
 
-  private final LastArrival silence;
-  private final ExpectedArrival expected;
-
-  /** Starts as if a beat had just come. */
-  public Chen(long intervalNanos, long nowNanos) {
-    silence = new LastArrival(nowNanos);
-    expected = new ExpectedArrival(WINDOW, intervalNanos, silence);
+  Chen(long intervalNanos, long nowNanos, int... windows) {
+    super(nowNanos);
+    this.offsets = Arrays.stream(windows).mapToObj(SlidingWindow::new).toList();
+    this.intervalNanos = intervalNanos;
+    this.aheadNanos = (double) intervalNanos;
   }
 
   @Override
-  public void onBeat(long sequence, long nowNanos) {
-    if (silence.isFresh(sequence)) {
-      silence.heard(sequence, nowNanos);
-      expected.heard();
+  void learn(long beats, long gapNanos) {
+    if (offsets.get(0).isEmpty()) {
+      originNanos = lastNanos();
+      originSequence = sequence();
+    }
+    double arrived = (double) (lastNanos() - originNanos);
+    // In floating point, so that a jump of the counter cannot overflow.
+    double due = ((double) sequence() - originSequence) * intervalNanos;
+    aheadNanos = Double.NEGATIVE_INFINITY;
+    for (SlidingWindow window : offsets) {
+      window.add(arrived - due);
+      aheadNanos = Math.max(aheadNanos, window.mean() + due - arrived + intervalNanos);
     }
   }
 
   @Override
-  public void onInterval(long intervalNanos, long nowNanos) {
-    expected.restart(intervalNanos);
-  }
-
-  @Override
-  public double suspicion(long nowNanos) {
-    return Math.max(0, silence.lengthNanos(nowNanos) - expected.ahead()) / SECOND_NANOS;
+  public void onInterval(long newIntervalNanos) {
+    intervalNanos = newIntervalNanos;
+    aheadNanos = (double) newIntervalNanos;
+    offsets.forEach(SlidingWindow::clear);
   }
 
   @Override
   public long deadlineNanos(double threshold) {
-    return threshold > 0
-        ? silence.after(expected.ahead() + threshold * SECOND_NANOS)
-        : silence.lastNanos();
+    return after(aheadNanos + threshold * SECOND_NANOS);
   }
 }

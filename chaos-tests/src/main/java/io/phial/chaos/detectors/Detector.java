@@ -2,44 +2,72 @@ package io.phial.chaos.detectors;
 
 /**
  * Judges one sender by its beats. Times are nanoseconds of any monotonic clock, compared by
- * subtraction. Not thread-safe: one writer.
- *
- * <p>After any beats, whatever their gaps:
- *
- * <ol>
- *   <li>{@link #suspicion} is finite, 0 or more, never NaN, and does not fall while silence lasts
- *       (beyond a rounding of 1e-12 of its value, or of 1 where that is more);
- *   <li>{@link #deadlineNanos} is the first instant, not before the last beat, at which {@link
- *       #suspicion} reaches the threshold.
- * </ol>
+ * subtraction. Not thread-safe.
  */
-public interface Detector {
-  /** No deadline lies further from the last beat than this: 73 years. */
-  long SILENCE_NANOS_MAX = Long.MAX_VALUE / 4;
+public abstract class Detector {
+  /** The number of beats that the classic detectors remember, as in their papers. */
+  static final int WINDOW = 1000;
+
+  static final double SECOND_NANOS = 1e9;
+  static final double LN10 = Math.log(10);
+  private static final double SILENCE_NANOS_MAX = (double) (Long.MAX_VALUE / 4);
+
+  private boolean hasHeard;
+  private long sequence;
+  private long lastNanos;
+
+  /** Starts as if a beat had just come. */
+  protected Detector(long nowNanos) {
+    lastNanos = nowNanos;
+  }
+
+  /** True if this sequence number is the highest so far. */
+  public final boolean isFresh(long candidate) {
+    return !hasHeard || candidate > sequence;
+  }
+
+  /** Records a beat if it is fresh. A time before the last arrival counts as that arrival. */
+  public final void onBeat(long newSequence, long nowNanos) {
+    if (isFresh(newSequence)) {
+      long beats = hasHeard ? newSequence - sequence : 0;
+      long gapNanos = Math.max(0, nowNanos - lastNanos);
+      hasHeard = true;
+      sequence = newSequence;
+      lastNanos += gapNanos;
+      learn(beats, gapNanos);
+    }
+  }
 
   /**
-   * Records a beat. Ignores it unless its sequence number is the highest so far.
+   * Learns from the beat that has just been recorded.
    *
-   * @param sequence the sender's counter of beats
-   * @param nowNanos when it arrived; a time before the last arrival counts as that
+   * @param beats how far the sequence number rose; 0 for the first beat
    */
-  void onBeat(long sequence, long nowNanos);
+  void learn(long beats, long gapNanos) {}
+
+  /** Records an announced interval, effective from the last beat. Some detectors ignore it. */
+  public void onInterval(long intervalNanos) {}
 
   /**
-   * Records an announced interval change, effective from the last beat. Detectors that assume a
-   * known interval restart; the others learn it from arrivals.
+   * Returns when the sender becomes suspect if no beat comes. A higher threshold is never reached
+   * sooner.
    *
-   * @param intervalNanos the agreed time between beats from now on, 1 or more
-   * @param nowNanos when the announcement arrived
+   * @param threshold above 0, in the unit of the {@link DetectorKind}
    */
-  void onInterval(long intervalNanos, long nowNanos);
+  public abstract long deadlineNanos(double threshold);
 
-  /** Suspicion now, in the detector's own unit (see {@link DetectorKind}). */
-  double suspicion(long nowNanos);
+  /** Returns the highest sequence number so far. */
+  public final long sequence() {
+    return sequence;
+  }
 
-  /**
-   * The first instant at which the suspicion reaches a threshold if no beat comes. With a threshold
-   * of 0 or less that is the last arrival.
-   */
-  long deadlineNanos(double threshold);
+  /** Returns when the last fresh beat arrived. */
+  public final long lastNanos() {
+    return lastNanos;
+  }
+
+  /** Returns when the silence is this long: not before the last beat, and within 73 years. */
+  final long after(double nanos) {
+    return lastNanos + (long) Math.ceil(Math.min(Math.max(0, nanos), SILENCE_NANOS_MAX));
+  }
 }

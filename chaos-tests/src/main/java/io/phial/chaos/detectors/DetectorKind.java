@@ -4,44 +4,32 @@ import io.phial.core.phi.CalibratedModel;
 import io.phial.core.phi.CohortStatistics;
 import io.phial.core.phi.PhiOptions;
 
-/** The available detectors, with their display names and units. */
+/** The available detectors, with their display names. */
 public enum DetectorKind {
   /** Phial's detector. Its threshold is phi. */
-  CALIBRATED_PHI("calibrated-phi", "phi"),
+  CALIBRATED_PHI("calibrated-phi"),
   /** Hayashibara 2004; the threshold is phi. */
-  NORMAL_PHI("normal-phi", "phi"),
+  NORMAL_PHI("normal-phi"),
   /** As Cassandra; the threshold is phi. */
-  EXPONENTIAL_PHI("exponential-phi", "phi"),
+  EXPONENTIAL_PHI("exponential-phi"),
   /** Chen 2002 (NFD-E); the threshold is the margin in seconds. */
-  CHEN("chen", "s"),
+  CHEN("chen"),
   /** Bertier 2002; the threshold multiplies the paper's margin. */
-  BERTIER("bertier", "margins"),
+  BERTIER("bertier"),
   /** Tomsic 2015; the threshold is the margin in seconds. */
-  TWO_WINDOW("2w-fd", "s"),
+  TWO_WINDOW("2w-fd"),
   /** A fixed timeout; the threshold is the silence in seconds. */
-  FIXED("fixed", "s");
+  FIXED("fixed");
 
   private final String label;
-  private final String unit;
 
-  DetectorKind(String label, String unit) {
+  DetectorKind(String label) {
     this.label = label;
-    this.unit = unit;
   }
 
   /** The name in every output. */
   public String label() {
     return label;
-  }
-
-  /** The unit of suspicion and threshold. */
-  public String unit() {
-    return unit;
-  }
-
-  /** True when the threshold is a phi, so that a share of 10^-threshold mistakes is promised. */
-  public boolean isPhi() {
-    return unit.equals("phi");
   }
 
   /** Creates detectors that may share statistics. Not thread-safe. */
@@ -66,16 +54,24 @@ public enum DetectorKind {
       case CALIBRATED_PHI -> calibrated(PhiOptions.defaults().withLearnPhi(suspectThreshold));
       case NORMAL_PHI -> NormalPhi::new;
       case EXPONENTIAL_PHI -> ExponentialPhi::new;
-      case CHEN -> Chen::new;
+      case CHEN -> (interval, now) -> new Chen(interval, now, Detector.WINDOW);
       case BERTIER -> Bertier::new;
-      case TWO_WINDOW -> TwoWindow::new;
-      case FIXED -> (intervalNanos, nowNanos) -> new FixedTimeout(nowNanos);
+      case TWO_WINDOW -> (interval, now) -> new Chen(interval, now, 1, Detector.WINDOW);
+      case FIXED -> (interval, now) -> fixed(now);
     };
   }
 
   private static Fleet calibrated(PhiOptions options) {
     CalibratedModel model = new CalibratedModel(options, new CohortStatistics(options));
-    return (intervalNanos, nowNanos) ->
-        new CalibratedPhi(model, options.learnPhi(), intervalNanos, nowNanos);
+    return (interval, now) -> new CalibratedPhi(model, options.learnPhi(), interval, now);
+  }
+
+  private static Detector fixed(long nowNanos) {
+    return new Detector(nowNanos) {
+      @Override
+      public long deadlineNanos(double threshold) {
+        return after(threshold * SECOND_NANOS);
+      }
+    };
   }
 }

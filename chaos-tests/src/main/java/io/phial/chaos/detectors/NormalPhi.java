@@ -1,65 +1,52 @@
 package io.phial.chaos.detectors;
 
 import io.phial.core.phi.NormalDistribution;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The phi accrual detector as published: -log10 of the upper tail of a normal distribution with the
  * mean and deviation of the last gaps between beats (Hayashibara, Defago, Yared, Katayama, SRDS
- * 2004; window 1000).
+ * 2004).
  *
  * <p>The tail is exact, not the logistic approximation that many implementations share, which is 13
  * % off at phi 8. The paper adds no pause and no least deviation; here the deviation is at least a
  * microsecond, so that phi stays finite after gaps without any jitter. The window starts with two
  * gaps at a quarter interval around the agreed one, because a single gap has no deviation.
  */
-public final class NormalPhi implements Detector {
-  /** Gaps remembered in the paper's experiments. */
-  public static final int WINDOW = 1000;
+final class NormalPhi extends Detector {
+  // A sweep asks for the same two hundred thresholds after every beat.
+  private static final Map<Double, Double> QUANTILES = new ConcurrentHashMap<>();
 
-  private static final double DEVIATION_NANOS_MIN = 1_000;
-  private static final double LN10 = Math.log(10);
-
-  private final LastArrival silence;
   private final SlidingWindow gaps = new SlidingWindow(WINDOW);
 
-  /** Starts as if a beat had just come. */
-  public NormalPhi(long intervalNanos, long nowNanos) {
-    silence = new LastArrival(nowNanos);
+  NormalPhi(long intervalNanos, long nowNanos) {
+    super(nowNanos);
     gaps.add(0.75 * intervalNanos);
     gaps.add(1.25 * intervalNanos);
   }
 
   @Override
-  public void onBeat(long sequence, long nowNanos) {
-    if (silence.isFresh(sequence)) {
-      boolean isGap = silence.hasHeard();
-      long gap = silence.heard(sequence, nowNanos);
-      if (isGap) {
-        gaps.add((double) gap);
-      }
+  void learn(long beats, long gapNanos) {
+    if (beats > 0) {
+      gaps.add((double) gapNanos);
     }
   }
 
   @Override
-  public void onInterval(long intervalNanos, long nowNanos) {
-    // The paper uses only gaps, so the window adapts over time.
-  }
-
-  @Override
-  public double suspicion(long nowNanos) {
-    double y = (silence.lengthNanos(nowNanos) - gaps.mean()) / deviation();
-    // A suspicion of exactly 0 is kept for the moment of a beat.
-    return Math.max(0, -NormalDistribution.logSurvival(y) / LN10);
-  }
-
-  @Override
   public long deadlineNanos(double threshold) {
-    return threshold > 0
-        ? silence.after(gaps.mean() + NormalQuantile.ofPhi(threshold) * deviation())
-        : silence.lastNanos();
+    double quantile = QUANTILES.computeIfAbsent(threshold, NormalPhi::quantile);
+    return after(gaps.mean() + quantile * Math.max(1_000, gaps.deviation()));
   }
 
-  private double deviation() {
-    return Math.max(DEVIATION_NANOS_MIN, Math.sqrt(gaps.variance()));
+  /** Finds the y with -log10 P(Z &gt; y) = phi by bisection. */
+  static double quantile(double phi) {
+    double below = -40;
+    for (double step = 42 + Math.sqrt(2 * phi * LN10); step > 1e-15; step /= 2) {
+      if (NormalDistribution.logSurvival(below + step) > -phi * LN10) {
+        below += step;
+      }
+    }
+    return below;
   }
 }

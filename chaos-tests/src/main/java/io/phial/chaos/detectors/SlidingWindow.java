@@ -1,7 +1,7 @@
 package io.phial.chaos.detectors;
 
 /**
- * Tracks the mean and variance of recent samples in constant time. Sums are relative to a recent
+ * Tracks the mean and deviation of recent samples in constant time. Sums are relative to a recent
  * mean and are recomputed whenever the ring wraps. This keeps rounding errors from accumulating.
  */
 final class SlidingWindow {
@@ -12,15 +12,7 @@ final class SlidingWindow {
   private double sum;
   private double squares;
 
-  /**
-   * Creates an empty window.
-   *
-   * @param samplesMax 1 or more
-   */
   SlidingWindow(int samplesMax) {
-    if (samplesMax < 1) {
-      throw new IllegalArgumentException("samplesMax must be 1 or more, was " + samplesMax);
-    }
     samples = new double[samplesMax];
   }
 
@@ -63,21 +55,16 @@ final class SlidingWindow {
     squares = 0;
   }
 
-  int size() {
-    return size;
+  boolean isEmpty() {
+    return size == 0;
   }
 
-  /** The mean; 0 of an empty window. */
   double mean() {
-    return size == 0 ? 0 : origin + sum / size;
+    return origin + sum / size;
   }
 
-  /** The variance of these samples, 0 or more. */
-  double variance() {
-    if (size == 0) {
-      return 0;
-    }
+  double deviation() {
     double shift = sum / size;
-    return Math.max(0, squares / size - shift * shift);
+    return Math.sqrt(Math.max(0, squares / size - shift * shift));
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Published failure detectors and Phial's behind one interface, for comparison only. Each instance
+ * Published failure detectors and Phial's behind one base class, for comparison only. Each instance
  * monitors one sender.
  */
 @org.jspecify.annotations.NullMarked

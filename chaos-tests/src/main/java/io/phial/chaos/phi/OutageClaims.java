@@ -1,128 +1,87 @@
 package io.phial.chaos.phi;
 
-import io.phial.chaos.claim.Bound;
-import io.phial.chaos.claim.Claim;
-import io.phial.chaos.claim.Ledger;
+import static io.phial.chaos.phi.VirtualShard.SECOND;
+
 import io.phial.chaos.detectors.Detector;
 import io.phial.chaos.detectors.DetectorKind;
-import java.time.Duration;
+import io.phial.chaos.prove.ClaimSuite;
+import io.phial.chaos.prove.Claims;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.function.DoubleSupplier;
-import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a long outage does not distort a client's estimate. */
-final class OutageClaims implements ClaimGroup {
-  private static final long SECOND = 1_000_000_000L;
+@ClaimSuite
+@Tag("phi")
+class OutageClaims {
+  private static final String TEXT = "change in detection time after a 600 s outage of ";
   private static final int OUTAGE_BEATS = 600;
-  private static final int CLIENTS = 200;
-  private static final int BEATS = 600;
-  // The number of single-client outages.
-  private static final int ALONE = 100;
-  private static final int AVERAGED_BEATS = 20;
   private static final double PHI = 4;
 
-  private static final Claim QUIET = claim("all clients, quiet network");
-  private static final Claim MOBILE = claim("all clients, mobile network");
-  private static final Claim QUIET_ALONE = claim("one client, quiet network");
-  private static final Claim MOBILE_ALONE = claim("one client, mobile network");
-
-  private static Claim claim(String network) {
-    String text = "change in detection time after a 600 s outage of " + network;
-    return new Claim(PhiArea.NAME, text, Bound.atMost(10), "%");
+  @ParameterizedTest
+  @ValueSource(strings = {"quiet", "mobile"})
+  void allClients(String network, Claims claims) {
+    Cohort cohort = new Cohort(claims.seed(), network);
+    cohort.run(cohort.all, 580);
+    double before = cohort.run(cohort.all, 20);
+    double after = cohort.beat(cohort.all, cohort.sequence + OUTAGE_BEATS);
+    double change = 100 * Math.abs(after / before - 1);
+    claims.atMost(TEXT + "all clients, " + network + " network", 10, "%", change);
   }
 
-  @Override
-  public List<Claim> claims() {
-    return List.of(QUIET, MOBILE, QUIET_ALONE, MOBILE_ALONE);
+  /** Compares each of 100 clients with the others, because the cohort learns during an outage. */
+  @ParameterizedTest
+  @ValueSource(strings = {"quiet", "mobile"})
+  void oneClient(String network, Claims claims) {
+    Cohort cohort = new Cohort(claims.seed(), network);
+    cohort.run(cohort.all, 600);
+    double usual = 0;
+    double after = 0;
+    for (Detector away : cohort.all.subList(0, 100)) {
+      List<Detector> others = cohort.all.stream().filter(other -> other != away).toList();
+      cohort.run(others, OUTAGE_BEATS - 1);
+      usual += cohort.run(others, 1);
+      after += cohort.beat(List.of(away), cohort.sequence);
+    }
+    double change = 100 * Math.abs(after / usual - 1);
+    claims.atMost(TEXT + "one client, " + network + " network", 10, "%", change);
   }
 
-  @Override
-  public void measure(long seed, Ledger ledger) {
-    ToDoubleFunction<SplittableRandom> quiet =
-        random -> 0.001 * Math.exp(0.8 * random.nextGaussian());
-    ToDoubleFunction<SplittableRandom> mobile =
-        random -> 0.05 + 0.13 * Math.exp(1.27 * random.nextGaussian());
-    enter(ledger, QUIET, () -> new Fleet(seed, quiet).changePerCent());
-    enter(ledger, MOBILE, () -> new Fleet(seed, mobile).changePerCent());
-    enter(ledger, QUIET_ALONE, () -> new Fleet(seed, quiet).changeOfOnePerCent());
-    enter(ledger, MOBILE_ALONE, () -> new Fleet(seed, mobile).changeOfOnePerCent());
-  }
-
-  private static void enter(Ledger ledger, Claim claim, DoubleSupplier changePerCent) {
-    long start = System.nanoTime();
-    double change = changePerCent.getAsDouble();
-    ledger.measured(claim, change, Duration.ofNanos(System.nanoTime() - start));
-  }
-
-  /** Clients of one cohort that beat, fall silent all together, and come back. */
-  private static final class Fleet {
+  /** 200 clients that beat once per second. */
+  private static final class Cohort {
+    final List<Detector> all;
+    int sequence;
     private final SplittableRandom random;
-    private final ToDoubleFunction<SplittableRandom> delaySeconds;
-    private final Detector[] detectors = new Detector[CLIENTS];
+    private final boolean isQuiet;
 
-    Fleet(long seed, ToDoubleFunction<SplittableRandom> delaySeconds) {
-      this.random = new SplittableRandom(seed);
-      this.delaySeconds = delaySeconds;
+    Cohort(long seed, String network) {
       DetectorKind.Fleet fleet = DetectorKind.CALIBRATED_PHI.fleet(PHI);
-      for (int c = 0; c < CLIENTS; c++) {
-        detectors[c] = fleet.detector(SECOND, 0);
-      }
+      all = Stream.generate(() -> fleet.detector(SECOND, 0)).limit(200).toList();
+      random = new SplittableRandom(seed);
+      isQuiet = network.equals("quiet");
     }
 
-    double changePerCent() {
-      double before = 0;
-      for (int beat = 1; beat <= BEATS; beat++) {
-        double mean = beat(beat);
-        before += beat > BEATS - AVERAGED_BEATS ? mean / AVERAGED_BEATS : 0;
-      }
-      double after = beat(BEATS + OUTAGE_BEATS);
-      return 100 * Math.abs(after / before - 1);
-    }
-
-    /**
-     * Gives clients an outage one at a time. Compares each with the mean of the others after the
-     * same beat, because the cohort keeps learning during the outage.
-     */
-    double changeOfOnePerCent() {
-      int sequence = 0;
-      while (sequence < BEATS) {
-        beat(++sequence);
-      }
-      double others = 0;
-      double after = 0;
-      for (int n = 0; n < ALONE; n++) {
-        Detector away = detectors[n];
-        for (int missed = 1; missed < OUTAGE_BEATS; missed++) {
-          beatWithout(away, ++sequence);
-        }
-        others += beatWithout(away, ++sequence);
-        after += beat(away, sequence);
-      }
-      return 100 * Math.abs(after / others - 1);
-    }
-
-    private double beatWithout(Detector away, int sequence) {
+    /** Sends the next beats and returns the mean detection time after them. */
+    double run(List<Detector> senders, int beats) {
       double sum = 0;
-      for (Detector detector : detectors) {
-        sum += detector == away ? 0 : beat(detector, sequence);
+      for (int n = 0; n < beats; n++) {
+        sum += beat(senders, ++sequence);
       }
-      return sum / (CLIENTS - 1);
+      return sum / beats;
     }
 
-    /** Sends this beat from every client and returns the resulting mean detection time. */
-    private double beat(int sequence) {
+    double beat(List<Detector> senders, int number) {
       double sum = 0;
-      for (Detector detector : detectors) {
-        sum += beat(detector, sequence);
+      for (Detector detector : senders) {
+        double z = random.nextGaussian();
+        double delay = isQuiet ? 0.001 * Math.exp(0.8 * z) : 0.05 + 0.13 * Math.exp(1.27 * z);
+        detector.onBeat(number, number * SECOND + (long) (delay * SECOND));
+        sum += (double) (detector.deadlineNanos(PHI) - number * SECOND);
       }
-      return sum / CLIENTS;
-    }
-
-    private double beat(Detector detector, int sequence) {
-      long sent = sequence * SECOND;
-      detector.onBeat(sequence, sent + (long) (delaySeconds.applyAsDouble(random) * SECOND));
-      return detector.deadlineNanos(PHI) - sent;
+      return sum / senders.size();
     }
   }
 }

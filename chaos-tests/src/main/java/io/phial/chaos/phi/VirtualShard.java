@@ -1,5 +1,6 @@
 package io.phial.chaos.phi;
 
+import io.phial.core.registry.ClientSnapshot;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
@@ -10,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** A shard and its clients in virtual time, with optional event loop stalls. */
+/** A shard with the default options in virtual time. Its clients beat up to 20 ms late. */
 final class VirtualShard {
   static final long MILLI = 1_000_000L;
   static final long SECOND = 1_000 * MILLI;
@@ -19,52 +20,60 @@ final class VirtualShard {
 
   /** A client. */
   static final class Beater {
-    final String id;
-    final int row;
+    int row;
     long intervalNanos;
-    boolean silent;
-    long nextNanos;
 
-    /** Share of its beats that get lost. */
+    /** The share of its beats that get lost. */
     double loss;
 
     /** Beats received since the last call to {@link #pace}. */
     int heard;
 
-    /** The client goes silent after this many received beats. */
+    /** The client goes silent when {@link #heard} reaches this number. */
     int heardMax = Integer.MAX_VALUE;
 
-    /** When the last one arrived. */
+    /** When the last beat arrived. */
     long heardNanos;
 
+    /** The value of {@link #heard} when the client was last suspected, or -1. */
+    int heardWhenSuspected = -1;
+
+    private final List<VerdictChange> changes = new ArrayList<>();
     private int sequence;
+    private long nextNanos;
     private long lateNanos;
 
-    private Beater(String id, int row, long intervalNanos) {
-      this.id = id;
-      this.row = row;
-      this.intervalNanos = intervalNanos;
+    /** Returns the time from the last beat to this verdict, or infinity if none followed. */
+    double nanosTo(Verdict verdict) {
+      return changes.stream()
+          .filter(change -> change.to() == verdict && change.atNanos() > heardNanos)
+          .mapToDouble(change -> (double) (change.atNanos() - heardNanos))
+          .findFirst()
+          .orElse(Double.POSITIVE_INFINITY);
     }
   }
 
-  final Shard shard;
-  final List<VerdictChange> changes = new ArrayList<>();
+  final Shard shard = new Shard(ShardOptions.defaults(), (row, change) -> record(change), SECOND);
   final List<Beater> beaters = new ArrayList<>();
-  long nowNanos = SECOND;
+
+  /** The number of SUSPECT and DEAD verdicts. */
+  int accusations;
 
   private final long tickNanos = ShardOptions.defaults().tickNanos();
   private final SplittableRandom random;
-  private final long jitterNanos;
+  private long nowNanos = SECOND;
 
-  /**
-   * An empty shard with the default options.
-   *
-   * @param jitterNanos beats come up to this much late
-   */
-  VirtualShard(long seed, long jitterNanos) {
-    this.random = new SplittableRandom(seed);
-    this.jitterNanos = jitterNanos;
-    this.shard = new Shard(ShardOptions.defaults(), (row, change) -> changes.add(change), nowNanos);
+  VirtualShard(long seed) {
+    random = new SplittableRandom(seed);
+  }
+
+  private void record(VerdictChange change) {
+    Beater beater = beaters.get(Integer.parseInt(change.id().substring(ID.length())));
+    beater.changes.add(change);
+    accusations += change.to() == Verdict.SUSPECT || change.to() == Verdict.DEAD ? 1 : 0;
+    if (change.to() == Verdict.SUSPECT) {
+      beater.heardWhenSuspected = beater.heard;
+    }
   }
 
   /** Registers clients of one transport; 0 as the declared interval leaves it to be learned. */
@@ -72,35 +81,40 @@ final class VirtualShard {
     for (int n = 0; n < count; n++) {
       int number = beaters.size();
       int session = transport == Transport.UDP ? number + 1 : 0;
-      String id = ID + number;
-      ClientSpec spec = new ClientSpec(id, session, 1, transport, declaredNanos, false);
-      Beater beater = new Beater(id, shard.register(spec, nowNanos), intervalNanos);
-      beater.nextNanos = nowNanos + 1 + random.nextLong(intervalNanos);
+      ClientSpec spec = new ClientSpec(ID + number, session, 1, transport, declaredNanos, false);
+      Beater beater = new Beater();
       beaters.add(beater);
+      beater.row = shard.register(spec, nowNanos);
+      beater.intervalNanos = intervalNanos;
+      beater.nextNanos = nowNanos + 1 + random.nextLong(intervalNanos);
     }
   }
 
-  /** Announces and applies a new interval by registering again. */
-  void announce(Beater beater, long intervalNanos) {
-    ClientSpec old = shard.spec(beater.row);
-    shard.register(
-        new ClientSpec(
-            old.id(), old.session(), old.incarnation(), old.transport(), intervalNanos, false),
-        nowNanos);
-    beater.intervalNanos = intervalNanos;
-    beater.nextNanos = nowNanos + intervalNanos;
+  /** Makes all clients announce and apply a new interval by registering again. */
+  void announce(long intervalNanos) {
+    for (Beater beater : beaters) {
+      ClientSpec old = shard.spec(beater.row);
+      var spec = new ClientSpec(old.id(), old.session(), 1, old.transport(), intervalNanos, false);
+      shard.register(spec, nowNanos);
+      beater.intervalNanos = intervalNanos;
+      beater.nextNanos = nowNanos + intervalNanos;
+    }
   }
 
-  /** Changes a client's interval from its last beat on, without announcing it. */
-  void pace(Beater beater, long intervalNanos) {
-    beater.nextNanos += intervalNanos - beater.intervalNanos;
-    beater.intervalNanos = intervalNanos;
-    beater.heard = 0;
+  /** Changes the interval of all clients from their last beat on, without announcing it. */
+  void pace(long intervalNanos) {
+    for (Beater beater : beaters) {
+      beater.nextNanos += intervalNanos - beater.intervalNanos;
+      beater.intervalNanos = intervalNanos;
+      beater.heard = 0;
+      beater.heardWhenSuspected = -1;
+    }
   }
 
-  /** The client that a change is about. */
-  Beater beater(VerdictChange change) {
-    return beaters.get(Integer.parseInt(change.id().substring(ID.length())));
+  /** Stops a client's beats and returns what the shard now predicts for it. */
+  ClientSnapshot silence(Beater beater) {
+    beater.heardMax = 0;
+    return shard.snapshot(beater.row, nowNanos);
   }
 
   /** Advances time, delivering ticks and beats. */
@@ -108,7 +122,7 @@ final class VirtualShard {
     long end = nowNanos + nanos;
     while (end - nowNanos > 0) {
       nowNanos += tickNanos;
-      deliver();
+      beaters.forEach(this::deliver);
       shard.onTick(nowNanos);
     }
   }
@@ -119,40 +133,22 @@ final class VirtualShard {
     if (isTickFirst) {
       shard.onTick(nowNanos);
     }
-    deliver();
+    beaters.forEach(this::deliver);
   }
 
-  private void deliver() {
-    for (Beater beater : beaters) {
-      while (!beater.silent && beater.nextNanos - nowNanos <= 0) {
-        beat(beater);
+  private void deliver(Beater beater) {
+    while (beater.heard < beater.heardMax && beater.nextNanos - nowNanos <= 0) {
+      beater.sequence++;
+      if (beater.loss == 0 || random.nextDouble() >= beater.loss) {
+        int sequence = shard.spec(beater.row).session() == 0 ? -1 : beater.sequence & 0xFFFF;
+        shard.onBeat(beater.row, sequence, nowNanos);
+        beater.heardNanos = nowNanos;
+        beater.heard++;
       }
+      // Jitter does not add up: the schedule is kept, only this arrival is late.
+      long late = random.nextLong(20 * MILLI);
+      beater.nextNanos += beater.intervalNanos - beater.lateNanos + late;
+      beater.lateNanos = late;
     }
-  }
-
-  private void beat(Beater beater) {
-    beater.sequence++;
-    if (beater.loss == 0 || random.nextDouble() >= beater.loss) {
-      int sequence = shard.spec(beater.row).session() == 0 ? -1 : beater.sequence & 0xFFFF;
-      shard.onBeat(beater.row, sequence, nowNanos);
-      beater.heardNanos = nowNanos;
-      beater.heard++;
-      beater.silent = beater.heard >= beater.heardMax;
-    }
-    // Jitter does not add up: the schedule is kept, only this arrival is late.
-    long late = jitterNanos == 0 ? 0 : random.nextLong(jitterNanos);
-    long due = beater.nextNanos - beater.lateNanos + beater.intervalNanos;
-    beater.lateNanos = late;
-    beater.nextNanos = due + late;
-  }
-
-  /** Counts changes to this verdict, starting at index {@code from}. */
-  long changesTo(Verdict verdict, int from) {
-    return changes.subList(from, changes.size()).stream().filter(c -> c.to() == verdict).count();
-  }
-
-  /** Counts changes to SUSPECT or DEAD, starting at index {@code from}. */
-  long worse(int from) {
-    return changesTo(Verdict.SUSPECT, from) + changesTo(Verdict.DEAD, from);
   }
 }

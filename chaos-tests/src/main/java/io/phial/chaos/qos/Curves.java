@@ -1,14 +1,18 @@
 package io.phial.chaos.qos;
 
 import io.phial.chaos.detectors.DetectorKind;
-import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
-/** Queries on one detector's scores across thresholds, for one trace. */
+/** Queries on scores. A curve is one detector's scores across thresholds, for one trace. */
 final class Curves {
   /** The thresholds at which calibration is checked. */
   static final double[] PROMISES = {2, 3, 4};
@@ -32,9 +36,7 @@ final class Curves {
    * close to the mistake rate, a change of 0.01 decides whether the detector waits for another
    * beat.
    */
-  static double[] finer(List<Score> curve, double[] mistakeRates) {
-    List<Score> ascending =
-        curve.stream().sorted(Comparator.comparingDouble(Score::threshold)).toList();
+  static double[] finer(List<Score> ascending, double[] mistakeRates) {
     DoubleStream finer = DoubleStream.empty();
     for (double rate : mistakeRates) {
       int soonest = soonest(ascending, rate).map(ascending::indexOf).orElse(0);
@@ -46,6 +48,29 @@ final class Curves {
       }
     }
     return finer.distinct().sorted().toArray();
+  }
+
+  /** Groups scores, keeping their order. */
+  static Collection<List<Score>> grouped(List<Score> scores, Function<Score, String> key) {
+    return scores.stream()
+        .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()))
+        .values();
+  }
+
+  /** Returns the scores of each trace part and detector. */
+  static List<List<Score>> all(List<Score> scores) {
+    return grouped(scores, Score::trace).stream()
+        .flatMap(part -> grouped(part, Score::detector).stream())
+        .toList();
+  }
+
+  /** Returns the scores of one trace part. */
+  static List<Score> part(String name, List<Score> scores) {
+    return scores.stream().filter(score -> score.trace().equals(name)).toList();
+  }
+
+  static <T> double max(List<T> items, ToDoubleFunction<T> value) {
+    return items.stream().mapToDouble(value).max().orElseThrow();
   }
 
   /** Returns one detector's scores. */
@@ -71,8 +96,7 @@ final class Curves {
 
   /** True when this detector's threshold is a phi. */
   static boolean isPhi(String detector) {
-    return Arrays.stream(DetectorKind.values())
-        .anyMatch(kind -> kind.label().equals(detector) && kind.isPhi());
+    return detector.endsWith("-phi");
   }
 
   /** Returns -log10 of the mistake rate. Zero mistakes count as half a mistake. */

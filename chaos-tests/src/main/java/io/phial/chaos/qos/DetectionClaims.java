@@ -1,194 +1,137 @@
 package io.phial.chaos.qos;
 
-import io.phial.chaos.claim.Bound;
-import io.phial.chaos.claim.Claim;
-import io.phial.chaos.claim.Ledger;
+import static io.phial.chaos.detectors.DetectorKind.CALIBRATED_PHI;
+import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
+
 import io.phial.chaos.detectors.DetectorKind;
+import io.phial.chaos.prove.ClaimSuite;
+import io.phial.chaos.prove.Claims;
+import java.io.File;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Optional;
-import java.util.function.Supplier;
 import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Compares detection times at equal mistake rates. Each classic detector uses its best threshold
  * for the trace, chosen in hindsight.
  */
-public final class DetectionClaims {
-  private static final long BEATS = 1_000_000;
-  private static final long BEATS_QUICK = 200_000;
-  private static final double[] RATES = {1e-3, 1e-4};
-  // A rate of 1e-4 gives only 20 mistakes in 200,000 beats, too few to compare.
-  private static final double[] RATES_QUICK = {1e-3};
-  private static final List<TraceKind> QUICK =
-      List.of(TraceKind.LAN, TraceKind.BURSTS, TraceKind.MOBILE, TraceKind.MIXED, TraceKind.SHIFT);
-  private static final double WORST_MAX = 1.5;
+@ClaimSuite
+@Tag("phi")
+class DetectionClaims {
+  private static final List<DetectorKind> CLASSIC =
+      List.copyOf(EnumSet.complementOf(EnumSet.of(CALIBRATED_PHI)));
 
-  /** The classic detectors have many settings, so their detection time is sampled. */
-  private static final int CRASH_EVERY = 7;
-
-  private final boolean quick;
-  private final Map<TraceKind, Claim> ratios = new EnumMap<>(TraceKind.class);
-  private final Map<TraceKind, Claim> worsts = new EnumMap<>(TraceKind.class);
-
-  /**
-   * Creates the claims for an area.
-   *
-   * @param quick fewer beats and traces, and only the share of 10^-3
-   */
-  public DetectionClaims(String area, boolean quick) {
-    this.quick = quick;
-    for (TraceKind kind : quick ? QUICK : List.of(TraceKind.values())) {
-      boolean oneSetting = kind == TraceKind.MIXED || kind == TraceKind.SHIFT;
-      String at = quick ? "10^-3" : "10^-3 and 10^-4";
-      String text =
-          "mean detection time relative to the best-tuned classic detector at "
-              + at
-              + " false suspicions per beat: "
-              + kind.label()
-              + " trace";
-      ratios.put(kind, new Claim(area, text, Bound.atMost(oneSetting ? 1 : 1.15), "times"));
-    }
-    String worst = "worst detection time relative to the mean after %s, at phi 3 and 4";
-    worsts.put(
-        TraceKind.BURSTS,
-        new Claim(
-            area,
-            String.format(Locale.ROOT, worst, "bursts of loss"),
-            Bound.atMost(WORST_MAX),
-            "times"));
-    worsts.put(
-        TraceKind.PAUSES,
-        new Claim(
-            area,
-            String.format(Locale.ROOT, worst, "bursts of queued beats"),
-            Bound.atMost(WORST_MAX),
-            "times"));
-  }
-
-  /** All claims, in display order. */
-  public List<Claim> claims() {
-    List<Claim> claims = new ArrayList<>(ratios.values());
-    claims.addAll(worsts.values());
-    return claims;
-  }
-
-  /** Measures all claims. */
-  public void measure(long seed, Ledger ledger) throws IOException, InterruptedException {
-    try (QosRun run = new QosRun(Runtime.getRuntime().availableProcessors())) {
-      for (Map.Entry<TraceKind, Claim> entry : ratios.entrySet()) {
-        Supplier<GeneratedTrace> trace = () -> entry.getKey().generate(seed, beats());
-        measureRatio(run, trace, entry.getValue(), ledger);
-      }
-      for (Map.Entry<TraceKind, Claim> entry : worsts.entrySet()) {
-        measureWorst(run, entry.getKey().generate(seed, beats()), entry.getValue(), ledger);
-      }
-    }
-  }
-
-  private long beats() {
-    return quick ? BEATS_QUICK : BEATS;
-  }
-
-  private double[] rates() {
-    return quick ? RATES_QUICK : RATES;
-  }
-
-  /** Returns dense thresholds around the target rates, plus a few much higher ones. */
-  private double[] ownThresholds() {
-    double least = quick ? 2.5 : 2.3;
-    double most = quick ? 3.52 : 5.02;
-    DoubleStream near = DoubleStream.iterate(least, t -> t <= most, t -> t + 0.1);
-    DoubleStream far =
-        DoubleStream.iterate(quick ? 4 : 5.25, t -> t <= 8, t -> t + (quick ? 0.5 : 0.25));
-    return DoubleStream.concat(near, far).toArray();
-  }
-
-  private void measureRatio(QosRun run, Supplier<GeneratedTrace> source, Claim claim, Ledger ledger)
-      throws IOException, InterruptedException {
-    long start = System.nanoTime();
-    GeneratedTrace trace = source.get();
-    double seconds = trace.intervalNanos() / (double) Schedule.SECOND;
-    List<Evaluator> evaluators = own(ownThresholds(), trace);
-    for (DetectorKind kind : DetectorKind.values()) {
-      if (kind != DetectorKind.CALIBRATED_PHI) {
-        for (Evaluator other : Evaluator.of(kind, Thresholds.of(kind, seconds), trace.clients())) {
-          evaluators.add(other.withCrashEvery(CRASH_EVERY));
-        }
-      }
-    }
-    List<Score> scores = new ArrayList<>(whole(run, trace, evaluators));
-    GeneratedTrace again = source.get();
-    scores.addAll(whole(run, again, own(finer(scores), again)));
+  @ParameterizedTest
+  @EnumSource(names = {"LAN", "BURSTS", "MOBILE", "MIXED", "SHIFT"})
+  void commonNetworks(TraceKind kind, Claims claims) throws IOException {
+    boolean isQuick = claims.isQuick();
+    // A rate of 1e-4 gives only 20 mistakes in a quick run, too few to compare.
+    double[] rates = isQuick ? new double[] {1e-3} : new double[] {1e-3, 1e-4};
+    Trace trace = trace(kind, claims);
+    List<Evaluator> evaluators = new ArrayList<>(trace.evaluators(CLASSIC));
+    // The classic detectors have many settings, so their detection time is sampled.
+    evaluators.forEach(classic -> classic.crashEvery = 7);
+    // Try Phial densely around the target rates, and at a few much higher thresholds.
+    DoubleStream near = isQuick ? steps(2.5, 3.52, 0.1) : steps(2.3, 5.02, 0.1);
+    DoubleStream far = isQuick ? steps(4, 8, 0.5) : steps(5.25, 8, 0.25);
+    evaluators.addAll(Evaluator.of(CALIBRATED_PHI, DoubleStream.concat(near, far).toArray()));
+    List<Score> scores = Curves.part(trace.name(), trace.sweep(evaluators, rates));
     double worst = 0;
-    for (double rate : rates()) {
-      worst = Math.max(worst, ratio(scores, rate, ledger));
+    for (double rate : rates) {
+      double ratio =
+          Curves.soonest(Curves.of(CALIBRATED_PHI, scores), rate)
+              .map(own -> own.detectionMeanMs() / rivalMillis(scores, rate))
+              .orElse(Double.POSITIVE_INFINITY);
+      worst = Math.max(worst, ratio);
     }
-    enter(ledger, claim, worst, start);
+    String text =
+        "mean detection time relative to the best-tuned classic detector at %s false suspicions per beat: %s trace"
+            .formatted(isQuick ? "10^-3" : "10^-3 and 10^-4", kind.label());
+    boolean hasNoBestSetting = kind == TraceKind.MIXED || kind == TraceKind.SHIFT;
+    claims.atMost(text, hasNoBestSetting ? 1 : 1.15, "times", worst);
   }
 
-  private static List<Evaluator> own(double[] thresholds, GeneratedTrace trace) {
-    return new ArrayList<>(Evaluator.of(DetectorKind.CALIBRATED_PHI, thresholds, trace.clients()));
+  @Tag(ClaimSuite.SLOW)
+  @ParameterizedTest
+  @EnumSource(
+      mode = EXCLUDE,
+      names = {"LAN", "BURSTS", "MOBILE", "MIXED", "SHIFT"})
+  void otherNetworks(TraceKind kind, Claims claims) throws IOException {
+    commonNetworks(kind, claims);
   }
 
-  private static List<Score> whole(QosRun run, GeneratedTrace trace, List<Evaluator> evaluators)
-      throws IOException, InterruptedException {
-    return run.scores(trace, evaluators).stream()
-        .filter(score -> score.trace().equals(trace.name()))
-        .toList();
-  }
-
-  private double[] finer(List<Score> scores) {
-    String own = DetectorKind.CALIBRATED_PHI.label();
-    return Curves.finer(QosReport.byDetector(scores).get(own), rates());
-  }
-
-  /** Divides Phial's detection time by the best competitor's. Infinite if Phial misses the rate. */
-  private static double ratio(List<Score> scores, double rate, Ledger ledger) {
-    Optional<Score> ours = Curves.soonest(Curves.of(DetectorKind.CALIBRATED_PHI, scores), rate);
-    Optional<Score> best = Curves.bestRival(scores, rate);
-    ledger.note(
-        scores.get(0).trace() + " at " + rate + ": " + text(ours) + ", best other " + text(best));
-    if (ours.isEmpty()) {
-      return Double.POSITIVE_INFINITY;
-    }
-    return best.map(b -> ours.get().detectionMeanMs() / b.detectionMeanMs()).orElse(0.0);
-  }
-
-  private static String text(Optional<Score> score) {
-    return score
-        .map(
-            s ->
-                String.format(
-                    Locale.ROOT,
-                    "%s %.4g %.0f ms",
-                    s.detector(),
-                    s.threshold(),
-                    s.detectionMeanMs()))
-        .orElse("none");
-  }
-
-  private void measureWorst(QosRun run, GeneratedTrace trace, Claim claim, Ledger ledger)
-      throws IOException, InterruptedException {
-    long start = System.nanoTime();
-    double[] thresholds = {3, 4};
-    double worst = 0;
-    List<Evaluator> evaluators = own(thresholds, trace);
+  @ParameterizedTest
+  @CsvSource({"BURSTS, loss", "PAUSES, queued beats"})
+  void afterBursts(TraceKind kind, String what, Claims claims) throws IOException {
+    List<Evaluator> evaluators = Evaluator.of(CALIBRATED_PHI, 3, 4);
     // Deadlines also vary while a cohort is young, which this claim is not about.
-    evaluators.forEach(evaluator -> evaluator.withWarmUp(500));
-    for (Score score : run.scores(trace, evaluators)) {
-      worst = Math.max(worst, score.detectionWorstMs() / score.detectionMeanMs());
-    }
-    enter(ledger, claim, worst, start);
+    evaluators.forEach(evaluator -> evaluator.warmUpBeats = 500);
+    List<Score> scores = trace(kind, claims).scores(evaluators);
+    double worst = Curves.max(scores, s -> s.detectionWorstMs() / s.detectionMeanMs());
+    String text = "worst detection time relative to the mean after bursts of " + what;
+    claims.atMost(text + ", at phi 3 and 4", 1.5, "times", worst);
   }
 
-  /** Records a result. Infinity means that no threshold met the rate, which fails the claim. */
-  private static void enter(Ledger ledger, Claim claim, double measured, long startNanos) {
-    ledger.measured(claim, measured, Duration.ofNanos(System.nanoTime() - startNanos));
+  /** The recordings of real networks are not part of the project; see docs/qos.md. */
+  @ParameterizedTest(allowZeroInvocations = true)
+  @MethodSource
+  void recordings(File file, Claims claims) throws IOException {
+    Trace trace = new RecordedTrace(file.toPath(), TimeUnitOfTrace.MS, 0);
+    List<Score> classic = trace.scores(trace.evaluators(CLASSIC));
+    double mistakes = 0;
+    double detection = 0;
+    for (Score own : trace.scores(Evaluator.of(CALIBRATED_PHI, Curves.PROMISES))) {
+      double rival = rivalMillis(classic, own.mistakeRate());
+      mistakes = Math.max(mistakes, CalibrationClaims.perCentOfLimit(List.of(own)));
+      detection = Math.max(detection, own.detectionMeanMs() / rival);
+      claims.note(
+          QosReport.format(
+              "phi %.0f: %.2f times the promised mistakes; detection %.0f ms, best other %.0f ms",
+              own.threshold(),
+              own.mistakes() / Curves.promised(own),
+              own.detectionMeanMs(),
+              rival));
+    }
+    String name = "recording " + file.getName();
+    claims.atMost(CalibrationClaims.LIMIT + name, 100, "%", mistakes);
+    String text =
+        "mean detection time at phi 2, 3 and 4, relative to the best-tuned classic detector with no more mistakes: ";
+    claims.atMost(text + name, 1.15, "times", detection);
+  }
+
+  static Stream<File> recordings() {
+    String directory = System.getenv("PHIAL_RECORDINGS");
+    if (directory == null) {
+      return Stream.empty();
+    }
+    File[] files = new File(directory).listFiles((in, name) -> name.matches(".+\\.csv(\\.[gx]z)?"));
+    if (files == null || files.length == 0) {
+      throw new IllegalArgumentException(
+          "PHIAL_RECORDINGS must name a directory with CSV files, was " + directory);
+    }
+    return Stream.of(files).sorted();
+  }
+
+  private static Trace trace(TraceKind kind, Claims claims) {
+    return kind.generate(claims.seed(), claims.isQuick() ? 200_000 : 1_000_000);
+  }
+
+  private static DoubleStream steps(double from, double to, double step) {
+    return DoubleStream.iterate(from, t -> t <= to, t -> t + step);
+  }
+
+  /** Returns infinity if no classic detector makes so few mistakes. */
+  private static double rivalMillis(List<Score> scores, double rate) {
+    return Curves.bestRival(scores, rate)
+        .map(Score::detectionMeanMs)
+        .orElse(Double.POSITIVE_INFINITY);
   }
 }

@@ -3,161 +3,134 @@ package io.phial.chaos.qos;
 import io.phial.chaos.detectors.Detector;
 import io.phial.chaos.detectors.DetectorKind;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** One detector for each sender of a trace, scored at ascending thresholds in one pass. */
 final class Evaluator {
-  private final String detector;
+  private static final class Client {
+    final Detector detector;
+    long intervalNanos;
+    @Nullable Long suspectSinceNanos;
+
+    Client(Detector detector, long intervalNanos) {
+      this.detector = detector;
+      this.intervalNanos = intervalNanos;
+    }
+
+    long deadlineNanos(double threshold) {
+      return Math.max(detector.lastNanos(), detector.deadlineNanos(threshold));
+    }
+  }
+
+  /** The deadline that follows a given beat of a client. */
+  private record Deadline(long atNanos, Client client, long sequence) {}
+
+  /** A crash is simulated after every nth beat. More than 1 estimates the means faster. */
+  int crashEvery = 1;
+
+  /** Beats with a lower number are not scored. By default, the cold start counts. */
+  long warmUpBeats = Long.MIN_VALUE;
+
+  private final String name;
   private final DetectorKind.Fleet fleet;
+  private final boolean isShared;
   private final double[] thresholds;
-  private final @Nullable Detector[] detectors;
-  private final long[] lastSequence;
-  private final long[] lastNanos;
-  private final long[] intervalNanos;
-  private final @Nullable Suspicions suspicions;
-  private int crashEvery = 1;
-  private long warmUpBeats = Long.MIN_VALUE;
-  private final Map<Part, Tally> tallies = new EnumMap<>(Part.class);
+  private final Map<Integer, Client> clients = new HashMap<>();
+  private final Map<String, Tally> tallies = new TreeMap<>();
+  private final PriorityQueue<Deadline> deadlines =
+      new PriorityQueue<>(Comparator.comparingLong(Deadline::atNanos));
 
-  private Evaluator(
-      String detector,
-      DetectorKind.Fleet fleet,
-      double[] thresholds,
-      int clients,
-      @Nullable Suspicions suspicions) {
-    this.detector = detector;
+  /**
+   * Creates an evaluator.
+   *
+   * @param isShared true if the detectors share statistics; this allows only one threshold
+   */
+  Evaluator(String name, DetectorKind.Fleet fleet, boolean isShared, double... thresholds) {
+    this.name = name;
     this.fleet = fleet;
+    this.isShared = isShared;
     this.thresholds = thresholds.clone();
-    this.detectors = new Detector[clients];
-    this.lastSequence = new long[clients];
-    this.lastNanos = new long[clients];
-    this.intervalNanos = new long[clients];
-    this.suspicions = suspicions;
   }
 
-  /** Evaluates independent detectors at all thresholds in one pass. */
-  static Evaluator ofEach(
-      String detector, DetectorKind.Fleet fleet, double[] thresholds, int clients) {
-    return new Evaluator(detector, fleet, thresholds, clients, null);
+  /** Phial needs one evaluator per threshold, because the threshold affects what it learns. */
+  static List<Evaluator> of(DetectorKind kind, double... thresholds) {
+    if (kind != DetectorKind.CALIBRATED_PHI) {
+      return List.of(new Evaluator(kind.label(), kind.fleet(1), false, thresholds));
+    }
+    return Arrays.stream(thresholds)
+        .mapToObj(phi -> new Evaluator(kind.label(), kind.fleet(phi), true, phi))
+        .toList();
   }
 
-  /** Evaluates detectors that share statistics, at a single threshold. */
-  static Evaluator ofFleet(
-      String detector, DetectorKind.Fleet fleet, double threshold, int clients) {
-    double[] one = {threshold};
-    return new Evaluator(detector, fleet, one, clients, new Suspicions(clients));
+  /** Takes the next beat of the trace. */
+  void accept(Beat beat) {
+    passDeadlines(beat.arrivedNanos());
+    Client client = clients.get(beat.client());
+    if (client == null) {
+      long interval = beat.intervalNanos();
+      client = new Client(fleet.detector(interval, beat.arrivedNanos()), interval);
+      clients.put(beat.client(), client);
+      learn(client, beat);
+    } else if (client.detector.isFresh(beat.sequence())) {
+      if (beat.sequence() < warmUpBeats) {
+        learn(client, beat);
+      } else {
+        score(client, beat);
+      }
+    }
   }
 
   /**
-   * Creates the evaluators for a sweep. The calibrated detector needs one per threshold, because
-   * the threshold affects what it learns.
+   * Shared statistics can move a deadline while a client is silent, so each is rechecked when due,
+   * as in a shard. Later statistics never revoke a suspicion.
    */
-  static List<Evaluator> of(DetectorKind kind, double[] thresholds, int clients) {
-    List<Evaluator> evaluators = new ArrayList<>();
-    if (kind == DetectorKind.CALIBRATED_PHI) {
-      for (double threshold : thresholds) {
-        evaluators.add(ofFleet(kind.label(), kind.fleet(threshold), threshold, clients));
-      }
-    } else {
-      evaluators.add(ofEach(kind.label(), kind.fleet(1), thresholds, clients));
-    }
-    return evaluators;
-  }
-
-  /** Simulates a crash only after every nth beat, to estimate means faster. */
-  Evaluator withCrashEvery(int beats) {
-    crashEvery = beats;
-    return this;
-  }
-
-  /** Leaves the first beats of each sender unscored. By default, the cold start counts. */
-  Evaluator withWarmUp(int beats) {
-    warmUpBeats = beats;
-    return this;
-  }
-
-  /** Takes the next batch of the trace. */
-  void accept(Beats batch) {
-    for (int row = 0; row < batch.size(); row++) {
-      if (suspicions != null) {
-        suspicions.pass(batch.arrivedNanos[row], this::deadlineNanos);
-      }
-      Detector known = detectors[batch.client[row]];
-      if (known == null) {
-        first(batch, row);
-      } else if (batch.sequence[row] > lastSequence[batch.client[row]]) {
-        fresh(known, batch, row);
+  private void passDeadlines(long nowNanos) {
+    while (!deadlines.isEmpty() && deadlines.element().atNanos <= nowNanos) {
+      Deadline due = deadlines.remove();
+      if (due.sequence == due.client.detector.sequence()) {
+        long moved = due.client.deadlineNanos(thresholds[0]);
+        if (moved > due.atNanos) {
+          deadlines.add(new Deadline(moved, due.client, due.sequence));
+        } else {
+          due.client.suspectSinceNanos = due.atNanos;
+        }
       }
     }
   }
 
-  private void first(Beats batch, int row) {
-    int client = batch.client[row];
-    Detector detectorOfClient = fleet.detector(batch.intervalNanos[row], batch.arrivedNanos[row]);
-    detectors[client] = detectorOfClient;
-    intervalNanos[client] = batch.intervalNanos[row];
-    take(detectorOfClient, batch, row);
-  }
-
-  private void fresh(Detector known, Beats batch, int row) {
-    Part part = batch.part[row];
-    if (batch.sequence[row] < warmUpBeats) {
-      take(known, batch, row);
-      return;
-    }
-    Tally tally = tallies.computeIfAbsent(part, p -> new Tally(thresholds.length));
-    judge(known, tally, batch.client[row], batch.arrivedNanos[row]);
-    take(known, batch, row);
-    if (tally.beats() % crashEvery != 0) {
-      return;
-    }
-    tally.crash();
+  private void score(Client client, Beat beat) {
+    Tally tally = tallies.computeIfAbsent(beat.part(), part -> new Tally(thresholds.length));
+    long now = beat.arrivedNanos();
+    long beats = tally.beat(now - client.detector.lastNanos());
     for (int i = 0; i < thresholds.length; i++) {
-      tally.detection(i, (double) (known.deadlineNanos(thresholds[i]) - batch.sentNanos[row]));
-    }
-  }
-
-  private void judge(Detector known, Tally tally, int client, long now) {
-    long last = lastNanos[client];
-    tally.beat(now - last);
-    if (suspicions != null) {
-      if (suspicions.isSuspect(client)) {
-        tally.mistake(0, now - suspicions.sinceNanos(client));
+      Long since = isShared ? client.suspectSinceNanos : (Long) client.deadlineNanos(thresholds[i]);
+      if (since == null || now - since < 0) {
+        break; // higher thresholds are reached later still
       }
-      return;
+      tally.mistake(i, now - since);
     }
-    for (int i = 0; i < thresholds.length; i++) {
-      long deadline = Math.max(last, known.deadlineNanos(thresholds[i]));
-      if (now - deadline < 0) {
-        return; // higher thresholds are reached later still
-      }
-      tally.mistake(i, now - deadline);
+    learn(client, beat);
+    if (beats % crashEvery == 0) {
+      tally.crash(i -> client.detector.deadlineNanos(thresholds[i]) - beat.sentNanos());
     }
   }
 
-  /** Returns when a client becomes suspect, never earlier than its last beat. */
-  private long deadlineNanos(int client) {
-    Detector known = detectors[client];
-    return known == null
-        ? Long.MAX_VALUE
-        : Math.max(lastNanos[client], known.deadlineNanos(thresholds[0]));
-  }
-
-  private void take(Detector known, Beats batch, int row) {
-    int client = batch.client[row];
-    long now = batch.arrivedNanos[row];
-    known.onBeat(batch.sequence[row], now);
-    if (batch.intervalNanos[row] != intervalNanos[client]) {
-      intervalNanos[client] = batch.intervalNanos[row];
-      known.onInterval(intervalNanos[client], now);
+  private void learn(Client client, Beat beat) {
+    client.detector.onBeat(beat.sequence(), beat.arrivedNanos());
+    if (beat.intervalNanos() != client.intervalNanos) {
+      client.intervalNanos = beat.intervalNanos();
+      client.detector.onInterval(beat.intervalNanos());
     }
-    lastSequence[client] = batch.sequence[row];
-    lastNanos[client] = now;
-    if (suspicions != null) {
-      suspicions.heard(client, deadlineNanos(client));
+    if (isShared) {
+      client.suspectSinceNanos = null;
+      deadlines.add(new Deadline(client.deadlineNanos(thresholds[0]), client, beat.sequence()));
     }
   }
 
@@ -165,20 +138,14 @@ final class Evaluator {
   List<Score> scores(String trace) {
     Tally whole = new Tally(thresholds.length);
     tallies.values().forEach(whole::addAll);
+    Map<String, Tally> parts = new TreeMap<>(tallies);
+    parts.put("", whole);
     List<Score> scores = new ArrayList<>();
-    addScores(scores, trace, whole);
-    tallies.forEach(
-        (part, tally) -> {
-          if (part != Part.STEADY) {
-            addScores(scores, trace + part.suffix(), tally);
-          }
-        });
-    return scores;
-  }
-
-  private void addScores(List<Score> scores, String trace, Tally tally) {
-    for (int i = 0; i < thresholds.length; i++) {
-      scores.add(tally.score(trace, detector, thresholds[i], i));
+    for (Map.Entry<String, Tally> part : parts.entrySet()) {
+      for (int i = 0; i < thresholds.length; i++) {
+        scores.add(part.getValue().score(trace + part.getKey(), name, thresholds[i], i));
+      }
     }
+    return scores;
   }
 }

@@ -1,6 +1,5 @@
 package io.phial.chaos.qos;
 
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /** The network path from one sender to the observer. */
@@ -32,11 +31,6 @@ interface Network {
           double late = random.nextDouble() < 0.02 ? pareto(random, 60, 1.5, 30_000) : 0;
           return usual.delayNanos(random) + (long) (late * MILLI);
         });
-  }
-
-  /** Lognormal 5 ms, coefficient of variation 1, and independent loss. */
-  static Network losing(double share) {
-    return lossy(share, lognormal(0, 5, 1));
   }
 
   /**
@@ -118,9 +112,7 @@ interface Network {
   }
 
   /** One network for the first beats, another one after them. */
-  static Network shifting(Supplier<Network> first, long beats, Supplier<Network> then) {
-    Network before = first.get();
-    Network after = then.get();
+  static Network shifting(Network before, long beats, Network after) {
     long[] sent = new long[1];
     return random -> (sent[0]++ < beats ? before : after).delayNanos(random);
   }

@@ -1,88 +1,91 @@
 package io.phial.chaos.qos;
 
 import io.phial.chaos.detectors.Detector;
-import java.util.function.DoubleUnaryOperator;
+import java.util.List;
 
 /**
  * NFD-S, the detector of Chen, Toueg, Aguilera 2002 for synchronised clocks, and what their theorem
- * says of it: with beats sent every eta and freshness points tau_i = i * eta + delta, the sender is
- * suspected from tau_i on until a beat i or a later one has come.
+ * says of it. Beats are sent every second, and the freshness points are tau_i = i + delta. The
+ * sender is suspected from tau_i on until beat i or a later one has come. Delays are exponential
+ * with a mean of 20 ms, as in the paper's simulation. All times are seconds.
  *
- * @param etaNanos the interval
- * @param deltaNanos the shift of the freshness points, more than 0
+ * @param delta the shift of the freshness points, more than 0
  * @param loss share of beats lost, each on its own
  */
-record NfdS(double etaNanos, double deltaNanos, double loss) {
+record NfdS(double delta, double loss) {
+  private static final double DELAY = 0.02;
   private static final int SLICES = 20_000;
 
-  /** The chance that beat i + j has not come at tau_i + x, for a delay's survival function. */
-  private double missing(int j, double x, DoubleUnaryOperator delaySurvival) {
-    double age = deltaNanos + x - j * etaNanos;
-    return loss + (1 - loss) * (age <= 0 ? 1 : delaySurvival.applyAsDouble(age));
+  /** How far the simulator is from the closed form, in per cent. */
+  record Deviation(double recurrence, double duration, double detection) {}
+
+  /** The chance that a beat of this age has not come. */
+  private double missing(double age) {
+    return loss + (1 - loss) * Math.exp(-Math.max(0, age) / DELAY);
   }
 
   /** u(x): the chance to be suspected at tau_i + x. */
-  private double suspected(double x, DoubleUnaryOperator delaySurvival) {
+  private double suspected(double x) {
     double product = 1;
-    for (int j = 0; j <= Math.ceil(deltaNanos / etaNanos); j++) {
-      product *= missing(j, x, delaySurvival);
+    for (int j = 0; j <= Math.ceil(delta); j++) {
+      product *= missing(delta + x - j);
     }
     return product;
   }
 
-  /** E(T_MR), the mean time between mistakes, in nanoseconds. */
-  double recurrenceNanos(DoubleUnaryOperator delaySurvival) {
-    return etaNanos / startShare(delaySurvival);
+  /** E(T_MR), the mean time between mistakes. */
+  double recurrence() {
+    return 1 / ((1 - missing(delta + 1)) * suspected(0));
   }
 
-  /** p_s: the chance that a mistake begins at a freshness point. */
-  private double startShare(DoubleUnaryOperator delaySurvival) {
-    double before = (1 - loss) * (1 - delaySurvival.applyAsDouble(deltaNanos + etaNanos));
-    return before * suspected(0, delaySurvival);
-  }
-
-  /** E(T_M), the mean length of a mistake, in nanoseconds. */
-  double durationNanos(DoubleUnaryOperator delaySurvival) {
+  /** E(T_M), the mean length of a mistake. */
+  double duration() {
     double sum = 0;
     for (int n = 0; n < SLICES; n++) {
-      sum += suspected((n + 0.5) * etaNanos / SLICES, delaySurvival);
+      sum += suspected((n + 0.5) / SLICES);
     }
-    return sum * etaNanos / SLICES / startShare(delaySurvival);
+    return sum / SLICES * recurrence();
   }
 
-  /** The tight bound of the detection time, eta + delta, in nanoseconds. */
-  double detectionNanos() {
-    return etaNanos + deltaNanos;
+  /** Simulates this many beats for all the deltas at once; they must ascend. */
+  static List<Deviation> simulate(long seed, long beats, double loss, double... deltas) {
+    Network network =
+        Network.lossy(loss, r -> (long) (-DELAY * Schedule.SECOND * Math.log(1 - r.nextDouble())));
+    // The clocks are synchronised, so the detector knows when beat 0 is sent.
+    long[] firstSentNanos = new long[1];
+    Evaluator evaluator =
+        new Evaluator("nfd-s", (interval, now) -> detector(firstSentNanos[0], now), false, deltas);
+    new GeneratedTrace(TraceKind.LAN, seed, 1, beats, client -> network)
+        .replay(
+            beat -> {
+              firstSentNanos[0] = beat.sentNanos() - beat.sequence() * Schedule.SECOND;
+              evaluator.accept(beat);
+            });
+    return evaluator.scores("nfd-s").stream()
+        .map(score -> new NfdS(score.threshold(), loss).deviation(score))
+        .toList();
   }
 
-  /** The detector of a sender whose beat 0 is sent at a known time. Its threshold is delta in s. */
-  static Detector detector(long etaNanos, long firstSentNanos) {
-    return new Detector() {
-      private long freshest;
-
-      @Override
-      public void onBeat(long sequence, long nowNanos) {
-        freshest = Math.max(freshest, sequence);
-      }
-
-      @Override
-      public void onInterval(long intervalNanos, long nowNanos) {
-        throw new UnsupportedOperationException("NFD-S has one interval");
-      }
-
-      @Override
-      public double suspicion(long nowNanos) {
-        return Math.max(0, (double) (nowNanos - dueNanos())) / Schedule.SECOND;
-      }
-
+  private static Detector detector(long firstSentNanos, long nowNanos) {
+    return new Detector(nowNanos) {
       @Override
       public long deadlineNanos(double threshold) {
-        return dueNanos() + (long) (threshold * Schedule.SECOND);
-      }
-
-      private long dueNanos() {
-        return firstSentNanos + (freshest + 1) * etaNanos;
+        long dueNanos = firstSentNanos + (sequence() + 1) * Schedule.SECOND;
+        return dueNanos + (long) (threshold * Schedule.SECOND);
       }
     };
+  }
+
+  private Deviation deviation(Score score) {
+    double durationMs = score.mistakeDurationMeanMs();
+    return new Deviation(
+        off(durationMs / (1 - score.queryAccuracy()), recurrence()),
+        off(durationMs, duration()),
+        Math.max(
+            off(score.detectionMeanMs(), 1 + delta), off(score.detectionWorstMs(), 1 + delta)));
+  }
+
+  private static double off(double measuredMs, double expectedSeconds) {
+    return 100 * Math.abs(measuredMs / 1_000 / expectedSeconds - 1);
   }
 }

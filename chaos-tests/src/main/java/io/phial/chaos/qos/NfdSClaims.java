@@ -1,64 +1,29 @@
 package io.phial.chaos.qos;
 
-import io.phial.chaos.claim.Bound;
-import io.phial.chaos.claim.Claim;
-import io.phial.chaos.claim.Ledger;
-import java.io.IOException;
-import java.time.Duration;
+import io.phial.chaos.prove.ClaimSuite;
+import io.phial.chaos.prove.Claims;
+import io.phial.chaos.qos.NfdS.Deviation;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.DoubleStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Checks the simulator against the closed form of NFD-S. */
-public final class NfdSClaims {
-  private static final long BEATS = 20_000_000;
-  private static final long BEATS_QUICK = 2_000_000;
-
-  private final boolean quick;
-  private final Claim recurrence;
-  private final Claim duration;
-  private final Claim detection;
-
-  /**
-   * Creates the claims for an area.
-   *
-   * @param quick fewer beats, and only the steps of the staircase that they resolve
-   */
-  public NfdSClaims(String area, boolean quick) {
-    this.quick = quick;
+@ClaimSuite
+@Tag("phi")
+class NfdSClaims {
+  @Test
+  void closedForm(Claims claims) {
+    long beats = claims.isQuick() ? 2_000_000 : 20_000_000;
+    double[] deltas = claims.isQuick() ? new double[] {1.1, 1.5} : new double[] {1.1, 1.5, 2.1};
+    List<Deviation> all = new ArrayList<>(NfdS.simulate(claims.seed(), beats, 0.01, 0.5, 1));
+    all.addAll(NfdS.simulate(claims.seed(), beats, 0.1, deltas));
     String of = " of the simulated NFD-S detector, deviation from the closed form";
-    recurrence = new Claim(area, "mistake recurrence time" + of, Bound.atMost(3), "%");
-    duration = new Claim(area, "mistake duration" + of, Bound.atMost(3), "%");
-    detection = new Claim(area, "detection time" + of, Bound.atMost(3), "%");
-  }
-
-  /** All claims, in display order. */
-  public List<Claim> claims() {
-    // Mistake duration is too noisy in a quick run: most mistakes are short, a few last an
-    // interval.
-    return quick ? List.of(recurrence, detection) : List.of(recurrence, duration, detection);
-  }
-
-  /** Measures all claims. */
-  public void measure(long seed, Ledger ledger) throws IOException, InterruptedException {
-    long start = System.nanoTime();
-    long beats = quick ? BEATS_QUICK : BEATS;
-    double[] tenPerCent = quick ? new double[] {1.1, 1.5} : new double[] {1.1, 1.5, 2.1};
-    List<NfdSRun.Deviation> errors = new ArrayList<>();
-    try (QosRun run = new QosRun(1)) {
-      errors.addAll(NfdSRun.errors(run, seed, beats, 0.01, 0.5, 1.0));
-      errors.addAll(NfdSRun.errors(run, seed, beats, 0.1, tenPerCent));
+    claims.atMost("mistake recurrence time" + of, 3, "%", Curves.max(all, Deviation::recurrence));
+    // A quick run is too noisy for this: most mistakes are short, a few last an interval.
+    if (!claims.isQuick()) {
+      claims.atMost("mistake duration" + of, 3, "%", Curves.max(all, Deviation::duration));
     }
-    errors.forEach(error -> ledger.note(error.toString()));
-    Duration took = Duration.ofNanos(System.nanoTime() - start);
-    enter(ledger, recurrence, errors.stream().mapToDouble(NfdSRun.Deviation::recurrence), took);
-    if (!quick) {
-      enter(ledger, duration, errors.stream().mapToDouble(NfdSRun.Deviation::duration), took);
-    }
-    enter(ledger, detection, errors.stream().mapToDouble(NfdSRun.Deviation::detection), took);
-  }
-
-  private static void enter(Ledger ledger, Claim claim, DoubleStream errors, Duration took) {
-    ledger.measured(claim, errors.max().orElse(Double.NaN), took);
+    claims.atMost("detection time" + of, 3, "%", Curves.max(all, Deviation::detection));
   }
 }

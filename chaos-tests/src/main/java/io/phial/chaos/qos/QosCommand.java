@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -96,19 +98,18 @@ public final class QosCommand implements Callable<Integer> {
   private @Nullable Path html;
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    PrintWriter out = specOrThrow().commandLine().getOut();
-    List<Score> scores = new ArrayList<>();
-    List<DetectorKind> kinds = kinds();
-    List<TraceKind> traces = traces();
+  public Integer call() throws IOException {
     checkUsage();
-    try (QosRun run = new QosRun(Runtime.getRuntime().availableProcessors())) {
-      if (trace != null) {
-        scores.addAll(recorded(run, trace, kinds));
-      } else {
-        for (TraceKind kind : traces) {
-          scores.addAll(generated(run, kind, kinds));
-        }
+    PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
+    List<DetectorKind> kinds = selected(DetectorKind.values(), DetectorKind::label);
+    List<Score> scores = new ArrayList<>();
+    if (trace != null) {
+      scores.addAll(recorded(trace, kinds, out));
+    } else {
+      for (TraceKind kind : selected(TraceKind.values(), TraceKind::label)) {
+        say(kind.label() + ": " + kind.description());
+        Trace generated = kind.generate(seed, beats);
+        scores.addAll(generated.sweep(generated.evaluators(kinds), QosReport.RATES));
       }
     }
     if (json) {
@@ -130,57 +131,32 @@ public final class QosCommand implements Callable<Integer> {
     if (!(intervalMillis >= 0 && intervalMillis <= 7 * 86_400_000.0)) {
       throw usage("--interval-ms must be 0 to 604800000, was " + intervalMillis);
     }
+    Stream<String> traces = Stream.of(TraceKind.values()).map(TraceKind::label);
+    List<String> known =
+        Stream.concat(traces, Stream.of(DetectorKind.values()).map(DetectorKind::label)).toList();
     for (String name : only) {
-      boolean known =
-          Arrays.stream(DetectorKind.values()).anyMatch(kind -> kind.label().equals(name))
-              || Arrays.stream(TraceKind.values()).anyMatch(kind -> kind.label().equals(name));
-      if (!known) {
-        throw usage("--only must name one of " + names() + ", was " + name);
+      if (!known.contains(name)) {
+        throw usage("--only must name one of " + String.join(", ", known) + ", was " + name);
       }
     }
   }
 
-  private static String names() {
-    return Arrays.stream(TraceKind.values()).map(TraceKind::label).collect(Collectors.joining(", "))
-        + ", "
-        + Arrays.stream(DetectorKind.values())
-            .map(DetectorKind::label)
-            .collect(Collectors.joining(", "));
+  /** Returns those that {@code --only} names, or all if it names none of them. */
+  private <T> List<T> selected(T[] all, Function<T, String> label) {
+    List<T> named = Stream.of(all).filter(one -> only.contains(label.apply(one))).toList();
+    return named.isEmpty() ? List.of(all) : named;
   }
 
-  private List<DetectorKind> kinds() {
-    List<DetectorKind> all = List.of(DetectorKind.values());
-    List<DetectorKind> named = all.stream().filter(k -> only.contains(k.label())).toList();
-    return named.isEmpty() ? all : named;
-  }
-
-  private List<TraceKind> traces() {
-    List<TraceKind> all = List.of(TraceKind.values());
-    List<TraceKind> named = all.stream().filter(k -> only.contains(k.label())).toList();
-    return named.isEmpty() ? all : named;
-  }
-
-  private List<Score> generated(QosRun run, TraceKind kind, List<DetectorKind> kinds)
-      throws IOException, InterruptedException {
-    say(kind.label() + ": " + kind.description());
-    try (BeatSource source = kind.generate(seed, beats)) {
-      return run.sweep(source, () -> kind.generate(seed, beats), kinds);
-    }
-  }
-
-  private List<Score> recorded(QosRun run, Path file, List<DetectorKind> kinds)
-      throws InterruptedException {
-    long interval = (long) (intervalMillis * Score.MILLI);
-    TimeUnitOfTrace timeUnit = unitOfTrace();
-    try (RecordedTrace source = new RecordedTrace(file, timeUnit, interval)) {
+  private List<Score> recorded(Path file, List<DetectorKind> kinds, PrintWriter out) {
+    try {
+      var source = new RecordedTrace(file, unitOfTrace(), (long) (intervalMillis * Score.MILLI));
       say("replaying " + source.name());
-      List<Score> scores =
-          run.sweep(source, () -> new RecordedTrace(file, timeUnit, interval), kinds);
+      List<Score> scores = source.sweep(source.evaluators(kinds), QosReport.RATES);
       if (scores.get(0).beats() == 0) {
         throw new IOException("no client has two beats with rising sequence numbers");
       }
       if (!json) {
-        specOrThrow().commandLine().getOut().print(ThresholdAdvice.text(scores, source));
+        out.print(ThresholdAdvice.text(scores, source));
       }
       return scores;
     } catch (NoSuchFileException e) {
@@ -205,19 +181,10 @@ public final class QosCommand implements Callable<Integer> {
   }
 
   private void say(String line) {
-    PrintWriter progress = specOrThrow().commandLine().getErr();
-    progress.println(line);
-    progress.flush();
+    Objects.requireNonNull(spec).commandLine().getErr().append(line).append('\n').flush();
   }
 
   private ParameterException usage(String message) {
-    return new ParameterException(specOrThrow().commandLine(), message);
-  }
-
-  private CommandSpec specOrThrow() {
-    if (spec == null) {
-      throw new IllegalStateException("picocli has not set the command's model");
-    }
-    return spec;
+    return new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
   }
 }

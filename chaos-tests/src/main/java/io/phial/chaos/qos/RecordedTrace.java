@@ -5,18 +5,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
- * A recorded trace. The file is read twice: first to check it and to find each sender's interval
- * and clock offset, then as a stream. One whose arrival times go back is sorted in memory if it is
+ * A recorded trace. The file is read once to check it and to find each sender's interval and clock
+ * offset, and again for each replay. One whose arrival times go back is sorted in memory if it is
  * not too long.
  */
-final class RecordedTrace implements BeatSource {
+final class RecordedTrace implements Trace {
   /** The maximum number of senders. */
   static final int CLIENTS_MAX = 100_000;
 
@@ -26,24 +25,27 @@ final class RecordedTrace implements BeatSource {
   /** The maximum number of rows if the file is not sorted by arrival time. */
   static final int UNSORTED_ROWS_MAX = 4_000_000;
 
-  private final String name;
-  private final TraceLines lines;
-  private Senders scanned = new Senders();
-  private final Senders replayed = new Senders();
+  private final Path file;
+  private final TimeUnitOfTrace unit;
   private final long givenIntervalNanos;
   private final long usualIntervalNanos;
-  private final @Nullable Iterator<TraceLines.Row> sorted;
   private final boolean isCutOff;
-  private long rowsLeft;
+
+  /** The rows that arrived, if the file is not in that order; otherwise empty. */
+  private final List<TraceLines.Row> sorted = new ArrayList<>();
+
+  private Senders scanned = new Senders();
+  private long rows;
 
   /**
    * Checks the file.
    *
    * @param intervalNanos the interval of every sender, or 0 to find it
-   * @throws TraceFormatException when a line is wrong
+   * @throws IOException when a line is wrong
    */
   RecordedTrace(Path file, TimeUnitOfTrace unit, long intervalNanos) throws IOException {
-    this.name = String.valueOf(file.getFileName());
+    this.file = file;
+    this.unit = unit;
     this.givenIntervalNanos = intervalNanos;
     if (Files.exists(file) && !Files.isRegularFile(file)) {
       throw new IOException("must be a regular file, because it is read several times");
@@ -53,8 +55,9 @@ final class RecordedTrace implements BeatSource {
       isSorted = scan(first);
       isCutOff = first.isCutOff();
     }
-    this.lines = new TraceLines(file, unit);
-    this.sorted = isSorted ? null : sort().iterator();
+    if (!isSorted) {
+      sort();
+    }
     long[] known =
         scanned.all().stream()
             .mapToLong(Sender::intervalNanos)
@@ -71,14 +74,15 @@ final class RecordedTrace implements BeatSource {
     long arrivedNanos = Long.MIN_VALUE;
     for (TraceLines.Row row = first.next(); row != null; row = first.next()) {
       scanned.of(row);
-      check(++rowsLeft, row.line());
+      rows++;
+      check(row.line());
       Long arrived = row.arrivedNanos();
       if (arrived != null && arrived < arrivedNanos && regress == 0) {
         regress = row.line();
       }
       arrivedNanos = arrived == null ? arrivedNanos : Math.max(arrivedNanos, arrived);
-      if (regress > 0 && rowsLeft > UNSORTED_ROWS_MAX) {
-        throw new TraceFormatException(
+      if (regress > 0 && rows > UNSORTED_ROWS_MAX) {
+        throw TraceLines.error(
             regress,
             "arrival time must not go back in a file of more than "
                 + UNSORTED_ROWS_MAX
@@ -86,131 +90,108 @@ final class RecordedTrace implements BeatSource {
       }
     }
     if (arrivedNanos == Long.MIN_VALUE) {
-      throw new TraceFormatException(1, "the file must have a beat that arrived");
+      throw TraceLines.error(1, "the file must have a beat that arrived");
     }
     return regress == 0;
   }
 
-  private void check(long rows, long line) throws TraceFormatException {
+  private void check(long line) throws IOException {
     if (clients() > CLIENTS_MAX) {
-      throw new TraceFormatException(
-          line, "clients and their restarts must be at most " + CLIENTS_MAX);
+      throw TraceLines.error(line, "clients and their restarts must be at most " + CLIENTS_MAX);
     }
     if (rows > ROWS_MAX) {
-      throw new TraceFormatException(line, "rows must be at most " + ROWS_MAX);
+      throw TraceLines.error(line, "rows must be at most " + ROWS_MAX);
     }
   }
 
   /** Sorts the rows that arrived, and assigns them to senders again in that order. */
-  private List<TraceLines.Row> sort() throws IOException {
-    List<TraceLines.Row> rows = new ArrayList<>();
-    for (TraceLines.Row row = lines.next(); row != null && rowsLeft-- > 0; row = lines.next()) {
-      if (row.arrivedNanos() != null) {
-        rows.add(row);
-      }
-    }
-    rows.sort(Comparator.comparingLong(row -> Objects.requireNonNull(row.arrivedNanos())));
+  private void sort() throws IOException {
+    read(sorted::add);
+    sorted.removeIf(row -> row.arrivedNanos() == null);
+    sorted.sort(Comparator.comparingLong(row -> Objects.requireNonNull(row.arrivedNanos())));
     scanned = new Senders();
-    for (TraceLines.Row row : rows) {
+    for (TraceLines.Row row : sorted) {
       scanned.of(row);
-      check(rows.size(), row.line());
+      check(row.line());
     }
-    rowsLeft = rows.size();
-    return rows;
   }
 
-  /** Returns the next beat that arrived, or null. Ignores rows that a recorder added since. */
-  private @Nullable Beat read() throws IOException {
-    while (rowsLeft-- > 0) {
-      TraceLines.Row row = sorted == null ? lines.next() : sorted.next();
-      if (row == null) {
-        break;
-      }
-      Sender sender = scanned.all().get(replayed.of(row).number());
-      Long arrived = row.arrivedNanos();
-      if (arrived != null) {
-        Long sent = sender.hasSendTimes() ? row.sentNanos() : null;
-        boolean isOwn = givenIntervalNanos == 0 && sender.intervalNanos() > 0;
-        return new Beat(
-            sender.number(),
-            row.sequence(),
-            sent == null ? arrived : sent + sender.clockOffsetNanos(),
-            arrived,
-            isOwn ? sender.intervalNanos() : usualIntervalNanos,
-            Part.STEADY);
+  /** Reads the file again, without the rows that a recorder has added since the check. */
+  private void read(Consumer<TraceLines.Row> sink) throws IOException {
+    try (TraceLines lines = new TraceLines(file, unit)) {
+      for (long n = 0; n < rows; n++) {
+        Optional.ofNullable(lines.next()).ifPresent(sink);
       }
     }
-    return null;
+  }
+
+  @Override
+  public void replay(Consumer<Beat> sink) throws IOException {
+    Senders replayed = new Senders();
+    Consumer<TraceLines.Row> replay = row -> pass(row, replayed.of(row).number(), sink);
+    if (sorted.isEmpty()) {
+      read(replay);
+    } else {
+      sorted.forEach(replay);
+    }
+  }
+
+  private void pass(TraceLines.Row row, int client, Consumer<Beat> sink) {
+    Sender sender = scanned.all().get(client);
+    Long arrived = row.arrivedNanos();
+    if (arrived != null) {
+      Long sent = sender.hasSendTimes() ? row.sentNanos() : null;
+      long sentNanos = sent == null ? arrived : sent + sender.clockOffsetNanos();
+      boolean isOwn = givenIntervalNanos == 0 && sender.intervalNanos() > 0;
+      long interval = isOwn ? sender.intervalNanos() : usualIntervalNanos;
+      sink.accept(new Beat(client, row.sequence(), sentNanos, arrived, interval, ""));
+    }
   }
 
   /** Explains where the replay departs from the file. */
   List<String> notes() {
     List<String> notes = new ArrayList<>();
-    if (scanned.restarts() > 0) {
-      notes.add(
-          "Counters that restart: "
-              + scanned.restarts()
-              + ". The gap before a restart is not judged.");
-    }
-    if (scanned.oldRows() > 0) {
-      notes.add(
-          "Rows ignored because they repeat a beat or come after a later one: "
-              + scanned.oldRows()
-              + ".");
-    }
+    note(
+        notes,
+        "Counters that restart: %d. The gap before a restart is not judged.",
+        scanned.restarts());
+    note(
+        notes,
+        "Rows ignored because they repeat a beat or come after a later one: %d.",
+        scanned.oldRows());
     if (isCutOff) {
       notes.add("The last row is cut off and ignored.");
     }
+    List<Sender> timed = scanned.all().stream().filter(Sender::hasSendTimes).toList();
     note(
         notes,
-        sender -> !sender.hasSendTimes(),
-        "Senders without usable send times: ",
-        ". Their detection times start at the last arrival.");
+        "Senders without usable send times: %d. Their detection times start at the last arrival.",
+        clients() - timed.size());
     note(
         notes,
-        sender -> sender.hasSendTimes() && sender.clockOffsetNanos() != 0,
-        "Senders whose clock differs from the receiver's: ",
-        ". Their detection times leave out the delay of their fastest beat.");
+        "Senders whose clock differs from the receiver's: %d."
+            + " Their detection times leave out the delay of their fastest beat.",
+        timed.stream().filter(sender -> sender.clockOffsetNanos() != 0).count());
     return notes;
   }
 
-  private void note(List<String> notes, Predicate<Sender> applies, String before, String after) {
-    long count = scanned.all().stream().filter(applies).count();
+  private static void note(List<String> notes, String text, long count) {
     if (count > 0) {
-      notes.add(before + count + after);
+      notes.add(QosReport.format(text, count));
     }
   }
 
   @Override
   public String name() {
-    return name;
+    return String.valueOf(file.getFileName());
   }
 
-  @Override
-  public int clients() {
+  int clients() {
     return scanned.all().size();
   }
 
   @Override
   public long intervalNanos() {
     return usualIntervalNanos;
-  }
-
-  @Override
-  public boolean next(Beats batch) throws IOException {
-    batch.clear();
-    while (!batch.isFull()) {
-      Beat beat = read();
-      if (beat == null) {
-        break;
-      }
-      batch.add(beat);
-    }
-    return batch.size() > 0;
-  }
-
-  @Override
-  public void close() throws IOException {
-    lines.close();
   }
 }

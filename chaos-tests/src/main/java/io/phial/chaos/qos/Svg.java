@@ -1,34 +1,62 @@
 package io.phial.chaos.qos;
 
-import java.math.BigDecimal;
-import java.math.MathContext;
-import java.util.List;
-import java.util.Locale;
+import static io.phial.chaos.qos.QosReport.format;
 
-/** A plot with two axes as SVG text. */
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+
+/** A plot of scores as SVG text. The axes span x from 58 to 505 and y from 285 up to 12. */
 final class Svg {
-  private static final int WIDTH = 520;
-  private static final int HEIGHT = 330;
-  private static final int LEFT = 58;
-  private static final int RIGHT = 505;
-  private static final int TOP = 12;
-  private static final int BOTTOM = 285;
+  private static final String FRAME =
+      """
+      <rect x="58" y="12" width="447" height="273" fill="none" stroke="#8c959f"/>
+      <text x="281" y="322" text-anchor="middle">%s</text>
+      <text x="14" y="148" text-anchor="middle" transform="rotate(-90 14 148)">%s</text>
+      """;
+  private static final String X_TICK =
+      """
+      <path d="M%1$.1f 12V285" stroke="#d8dee4"/>
+      <text x="%1$.1f" y="301" text-anchor="middle">%2$s</text>
+      """;
+  private static final String Y_TICK =
+      """
+      <path d="M58 %.1fH505" stroke="#d8dee4"/>
+      <text x="52" y="%.1f" text-anchor="end">%s</text>
+      """;
+  private static final String DIAGONAL =
+      """
+      <clipPath id="plot"><rect x="58" y="12" width="447" height="273"/></clipPath>
+      <g clip-path="url(#plot)"><path d="M%sL%sL%sL%sZ" fill="#ddf4ff"/>\
+      <path d="M%sL%s" stroke="#8c959f" stroke-dasharray="4 3"/></g>
+      """;
 
   /**
    * One axis.
    *
-   * @param title with the unit shown
-   * @param least value at its start; above 0 when logarithmic
-   * @param most value at its end
-   * @param isLog true when it is logarithmic
-   * @param shownPerValue what a value is multiplied by to be shown
+   * @param value the value of a score on this axis
    */
-  record Axis(String title, double least, double most, boolean isLog, double shownPerValue) {
+  record Axis(
+      String title, double least, double most, boolean isLog, ToDoubleFunction<Score> value) {
     /** Where a value lies, 0 to 1; outside of that when it is off the axis. */
-    double share(double value) {
-      return isLog
-          ? Math.log(value / least) / Math.log(most / least)
-          : (value - least) / (most - least);
+    double share(double at) {
+      return isLog ? Math.log(at / least) / Math.log(most / least) : (at - least) / (most - least);
+    }
+
+    boolean shows(Score score) {
+      return value.applyAsDouble(score) >= least && value.applyAsDouble(score) <= most;
+    }
+
+    /** Returns the whole numbers, or on a logarithmic axis these multiples of each power of ten. */
+    double[] ticks(double... multiples) {
+      DoubleStream all =
+          isLog
+              ? IntStream.rangeClosed(-9, 2)
+                  .mapToDouble(decade -> Math.pow(10, decade))
+                  .flatMap(power -> DoubleStream.of(multiples).map(times -> times * power))
+              : IntStream.rangeClosed(0, (int) most).asDoubleStream();
+      return all.filter(tick -> tick >= least * 0.999 && tick <= most * 1.001).toArray();
     }
   }
 
@@ -39,144 +67,80 @@ final class Svg {
   Svg(Axis x, Axis y) {
     this.x = x;
     this.y = y;
-    grid(x, true);
-    grid(y, false);
-    append(
-        "<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" fill=\"none\" stroke=\"#8c959f\"/>",
-        LEFT, TOP, RIGHT - LEFT, BOTTOM - TOP);
-    append(
-        "<text x=\"%d\" y=\"%d\" text-anchor=\"middle\">%s</text>",
-        (LEFT + RIGHT) / 2, HEIGHT - 8, escaped(x.title));
-    int middle = (TOP + BOTTOM) / 2;
-    append(
-        "<text x=\"14\" y=\"%d\" text-anchor=\"middle\" transform=\"rotate(-90 14 %d)\">%s</text>",
-        middle, middle, escaped(y.title));
+    // The time axis spans fewer decades than the rate axis, so it gets more ticks.
+    for (double tick : x.ticks(1, 2, 5)) {
+      body.append(format(X_TICK, px(tick), label(tick)));
+    }
+    for (double tick : y.ticks(1)) {
+      body.append(format(Y_TICK, py(tick), py(tick) + 4, label(tick)));
+    }
+    body.append(format(FRAME, x.title, y.title));
   }
 
-  private void grid(Axis axis, boolean isX) {
-    if (!axis.isLog) {
-      for (int v = (int) Math.ceil(axis.least); v <= axis.most; v++) {
-        tick(axis, isX, v, true);
-      }
-      return;
-    }
-    for (int decade = (int) Math.floor(Math.log10(axis.least));
-        Math.pow(10, decade) <= axis.most;
-        decade++) {
-      for (int digit = 1; digit <= 9; digit++) {
-        double value = digit * Math.pow(10, decade);
-        // The time axis spans fewer decades than the rate axis, so it labels more ticks.
-        boolean isNumbered = digit == 1 || (isX && (digit == 2 || digit == 5));
-        if (value >= axis.least * 0.999 && value <= axis.most * 1.001 && (isNumbered || !isX)) {
-          tick(axis, isX, value, isNumbered);
-        }
-      }
-    }
-  }
-
-  private void tick(Axis axis, boolean isX, double value, boolean isNumbered) {
-    double at = isX ? px(value) : py(value);
-    if (isNumbered) {
-      String shown = number(value * axis.shownPerValue);
-      if (isX) {
-        append("<path d=\"M%.1f %dV%d\" stroke=\"#d8dee4\"/>", at, TOP, BOTTOM);
-        append(
-            "<text x=\"%.1f\" y=\"%d\" text-anchor=\"middle\">%s</text>", at, BOTTOM + 16, shown);
-      } else {
-        append("<path d=\"M%d %.1fH%d\" stroke=\"#d8dee4\"/>", LEFT, at, RIGHT);
-        append("<text x=\"%d\" y=\"%.1f\" text-anchor=\"end\">%s</text>", LEFT - 6, at + 4, shown);
-      }
-    }
-  }
-
-  /** Draws a polyline, omitting points outside the plot. */
-  void line(List<double[]> points, String colour, double width) {
+  /** Draws one detector's curve, omitting scores outside the plot. Phial's is the boldest. */
+  void line(List<Score> curve, String colour) {
     StringBuilder path = new StringBuilder();
-    boolean down = false;
-    for (double[] point : points) {
-      boolean inside = isInside(x.share(point[0])) && isInside(y.share(point[1]));
-      if (inside) {
-        path.append(
-            String.format(
-                Locale.ROOT, "%s%.1f %.1f", down ? "L" : "M", px(point[0]), py(point[1])));
+    boolean isDown = false;
+    for (Score score : curve) {
+      boolean isInside = x.shows(score) && y.shows(score);
+      if (isInside) {
+        path.append(isDown ? "L" : "M");
+        path.append(point(x.value.applyAsDouble(score), y.value.applyAsDouble(score)));
       }
-      down = inside;
+      isDown = isInside;
     }
     if (!path.isEmpty()) {
-      append(
-          "<path d=\"%s\" fill=\"none\" stroke=\"%s\" stroke-width=\"%.1f\"/>",
-          path, colour, width);
+      double width = curve.get(0).detector().startsWith("calibrated") ? 2.5 : 1.3;
+      String element = "<path d=\"%s\" fill=\"none\" stroke=\"%s\" stroke-width=\"%.1f\"/>\n";
+      body.append(format(element, path, colour, width));
     }
   }
 
-  /** A marked point with a small text beside it. */
-  void dot(double valueX, double valueY, String colour, String label) {
-    if (isInside(x.share(valueX)) && isInside(y.share(valueY))) {
-      append(
-          "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"3.5\" fill=\"%s\"/>",
-          px(valueX), py(valueY), colour);
-      append(
-          "<text x=\"%.1f\" y=\"%.1f\">%s</text>", px(valueX) + 5, py(valueY) - 4, escaped(label));
+  /** Marks a score and labels it with its threshold. */
+  void dot(Score score, String colour) {
+    if (x.shows(score) && y.shows(score)) {
+      double cx = px(x.value.applyAsDouble(score));
+      double cy = py(y.value.applyAsDouble(score));
+      body.append(
+          format("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"3.5\" fill=\"%s\"/>\n", cx, cy, colour));
+      body.append(
+          format("<text x=\"%.1f\" y=\"%.1f\">%.0f</text>\n", cx + 5, cy - 4, score.threshold()));
     }
   }
 
-  /** A straight line between two points with a band of this height above and below it. */
-  void band(List<double[]> ends, double half) {
-    double[] a = ends.get(0);
-    double[] b = ends.get(1);
-    append(
-        "<clipPath id=\"plot\"><rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\"/></clipPath>",
-        LEFT, TOP, RIGHT - LEFT, BOTTOM - TOP);
-    append(
-        "<g clip-path=\"url(#plot)\"><path d=\"M%.1f %.1fL%.1f %.1fL%.1f %.1fL%.1f %.1fZ\""
-            + " fill=\"#ddf4ff\"/><path d=\"M%.1f %.1fL%.1f %.1f\" stroke=\"#8c959f\""
-            + " stroke-dasharray=\"4 3\"/></g>",
-        px(a[0]),
-        py(a[1] + half),
-        px(b[0]),
-        py(b[1] + half),
-        px(b[0]),
-        py(b[1] - half),
-        px(a[0]),
-        py(a[1] - half),
-        px(a[0]),
-        py(a[1]),
-        px(b[0]),
-        py(b[1]));
+  /** Draws the line y = x with a band of this height above and below it. */
+  void diagonal(double half) {
+    body.append(
+        format(
+            DIAGONAL,
+            point(x.least, x.least + half),
+            point(x.most, x.most + half),
+            point(x.most, x.most - half),
+            point(x.least, x.least - half),
+            point(x.least, x.least),
+            point(x.most, x.most)));
   }
 
-  private static boolean isInside(double share) {
-    return share >= 0 && share <= 1;
+  private String point(double atX, double atY) {
+    return format("%.1f %.1f", px(atX), py(atY));
   }
 
   private double px(double value) {
-    return LEFT + x.share(value) * (RIGHT - LEFT);
+    return 58 + x.share(value) * 447;
   }
 
   private double py(double value) {
-    return BOTTOM - y.share(value) * (BOTTOM - TOP);
+    return 285 - y.share(value) * 273;
   }
 
-  private static String number(double value) {
-    if (value >= 0.01 || value == 0) {
-      return BigDecimal.valueOf(value)
-          .round(new MathContext(2))
-          .stripTrailingZeros()
-          .toPlainString();
-    }
-    return String.format(Locale.ROOT, "%.0e", value).replace("e-0", "e-");
-  }
-
-  private void append(String format, Object... values) {
-    body.append(String.format(Locale.ROOT, format, values)).append('\n');
+  private static String label(double value) {
+    return value >= 0.01 || value == 0
+        ? QosReport.number(value).toPlainString()
+        : format("%.0e", value).replace("e-0", "e-");
   }
 
   /** The whole element. */
   String text() {
-    return "<svg viewBox=\"0 0 " + WIDTH + " " + HEIGHT + "\" role=\"img\">\n" + body + "</svg>";
-  }
-
-  static String escaped(String text) {
-    return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
+    return "<svg viewBox=\"0 0 520 330\" role=\"img\">\n" + body + "</svg>";
   }
 }

@@ -1,8 +1,9 @@
 package io.phial.chaos.qos;
 
+import static io.phial.chaos.qos.QosReport.format;
+
 import io.phial.chaos.detectors.DetectorKind;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /** Says in sentences what each threshold gives on a recorded trace. */
@@ -79,9 +80,5 @@ final class ThresholdAdvice {
     return millis < 7_200_000
         ? format("%.1f min", millis / 60_000)
         : format("%.1f h", millis / 3_600_000);
-  }
-
-  private static String format(String format, Object... values) {
-    return String.format(Locale.ROOT, format, values);
   }
 }

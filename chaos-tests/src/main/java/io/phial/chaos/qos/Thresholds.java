@@ -4,9 +4,14 @@ import io.phial.chaos.detectors.DetectorKind;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The thresholds of the sweep: steps so small that curves need no interpolation. */
 final class Thresholds {
+  /** Silences of many intervals, which fast beats and long outages need. */
+  private static final double[] FAR = ratios(41, 2_000, 1.06);
+
   private Thresholds() {}
 
   /**
@@ -16,48 +21,36 @@ final class Thresholds {
    */
   static double[] of(DetectorKind kind, double intervalSeconds) {
     return switch (kind) {
-      case CALIBRATED_PHI ->
-          with(with(steps(0.5, 2, 0.25), steps(2, 4.5, 0.1)), steps(4.5, 8.25, 0.5));
-      case NORMAL_PHI -> with(ratios(0.3, 300, 1.04), 2, 3, 4);
+      case CALIBRATED_PHI -> all(1, steps(0.5, 2, 0.25), steps(2, 4.5, 0.1), steps(4.5, 8.25, 0.5));
+      case NORMAL_PHI -> all(1, ratios(0.3, 300, 1.04), Curves.PROMISES);
       case EXPONENTIAL_PHI ->
-          with(
-              with(
-                  ratios(0.4, 0.46, 1.002), with(ratios(0.46, 30, 1.025), ratios(30, 1_000, 1.06))),
-              2,
-              3,
-              4);
+          all(
+              1,
+              ratios(0.4, 0.46, 1.002),
+              ratios(0.46, 30, 1.025),
+              ratios(30, 1_000, 1.06),
+              Curves.PROMISES);
       case CHEN, TWO_WINDOW ->
-          times(
-              intervalSeconds, with(ratios(0.001, 0.3, 1.08), with(ratios(0.3, 40, 1.03), far())));
-      case BERTIER -> with(with(ratios(0.1, 3, 1.06), ratios(3, 2_000, 1.04)), 1);
+          all(intervalSeconds, ratios(0.001, 0.3, 1.08), ratios(0.3, 40, 1.03), FAR);
+      case BERTIER -> all(1, ratios(0.1, 3, 1.06), ratios(3, 2_000, 1.04), new double[] {1});
       case FIXED ->
-          times(
+          all(
               intervalSeconds,
-              with(
-                  ratios(0.9, 1, 1.02),
-                  with(
-                      ratios(1, 1.06, 1.002),
-                      with(ratios(1.06, 1.5, 1.01), with(ratios(1.5, 40, 1.02), far())))));
+              ratios(0.9, 1, 1.02),
+              ratios(1, 1.06, 1.002),
+              ratios(1.06, 1.5, 1.01),
+              ratios(1.5, 40, 1.02),
+              FAR);
     };
-  }
-
-  /** Silences of many intervals, which fast beats and long outages need. */
-  private static double[] far() {
-    return ratios(41, 2_000, 1.06);
   }
 
   private static double[] steps(double from, double below, double step) {
     int count = (int) Math.round((below - from) / step);
-    // Two decimals, so that 2, 3 and 4 are exactly that.
-    return DoubleStream.iterate(0, i -> i < count, i -> i + 1)
-        .map(i -> Math.round((from + i * step) * 100) / 100.0)
-        .toArray();
+    return IntStream.range(0, count).mapToDouble(i -> from + i * step).toArray();
   }
 
   private static double[] ratios(double from, double to, double ratio) {
-    return DoubleStream.iterate(from, t -> t <= to, t -> t * ratio)
-        .map(Thresholds::rounded)
-        .toArray();
+    return DoubleStream.iterate(from, t -> t <= to, t -> t * ratio).toArray();
   }
 
   /** Four significant digits, which people can read and type. */
@@ -65,14 +58,9 @@ final class Thresholds {
     return new BigDecimal(value).round(new MathContext(4)).doubleValue();
   }
 
-  private static double[] times(double factor, double[] thresholds) {
-    return DoubleStream.of(thresholds).map(t -> rounded(t * factor)).toArray();
-  }
-
-  private static double[] with(double[] thresholds, double... more) {
-    return DoubleStream.concat(DoubleStream.of(thresholds), DoubleStream.of(more))
-        .sorted()
-        .distinct()
-        .toArray();
+  private static double[] all(double factor, double[]... ranges) {
+    DoubleStream values =
+        Stream.of(ranges).flatMapToDouble(DoubleStream::of).map(Thresholds::rounded);
+    return values.sorted().distinct().map(t -> rounded(t * factor)).toArray();
   }
 }

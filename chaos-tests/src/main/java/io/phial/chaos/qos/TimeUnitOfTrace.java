@@ -1,46 +1,37 @@
 package io.phial.chaos.qos;
 
-import org.jspecify.annotations.Nullable;
+import java.util.Locale;
+import java.util.stream.Stream;
 
 /** The time unit of a recorded trace. */
 enum TimeUnitOfTrace {
-  NS("ns", "nanoseconds", 1, "nanos"),
-  US("us", "microseconds", 1_000, "micros"),
-  MS("ms", "milliseconds", 1_000_000, "millis"),
-  S("s", "seconds", 1_000_000_000, "seconds");
+  NS("nanoseconds", 0, "ns|nanos"),
+  US("microseconds", 3, "us|micros"),
+  MS("milliseconds", 6, "ms|millis"),
+  S("seconds", 9, "_s|seconds");
 
-  private final String suffix;
-  private final String label;
-  private final long nanos;
-  private final String word;
+  final String label;
 
-  TimeUnitOfTrace(String suffix, String label, long nanos, String word) {
-    this.suffix = suffix;
+  /** The unit is 10 to this power of nanoseconds. */
+  final int exponent;
+
+  private final String endings;
+
+  TimeUnitOfTrace(String label, int exponent, String endings) {
     this.label = label;
-    this.nanos = nanos;
-    this.word = word;
-  }
-
-  String label() {
-    return label;
+    this.exponent = exponent;
+    this.endings = endings;
   }
 
   String suffix() {
-    return suffix;
+    return name().toLowerCase(Locale.ROOT);
   }
 
-  long nanos() {
-    return nanos;
-  }
-
-  /** The unit in which a column's name ends, or null; {@code name} is in lower case. */
-  static @Nullable TimeUnitOfTrace endOf(String name) {
-    for (TimeUnitOfTrace unit : values()) {
-      boolean bySuffix = unit == S ? name.endsWith("_s") : name.endsWith(unit.suffix);
-      if (bySuffix || name.endsWith(unit.word)) {
-        return unit;
-      }
-    }
-    return null;
+  /** Returns the unit in which a column's name ends, or the fallback. */
+  static TimeUnitOfTrace endOf(String column, TimeUnitOfTrace fallback) {
+    return Stream.of(values())
+        .filter(unit -> column.strip().matches("(?i).*(" + unit.endings + ")"))
+        .findFirst()
+        .orElse(fallback);
   }
 }

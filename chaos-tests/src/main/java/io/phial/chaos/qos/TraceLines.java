@@ -10,10 +10,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.Reader;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 import org.tukaani.xz.XZInputStream;
@@ -29,7 +30,6 @@ final class TraceLines implements Closeable {
   static final int LINE_CHARS_MAX = 512;
 
   private static final int FIELDS = 4;
-  private static final int FRACTION_DIGITS = 9;
   private static final int GZIP_MAGIC = 0x1F8B;
   private static final int XZ_MAGIC = 0xFD37;
   private static final int XZ_KIBIBYTES_MAX = 256 * 1024;
@@ -83,7 +83,7 @@ final class TraceLines implements Closeable {
         default -> bytes;
       };
     } catch (EOFException e) {
-      throw new TraceFormatException(1, TRUNCATED);
+      throw error(1, TRUNCATED);
     }
   }
 
@@ -103,13 +103,12 @@ final class TraceLines implements Closeable {
         throw error(
             "must have 4 fields (client, sequence, send time, arrival time), has " + fields.length);
       }
-      if (isHeaderPossible && isHeader(fields)) {
-        isHeaderPossible = false;
-        continue;
-      }
+      boolean isHeader = isHeaderPossible && isHeader(fields);
       isHeaderPossible = false;
-      arrivalDigits = digits(fields[3]);
-      return row(fields);
+      if (!isHeader) {
+        arrivalDigits = digits(fields[3]);
+        return row(fields);
+      }
     }
     return null;
   }
@@ -166,15 +165,13 @@ final class TraceLines implements Closeable {
         return false;
       }
     }
-    TimeUnitOfTrace sent = TimeUnitOfTrace.endOf(fields[2].strip().toLowerCase(Locale.ROOT));
-    TimeUnitOfTrace arrived = TimeUnitOfTrace.endOf(fields[3].strip().toLowerCase(Locale.ROOT));
     // A column without a unit has that of the other.
-    sentUnit = sent != null ? sent : arrived != null ? arrived : sentUnit;
-    arrivedUnit = arrived != null ? arrived : sentUnit;
+    sentUnit = TimeUnitOfTrace.endOf(fields[2], TimeUnitOfTrace.endOf(fields[3], sentUnit));
+    arrivedUnit = TimeUnitOfTrace.endOf(fields[3], sentUnit);
     return true;
   }
 
-  private Row row(String[] fields) throws TraceFormatException {
+  private Row row(String[] fields) throws IOException {
     String client = fields[0].strip();
     if (client.isEmpty()) {
       throw error("client must not be empty");
@@ -191,36 +188,27 @@ final class TraceLines implements Closeable {
   }
 
   private @Nullable Long nanos(String field, String value, TimeUnitOfTrace unit)
-      throws TraceFormatException {
+      throws IOException {
     if (value.isEmpty()) {
       return null;
     }
     try {
-      int point = value.indexOf('.');
-      String whole = point < 0 ? value : value.substring(0, point);
-      String fraction = point < 0 ? "" : value.substring(point + 1);
-      long nanos = Math.multiplyExact(whole.isEmpty() ? 0 : Long.parseLong(whole), unit.nanos());
-      long parts = 0;
-      long scale = unit.nanos();
-      for (int i = 0; i < fraction.length() && i < FRACTION_DIGITS; i++) {
-        scale /= 10;
-        parts += scale * digit(fraction.charAt(i));
+      if (value.contains("e") || value.contains("E")) {
+        throw new NumberFormatException("an exponent means that digits were lost");
       }
-      return value.startsWith("-") ? nanos - parts : Math.addExact(nanos, parts);
+      BigDecimal nanos = new BigDecimal(value).movePointRight(unit.exponent);
+      return nanos.setScale(0, RoundingMode.DOWN).longValueExact();
     } catch (NumberFormatException | ArithmeticException e) {
-      throw error(field + " must be a number of " + unit.label() + ", was '" + value + "'");
+      throw error(field + " must be a number of " + unit.label + ", was '" + value + "'");
     }
   }
 
-  private static int digit(char c) {
-    if (c < '0' || c > '9') {
-      throw new NumberFormatException("not a digit");
-    }
-    return c - '0';
+  private IOException error(String what) {
+    return error(line, what);
   }
 
-  private TraceFormatException error(String what) {
-    return new TraceFormatException(line, what);
+  static IOException error(long line, String what) {
+    return new IOException("line " + line + ": " + what);
   }
 
   @Override

@@ -24,11 +24,10 @@ class ClassicDetectorsTest {
 
   @Test
   void shouldFitANormalDistributionToTheGaps() {
-    NormalPhi detector = new NormalPhi(SECOND, 0);
+    Detector detector = new NormalPhi(SECOND, 0);
     long last = alternate(detector, 2_001);
     // Gaps of 0.9 s and 1.1 s in equal parts: mean 1 s, deviation 0.1 s.
-    assertThat(detector.suspicion(last + SECOND)).isCloseTo(0.30103, within(1e-5));
-    assertThat(detector.suspicion(last + 1_500 * MILLI)).isCloseTo(6.54265, within(1e-4));
+    assertThat(detector.deadlineNanos(0.30103) - last).isCloseTo(SECOND, within(MILLI / 100));
     assertThat(detector.deadlineNanos(6.54265) - last)
         .isCloseTo(1_500 * MILLI, within(MILLI / 100));
   }
@@ -42,22 +41,21 @@ class ClassicDetectorsTest {
       detector.onBeat(2_001 + n, last + n * 5L * SECOND);
     }
     // Gaps above two intervals are never learned.
-    assertThat(detector.suspicion(last + 5_001L * SECOND)).isCloseTo(0.4343, within(1e-3));
+    assertThat(detector.deadlineNanos(0.4343) - last).isCloseTo(5_001 * SECOND, within(MILLI));
   }
 
   @Test
   void shouldExpectTheNextArrivalBySequence() {
-    Chen detector = new Chen(SECOND, 0);
+    Detector detector = DetectorKind.CHEN.fleet(1).detector(SECOND, 0);
     alternate(detector, 2_000);
     // Lost beats do not move the schedule; they are counted.
     detector.onBeat(2_005, 2_005 * SECOND);
-    assertThat(detector.suspicion(2_006 * SECOND)).isCloseTo(0, within(1e-4));
     assertThat(detector.deadlineNanos(0.3)).isCloseTo(2_006_300 * MILLI, within(MILLI / 10));
   }
 
   @Test
   void shouldTakeTheLaterOfTheTwoWindows() {
-    TwoWindow detector = new TwoWindow(SECOND, 0);
+    Detector detector = DetectorKind.TWO_WINDOW.fleet(1).detector(SECOND, 0);
     long last = alternate(detector, 2_000);
     assertThat(last).isEqualTo(2_000_050 * MILLI);
     assertThat(detector.deadlineNanos(0.3)).isCloseTo(2_001_350 * MILLI, within(MILLI / 10));
@@ -68,21 +66,19 @@ class ClassicDetectorsTest {
   @Test
   void shouldFollowTheErrorAsARetransmissionTimerDoes() {
     Bertier detector = new Bertier(SECOND, 0);
-    long last = alternate(detector, 2_000);
+    alternate(detector, 2_000);
     // Errors of +-50 ms about 0: var settles at 50 ms, delay between +-2.7 ms.
     double margin = (detector.deadlineNanos(1) - 2_001 * SECOND) / (double) MILLI;
     assertThat(margin).isBetween(195.0, 225.0);
-    assertThat(detector.suspicion(last)).isZero();
     detector.onBeat(2_003, 2_003 * SECOND);
     assertThat(detector.deadlineNanos(1)).isBetween(2_004 * SECOND, 2_004_250 * MILLI);
   }
 
   @Test
   void shouldWaitAFixedTimeSinceTheLastBeat() {
-    FixedTimeout detector = new FixedTimeout(0);
+    Detector detector = DetectorKind.FIXED.fleet(1).detector(SECOND, 0);
     long last = alternate(detector, 10);
     assertThat(detector.deadlineNanos(2.5) - last).isEqualTo(2_500 * MILLI);
-    assertThat(detector.suspicion(last + 700 * MILLI)).isEqualTo(0.7);
   }
 
   @Test
@@ -90,7 +86,7 @@ class ClassicDetectorsTest {
     for (DetectorKind kind : DetectorKind.values()) {
       Detector detector = kind.fleet(3).detector(SECOND, 0);
       long last = alternate(detector, 500);
-      detector.onInterval(30 * SECOND, last);
+      detector.onInterval(30 * SECOND);
       long deadline = detector.deadlineNanos(3) - last;
       boolean knowsIntervals =
           switch (kind) {
@@ -111,13 +107,13 @@ class ClassicDetectorsTest {
     "100, 21.273453560966447"
   })
   void shouldInvertTheNormalTail(double phi, double y) {
-    assertThat(NormalQuantile.ofPhi(phi)).isCloseTo(y, within(1e-9));
+    assertThat(NormalPhi.quantile(phi)).isCloseTo(y, within(1e-9));
   }
 
   @Test
   void shouldInvertTheNormalTailEverywhere() {
     for (double phi = 1e-6; phi < 1e6; phi *= 1.0173) {
-      double y = NormalQuantile.ofPhi(phi);
+      double y = NormalPhi.quantile(phi);
       double back = -io.phial.core.phi.NormalDistribution.logSurvival(y) / Math.log(10);
       assertThat(back).isCloseTo(phi, within(1e-8 * Math.max(1, phi)));
     }

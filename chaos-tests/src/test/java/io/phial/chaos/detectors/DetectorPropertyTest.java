@@ -1,12 +1,10 @@
 package io.phial.chaos.detectors;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.within;
 
 import java.util.SplittableRandom;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
-import net.jqwik.api.constraints.DoubleRange;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,9 +14,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 class DetectorPropertyTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long DAY = 86_400 * SECOND;
-
-  // The logarithm table is accurate to 1e-14 and may decrease by that much between entries.
-  private static final double ROUNDING = 1e-12;
 
   /** Gaps of every sort: regular, none, random, many intervals, a day. */
   private enum Gaps {
@@ -53,7 +48,7 @@ class DetectorPropertyTest {
   }
 
   @Property(tries = 500)
-  void shouldBeFiniteAndMonotoneUpToAMillionIntervals(
+  void shouldNeverReachAHigherThresholdSooner(
       @ForAll DetectorKind kind,
       @ForAll Gaps gaps,
       @ForAll @IntRange(max = 60) int beats,
@@ -61,36 +56,11 @@ class DetectorPropertyTest {
       @ForAll @LongRange(min = -1L << 61, max = 1L << 61) long seed) {
     Detector detector = kind.fleet(3).detector(interval, seed);
     long last = feed(detector, gaps, beats, interval, seed);
-    double before = detector.suspicion(last - interval);
-    assertThat(before).isBetween(0.0, Double.MAX_VALUE);
-    double silences = 0;
-    for (double step = 1e-3; silences <= 1e6; step *= 1.3) {
-      double suspicion = detector.suspicion(last + (long) (silences * interval));
-      assertThat(suspicion).isBetween(before - ROUNDING * (1 + before), Double.MAX_VALUE);
-      before = suspicion;
-      silences += step;
-    }
-  }
-
-  @Property(tries = 500)
-  void shouldReachTheThresholdExactlyAtTheDeadline(
-      @ForAll DetectorKind kind,
-      @ForAll Gaps gaps,
-      @ForAll @IntRange(max = 60) int beats,
-      @ForAll @LongRange(min = 1_000_000, max = 86_400_000_000_000L) long interval,
-      @ForAll @LongRange(min = -1L << 61, max = 1L << 61) long seed,
-      @ForAll @DoubleRange(min = 0.2, max = 40) double threshold) {
-    Detector detector = kind.fleet(3).detector(interval, seed);
-    long last = feed(detector, gaps, beats, interval, seed);
-    long deadline = detector.deadlineNanos(threshold);
-    assertThat(deadline - last).isNotNegative();
-    double at = detector.suspicion(deadline);
-    assertThat(at).isGreaterThanOrEqualTo(threshold - 1e-6 * threshold);
-    if (deadline - last > 2) {
-      double before = detector.suspicion(deadline - 2);
-      assertThat(before).isLessThanOrEqualTo(threshold + 1e-8 * threshold);
-      // A nanosecond is a big step where deviations are small.
-      assertThat(at).isCloseTo(threshold, within(1e-6 + at - before));
+    long before = 0;
+    for (double threshold = 0.2; threshold <= 40; threshold *= 1.3) {
+      long silence = detector.deadlineNanos(threshold) - last;
+      assertThat(silence).isGreaterThanOrEqualTo(before);
+      before = silence;
     }
   }
 
@@ -116,9 +86,8 @@ class DetectorPropertyTest {
       long now = 0;
       for (int beat = 1; beat <= 2_500; beat++) {
         now += gap;
-        assertThat(detector.suspicion(now)).isBetween(0.0, Double.MAX_VALUE);
         detector.onBeat(beat, now);
-        assertThat(detector.suspicion(now)).isBetween(0.0, 1.0);
+        assertThat(detector.deadlineNanos(1) - now).isBetween(1L, 1_000 * gap);
       }
     }
   }

@@ -3,7 +3,6 @@ package io.phial.chaos.qos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,19 +19,17 @@ class NfdSTest {
     "2.5, 1010101, 0.530"
   })
   void shouldFollowTheClosedForm(double delta, double recurrence, double duration) {
-    assertThat(NfdSRun.recurrenceSeconds(0.01, delta))
+    assertThat(new NfdS(delta, 0.01).recurrence())
         .isCloseTo(recurrence, within(0.005 * recurrence));
-    assertThat(NfdSRun.durationSeconds(0.01, delta)).isCloseTo(duration, within(0.0006));
+    assertThat(new NfdS(delta, 0.01).duration()).isCloseTo(duration, within(0.0006));
   }
 
   @Test
-  void shouldBeReproducedByTheSimulator() throws IOException, InterruptedException {
-    try (QosRun run = new QosRun(1)) {
-      for (NfdSRun.Deviation error : NfdSRun.errors(run, 3, 200_000, 0.1, 0.5, 1.0, 1.1)) {
-        assertThat(error.recurrence()).as(error.toString()).isLessThan(5);
-        assertThat(error.duration()).as(error.toString()).isLessThan(5);
-        assertThat(error.detection()).as(error.toString()).isLessThan(0.1);
-      }
+  void shouldBeReproducedByTheSimulator() {
+    for (NfdS.Deviation error : NfdS.simulate(3, 200_000, 0.1, 0.5, 1.0, 1.1)) {
+      assertThat(error.recurrence()).as(error.toString()).isLessThan(5);
+      assertThat(error.duration()).as(error.toString()).isLessThan(5);
+      assertThat(error.detection()).as(error.toString()).isLessThan(0.1);
     }
   }
 }

@@ -39,9 +39,8 @@ class RecordCommandTest {
       assertThat(run("--send=" + address, "--name=a", "--interval-ms=20", "--seconds=1")).isZero();
     }
     assertThat(receiver.get()).isZero();
-    try (RecordedTrace trace = new RecordedTrace(file, TimeUnitOfTrace.MS, 0)) {
-      assertThat(trace.intervalNanos()).isEqualTo(20_000_000);
-    }
+    assertThat(new RecordedTrace(file, TimeUnitOfTrace.MS, 0).intervalNanos())
+        .isEqualTo(20_000_000);
   }
 
   @Test

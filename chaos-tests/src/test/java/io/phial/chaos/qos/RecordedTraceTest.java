@@ -2,6 +2,7 @@ package io.phial.chaos.qos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -9,7 +10,9 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,40 +33,26 @@ class RecordedTraceTest {
 
   @Test
   void shouldReadBeatsWithFractionsAndLosses() throws IOException {
-    try (RecordedTrace trace =
-        trace("# a comment\na,1,1000,1000.25\n\nb, 7, 1100, 1101\na,2,2000,\na,3,3000,3001\r\n")) {
-      Beats batch = new Beats();
-      assertThat(trace.next(batch)).isTrue();
-      assertThat(batch.size()).isEqualTo(3);
-      assertThat(trace.clients()).isEqualTo(2);
-      assertThat(batch.arrivedNanos[0]).isEqualTo(1_000_250_000L);
-      assertThat(batch.intervalNanos[0]).isEqualTo(1_000_000_000L);
-      assertThat(batch.client[1]).isEqualTo(1);
-      assertThat(batch.sequence[2]).isEqualTo(3);
-      assertThat(trace.next(batch)).isFalse();
-    }
+    assertThat(read("# a comment;a,1,1000,1000.25;;b, 7, 1100, 1101;a,2,2000,;a,3,3000,3001\r;"))
+        .extracting(Beat::client, Beat::sequence, Beat::arrivedNanos, Beat::intervalNanos)
+        .containsExactly(
+            tuple(0, 1L, 1_000_250_000L, 1_000_000_000L),
+            tuple(1, 7L, 1_101_000_000L, 1_000_000_000L),
+            tuple(0, 3L, 3_001_000_000L, 1_000_000_000L));
   }
 
   @Test
   void shouldTakeTheUnitFromTheHeader() throws IOException {
-    try (RecordedTrace trace =
-        trace("client,sequence,sentNanos,arrivedNanos\na,1,5,9\na,2,105,110\n")) {
-      Beats batch = new Beats();
-      trace.next(batch);
-      assertThat(batch.arrivedNanos[0]).isEqualTo(9);
-      assertThat(batch.intervalNanos[0]).isEqualTo(100);
-      assertThat(trace.intervalNanos()).isEqualTo(100);
-    }
+    String content = "client,sequence,sentNanos,arrivedNanos\na,1,5,9\na,2,105,110\n";
+    assertThat(read(content).get(0)).isEqualTo(new Beat(0, 1, 5, 9, 100, ""));
+    assertThat(trace(content).intervalNanos()).isEqualTo(100);
   }
 
   @Test
   void shouldSortWhatIsOrderedBySender() throws IOException {
-    try (RecordedTrace trace = trace("a,1,0,1\na,2,1000,1001\nb,1,500,501\n")) {
-      Beats batch = new Beats();
-      trace.next(batch);
-      assertThat(batch.size()).isEqualTo(3);
-      assertThat(batch.client[1]).isEqualTo(1);
-    }
+    assertThat(read("a,1,0,1;a,2,1000,1001;b,1,500,501;"))
+        .map(Beat::client)
+        .containsExactly(0, 1, 0);
   }
 
   @ParameterizedTest
@@ -81,16 +70,14 @@ class RecordedTraceTest {
       })
   void shouldNameTheLineThatIsWrong(String content, String message) {
     assertThatThrownBy(() -> trace(content.replace(';', '\n')))
-        .isInstanceOf(TraceFormatException.class)
+        .isInstanceOf(IOException.class)
         .hasMessage(message);
   }
 
-  private Beats read(String content) throws IOException {
-    try (RecordedTrace trace = trace(content.replace(';', '\n'))) {
-      Beats batch = new Beats();
-      trace.next(batch);
-      return batch;
-    }
+  private List<Beat> read(String content) throws IOException {
+    List<Beat> beats = new ArrayList<>();
+    trace(content.replace(';', '\n')).replay(beats::add);
+    return beats;
   }
 
   @ParameterizedTest
@@ -109,51 +96,50 @@ class RecordedTraceTest {
       })
   void shouldTellARestartedCounterFromAnOvertakenBeat(String content, int sender)
       throws IOException {
-    Beats batch = read(content);
-    assertThat(batch.client[batch.size() - 1]).isEqualTo(sender);
+    List<Beat> beats = read(content);
+    assertThat(beats.get(beats.size() - 1).client()).isEqualTo(sender);
   }
 
   @Test
   void shouldReadAFileInReverseOrder() throws IOException {
-    Beats batch = read("a,3,,300;a,2,,200;a,1,,100;a,0,,0;");
-    assertThat(batch.client[3]).isZero();
-    assertThat(batch.intervalNanos[0]).isEqualTo(100_000_000L);
+    List<Beat> beats = read("a,3,,300;a,2,,200;a,1,,100;a,0,,0;");
+    assertThat(beats.get(3).client()).isZero();
+    assertThat(beats.get(0).intervalNanos()).isEqualTo(100_000_000L);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"a,3", "a,3,3000,30"})
   void shouldIgnoreALastRowThatIsCutOff(String last) throws IOException {
-    try (RecordedTrace trace = trace("a,1,1000,1001\na,2,2000,2001\n" + last)) {
-      assertThat(trace.notes()).containsExactly("The last row is cut off and ignored.");
-    }
+    assertThat(trace("a,1,1000,1001\na,2,2000,2001\n" + last).notes())
+        .containsExactly("The last row is cut off and ignored.");
   }
 
   @Test
   void shouldTakeEachTimeColumnInItsOwnUnit() throws IOException {
-    Beats batch = read("client,sequence,sent_s,arrived_us;a,1,2,2000500;a,2,3,3000700");
-    assertThat(batch.sentNanos[0]).isEqualTo(2_000_000_000L);
-    assertThat(batch.arrivedNanos[0]).isEqualTo(2_000_500_000L);
+    List<Beat> beats = read("client,sequence,sent_s,arrived_us;a,1,2,2000500;a,2,3,3000700");
+    assertThat(beats.get(0).sentNanos()).isEqualTo(2_000_000_000L);
+    assertThat(beats.get(0).arrivedNanos()).isEqualTo(2_000_500_000L);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"0", ""})
   void shouldUseArrivalsWhenSendTimesAreUseless(String sent) throws IOException {
-    Beats batch = read("a,1,S,100;a,2,S,300;a,4,S,700".replace("S", sent));
-    assertThat(batch.intervalNanos[0]).isEqualTo(200_000_000L);
-    assertThat(batch.sentNanos[2]).isEqualTo(batch.arrivedNanos[2]);
+    List<Beat> beats = read("a,1,S,100;a,2,S,300;a,4,S,700".replace("S", sent));
+    assertThat(beats.get(0).intervalNanos()).isEqualTo(200_000_000L);
+    assertThat(beats.get(2).sentNanos()).isEqualTo(beats.get(2).arrivedNanos());
   }
 
   @Test
   void shouldIgnoreAByteOrderMark() throws IOException {
-    assertThat(read("\uFEFFa,1,0,1;a,2,1000,1001").client[1]).isZero();
+    assertThat(read("\uFEFFa,1,0,1;a,2,1000,1001").get(1).client()).isZero();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"a,1,90000,5;a,2,91000,1008", "a,1,0,3600005;a,2,1000,3601008"})
   void shouldRemoveAClockOffset(String content) throws IOException {
-    Beats batch = read(content);
-    assertThat(batch.arrivedNanos[0] - batch.sentNanos[0]).isZero();
-    assertThat(batch.arrivedNanos[1] - batch.sentNanos[1]).isEqualTo(3_000_000L);
+    List<Beat> beats = read(content);
+    assertThat(beats.get(0).arrivedNanos() - beats.get(0).sentNanos()).isZero();
+    assertThat(beats.get(1).arrivedNanos() - beats.get(1).sentNanos()).isEqualTo(3_000_000L);
   }
 
   @ParameterizedTest
@@ -165,9 +151,7 @@ class RecordedTraceTest {
       out.write("a,1,0,1\nb,1,0,2\n".getBytes(StandardCharsets.UTF_8));
     }
     Path file = Files.write(directory.resolve("trace"), packed.toByteArray());
-    try (RecordedTrace trace = new RecordedTrace(file, TimeUnitOfTrace.MS, 0)) {
-      assertThat(trace.clients()).isEqualTo(2);
-    }
+    assertThat(new RecordedTrace(file, TimeUnitOfTrace.MS, 0).clients()).isEqualTo(2);
     Files.write(file, Arrays.copyOf(packed.toByteArray(), packed.size() / 2));
     assertThatThrownBy(() -> new RecordedTrace(file, TimeUnitOfTrace.MS, 0))
         .hasMessageContaining("the compressed file ends too early");
