@@ -35,7 +35,10 @@ final class NormalPhi extends Detector {
 
   @Override
   public long deadlineNanos(double threshold) {
-    double quantile = QUANTILES.computeIfAbsent(threshold, NormalPhi::quantile);
+    // Unlike computeIfAbsent, get never takes a lock.
+    Double known = QUANTILES.get(threshold);
+    double quantile =
+        known != null ? known : QUANTILES.computeIfAbsent(threshold, NormalPhi::quantile);
     return after(gaps.mean() + quantile * Math.max(1_000, gaps.deviation()));
   }
 

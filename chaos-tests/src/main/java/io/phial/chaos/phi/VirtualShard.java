@@ -53,7 +53,7 @@ final class VirtualShard {
     }
   }
 
-  final Shard shard = new Shard(ShardOptions.defaults(), (row, change) -> record(change), SECOND);
+  final Shard shard = new Shard(ShardOptions.defaults(), (row, change) -> onChange(change), SECOND);
   final List<Beater> beaters = new ArrayList<>();
 
   /** The number of SUSPECT and DEAD verdicts. */
@@ -67,7 +67,7 @@ final class VirtualShard {
     random = new SplittableRandom(seed);
   }
 
-  private void record(VerdictChange change) {
+  private void onChange(VerdictChange change) {
     Beater beater = beaters.get(Integer.parseInt(change.id().substring(ID.length())));
     beater.changes.add(change);
     accusations += change.to() == Verdict.SUSPECT || change.to() == Verdict.DEAD ? 1 : 0;

@@ -51,7 +51,8 @@ class CalibrationClaims {
     long beats = scores.get(0).beats();
     assertTrue(beats >= 1_000_000, "only " + beats + " beats were scored");
     List<Double> multiples = scores.stream().map(score -> multiple(List.of(score))).toList();
-    claims.note("mistakes at phi 2, 3 and 4 as multiples of the promise: " + multiples);
+    String note = "mistakes at phi 2, 3 and 4: %.2f, %.2f and %.2f times the promise";
+    claims.note(QosReport.format(note, multiples.toArray()));
     String where =
         isShift ? "after the first 100 beats following a network change" : kind.label() + " trace";
     if (UPPER_LIMIT_ONLY.contains(kind)) {

@@ -55,6 +55,7 @@ record NfdS(double delta, double loss) {
     long[] firstSentNanos = new long[1];
     Evaluator evaluator =
         new Evaluator("nfd-s", (interval, now) -> detector(firstSentNanos[0], now), false, deltas);
+    // LAN stands for an exact clock with one beat per second.
     new GeneratedTrace(TraceKind.LAN, seed, 1, beats, client -> network)
         .replay(
             beat -> {
