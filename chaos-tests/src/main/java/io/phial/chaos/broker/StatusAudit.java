@@ -7,22 +7,21 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Compares what real subscribers have received with the API, twice a second until interrupted. */
 final class StatusAudit implements Runnable {
   static final long LAG_MILLIS_MAX = 5_000;
 
   /**
-   * The script retains a new value here after each start of the broker. A subscriber that has it is
+   * The test retains a new value here after each start of the broker. A subscriber that has it is
    * connected. A bridge with default settings waits up to 30 s before it reconnects.
    */
   private static final String MARKER = "phial/audit";
@@ -35,7 +34,7 @@ final class StatusAudit implements Runnable {
   private record Listed(String verdict, String owner, long sinceMillis) {}
 
   private final DemoCluster cluster;
-  private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
+  private final Map<String, Subscriber> subscribers = new ConcurrentHashMap<>();
   private final Map<String, Listed> listed = new HashMap<>();
   private volatile String marker = "first";
   private long position;
@@ -45,30 +44,36 @@ final class StatusAudit implements Runnable {
   }
 
   /** Starts a mosquitto_sub on the status topics. */
-  Subscriber subscribe(String name, Mosquitto broker) throws IOException {
+  void subscribe(String name, Mosquitto broker) throws IOException {
     Subscriber subscriber = new Subscriber();
-    cluster.startChild(
-        name,
-        broker.command("mosquitto_sub", "-v", "-t", MARKER, "-t", "phial/clients/+/status"),
-        subscriber::onLine);
-    subscribers.add(subscriber);
-    return subscriber;
+    List<String> command =
+        broker.command("mosquitto_sub -v -t phial/clients/+/status -t " + MARKER);
+    cluster.startChild(name, command, subscriber::onLine);
+    subscribers.put(name, subscriber);
   }
 
   /** Suspends the comparison for each subscriber until it is connected again. */
   void brokerStops() {
     marker = Long.toString(System.nanoTime());
-    subscribers.forEach(Subscriber::disconnected);
+    subscribers.values().forEach(subscriber -> subscriber.connectedMillis = Long.MAX_VALUE);
   }
 
   void brokerStarted(Mosquitto broker) throws IOException {
     cluster.startChild(
-        "marker", broker.command("mosquitto_pub", "-r", "-t", MARKER, "-m", marker), line -> {});
+        "marker", broker.command("mosquitto_pub -r -t " + MARKER + " -m " + marker), line -> {});
   }
 
   /** Returns whether every subscriber was compared after this time. */
   boolean comparedAllAfter(long millis) {
-    return subscribers.stream().allMatch(subscriber -> subscriber.comparedMillis > millis);
+    return subscribers.values().stream().allMatch(subscriber -> subscriber.comparedMillis > millis);
+  }
+
+  /** Describes the first difference for each client that had one at these subscribers. */
+  List<String> differences(String... names) {
+    return Stream.of(names)
+        .flatMap(
+            name -> Objects.requireNonNull(subscribers.get(name)).differences.values().stream())
+        .toList();
   }
 
   @Override
@@ -87,7 +92,7 @@ final class StatusAudit implements Runnable {
     // Copy first, so that a subscriber cannot be ahead of the API's answer.
     long now = System.currentTimeMillis();
     Map<Subscriber, Map<String, String>> received = new HashMap<>();
-    subscribers.stream()
+    subscribers.values().stream()
         .filter(subscriber -> now - subscriber.connectedMillis >= LAG_MILLIS_MAX)
         .forEach(subscriber -> received.put(subscriber, new HashMap<>(subscriber.verdicts)));
     Optional<List<ClientRow>> rows = cluster.nodesUp().get(0).api().clients("", 10_000);
@@ -116,20 +121,11 @@ final class StatusAudit implements Runnable {
   }
 
   /** What one mosquitto_sub has printed. */
-  final class Subscriber {
+  private final class Subscriber {
     private final Map<String, String> verdicts = new ConcurrentHashMap<>();
     private final Map<String, String> differences = new ConcurrentHashMap<>();
     private volatile long connectedMillis = Long.MAX_VALUE;
     private volatile long comparedMillis;
-
-    /** Describes the first difference for each client that had one. */
-    List<String> differences() {
-      return List.copyOf(differences.values());
-    }
-
-    private void disconnected() {
-      connectedMillis = Long.MAX_VALUE;
-    }
 
     private void onLine(String line) {
       Matcher status = STATUS.matcher(line);
@@ -143,21 +139,9 @@ final class StatusAudit implements Runnable {
     private void check(Map<String, String> received, long now) {
       listed.forEach(
           (id, api) -> {
-            long age = now - api.sinceMillis();
-            if (age >= LAG_MILLIS_MAX) {
-              String verdict = received.getOrDefault(id, ABSENT);
-              if (!verdict.equals(api.verdict())) {
-                differences.putIfAbsent(
-                    id,
-                    String.format(
-                        Locale.ROOT,
-                        "%s is %s at %d, but %s in the API for %d ms",
-                        id,
-                        verdict,
-                        now,
-                        api.verdict(),
-                        age));
-              }
+            String verdict = received.getOrDefault(id, ABSENT);
+            if (now - api.sinceMillis() >= LAG_MILLIS_MAX && !verdict.equals(api.verdict())) {
+              differences.putIfAbsent(id, id + " is " + verdict + " at " + now + ", but " + api);
             }
           });
       comparedMillis = now;

@@ -1,25 +1,30 @@
 package io.phial.chaos.view;
 
-import io.phial.demo.DemoNode;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Runs {@code jcmd} against a node's JVM. */
+import io.phial.harness.Tool;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+
+/** Runs {@code jcmd} against another JVM. */
 final class Jcmd {
+  private static final Pattern USED = Pattern.compile("total \\d+K, used (\\d+)K");
+
   private Jcmd() {}
 
   /** Returns the command's output. */
-  static String run(DemoNode node, String command) throws IOException, InterruptedException {
-    Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
-                Long.toString(node.process().pid()),
-                command)
-            .redirectErrorStream(true)
-            .start();
-    String answer = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    process.waitFor();
-    return answer;
+  static String run(long pid, String command) throws IOException, InterruptedException {
+    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+    return Tool.run(jcmd.toString(), Long.toString(pid), command);
+  }
+
+  /** Returns the heap in use after a full GC, which pauses the JVM. */
+  static double liveMegabytes(long pid) throws IOException, InterruptedException {
+    run(pid, "GC.run");
+    String info = run(pid, "GC.heap_info");
+    long kilobytes = USED.matcher(info).results().mapToLong(m -> Long.parseLong(m.group(1))).sum();
+    assertTrue(kilobytes > 0, "jcmd printed no heap size: " + info);
+    return kilobytes / 1024.0;
   }
 }

@@ -7,57 +7,47 @@ import com.sun.jdi.VirtualMachine;
 import com.sun.jdi.connect.AttachingConnector;
 import com.sun.jdi.connect.Connector.Argument;
 import com.sun.jdi.connect.IllegalConnectorArgumentsException;
-import io.phial.demo.DemoCluster;
-import io.phial.demo.DemoException;
-import io.phial.demo.DemoNode;
+import java.io.Closeable;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Simulates a Hazelcast hang by suspending only its threads with a debugger on every node.
- * Connections stay open and the kernel keeps accepting data.
+ * Suspends some threads of another JVM with a debugger. Its other threads keep running, and its
+ * connections stay open.
  */
-final class ThreadsPaused implements HazelcastFault {
-  /** The JVM option that nodes need for this fault. */
-  static final String JVM_OPTION =
+public final class ThreadsPaused {
+  /** The option that the other JVM must be started with. */
+  public static final String JVM_OPTION =
       "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:0,onjcmd=y,quiet=y";
 
-  private static final String PREFIX = "hz.";
   private static final int TRIES = 100;
 
-  private final DemoCluster cluster;
-  private final List<VirtualMachine> nodes = new ArrayList<>();
+  private ThreadsPaused() {}
 
-  ThreadsPaused(DemoCluster cluster) {
-    this.cluster = cluster;
-  }
-
-  @Override
-  public void begin() throws IOException, InterruptedException {
-    for (DemoNode node : cluster.nodesUp()) {
-      Jcmd.run(node, "VM.start_java_debugging");
-      VirtualMachine machine = attach(node.process().pid());
-      nodes.add(machine);
-      int paused = 0;
-      for (ThreadReference thread : machine.allThreads()) {
-        if (thread.name().startsWith(PREFIX)) {
-          suspend(thread);
-          paused++;
-        }
+  /**
+   * Suspends the threads whose names start with the prefix. Closing the result resumes them.
+   *
+   * @throws IOException if the debugger cannot attach or no thread matches; none stays suspended
+   */
+  public static Closeable suspend(long pid, String threadNamePrefix)
+      throws IOException, InterruptedException {
+    Jcmd.run(pid, "VM.start_java_debugging");
+    VirtualMachine machine = attach(pid);
+    try {
+      List<ThreadReference> threads =
+          machine.allThreads().stream().filter(t -> t.name().startsWith(threadNamePrefix)).toList();
+      if (threads.isEmpty()) {
+        throw new IOException("process " + pid + " has no thread named " + threadNamePrefix + "*");
       }
-      if (paused == 0) {
-        throw new DemoException(node + " has no Hazelcast threads");
+      for (ThreadReference thread : threads) {
+        suspendOutsideLogging(thread);
       }
+      return machine::dispose;
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      machine.dispose();
+      throw e;
     }
-  }
-
-  /** Detaches from all nodes, which resumes their threads. */
-  @Override
-  public void end() {
-    nodes.forEach(VirtualMachine::dispose);
-    nodes.clear();
   }
 
   private static VirtualMachine attach(long pid) throws IOException {
@@ -65,7 +55,7 @@ final class ThreadsPaused implements HazelcastFault {
         Bootstrap.virtualMachineManager().attachingConnectors().stream()
             .filter(known -> known.name().equals("com.sun.jdi.ProcessAttach"))
             .findFirst()
-            .orElseThrow(() -> new DemoException("this JDK cannot debug other processes"));
+            .orElseThrow(() -> new IOException("this JDK cannot debug other processes"));
     Map<String, Argument> arguments = connector.defaultArguments();
     arguments.get("pid").setValue(Long.toString(pid));
     try {
@@ -75,8 +65,9 @@ final class ThreadsPaused implements HazelcastFault {
     }
   }
 
-  // Never suspend a thread while it is logging. That would block every other thread that logs.
-  private static void suspend(ThreadReference thread) throws InterruptedException {
+  /** A thread that is suspended while it logs would block every other thread that logs. */
+  private static void suspendOutsideLogging(ThreadReference thread)
+      throws IOException, InterruptedException {
     for (int i = 0; i < TRIES; i++) {
       thread.suspend();
       if (!isLogging(thread)) {
@@ -85,7 +76,7 @@ final class ThreadsPaused implements HazelcastFault {
       thread.resume();
       Thread.sleep(1);
     }
-    throw new DemoException(thread.name() + " writes to the log all the time");
+    throw new IOException(thread.name() + " writes to the log all the time");
   }
 
   private static boolean isLogging(ThreadReference thread) {

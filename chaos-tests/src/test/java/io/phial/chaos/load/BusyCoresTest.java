@@ -2,16 +2,14 @@ package io.phial.chaos.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
+import io.phial.harness.Poll;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class BusyCoresTest {
   @Test
-  void shouldBurnUntilItIsClosed() throws IOException {
-    BusyCores busy = BusyCores.start(Duration.ofSeconds(30));
+  void shouldBurnUntilItIsClosed() {
+    BusyCores busy = BusyCores.start(Duration.ofMinutes(1));
     try (busy) {
       assertThat(busy.isBusy()).isTrue();
     }
@@ -19,9 +17,9 @@ class BusyCoresTest {
   }
 
   @Test
-  void shouldEndByItselfAtItsLimit() throws IOException, InterruptedException {
-    try (BusyCores busy = BusyCores.start(Duration.ofSeconds(1))) {
-      assertThat(busy.awaitEnd(Duration.ofSeconds(30))).isTrue();
+  void shouldEndByItselfAtItsLimit() throws InterruptedException {
+    try (BusyCores busy = BusyCores.start(Duration.ofMillis(50))) {
+      assertThat(Poll.until(Duration.ofSeconds(30), () -> !busy.isBusy())).isTrue();
     }
   }
 }

@@ -1,0 +1,99 @@
+package io.phial.chaos.job;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.phial.chaos.prove.Claims;
+import io.phial.demo.ClusterSpec;
+import io.phial.demo.DemoCluster;
+import io.phial.demo.DemoNode;
+import io.phial.demo.Sighting;
+import io.phial.demo.VerdictEvent;
+import io.phial.harness.Poll;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+
+/** The base of claims that are measured on a {@link DemoCluster}, which ends with the class. */
+public abstract class ClusterSuite {
+  private static final int EXAMPLES_MAX = 10;
+
+  /** The cluster, once it has been started. */
+  @SuppressWarnings("NullAway.Init") // Each subclass starts it before use.
+  @AutoClose
+  protected DemoCluster cluster;
+
+  /** The claims of the running test, or of the class during its setup. */
+  protected Claims claims;
+
+  /** Creates a suite without a cluster. */
+  protected ClusterSuite() {}
+
+  /** Selects where claims are published. An {@code AfterAll} method must call this first. */
+  @BeforeAll
+  @BeforeEach
+  protected final void publishTo(Claims current) {
+    claims = current;
+  }
+
+  /** Starts the cluster and adds its timeline to the report. */
+  protected final void start(ClusterSpec spec) throws IOException, InterruptedException {
+    cluster = new DemoCluster(spec);
+    claims.timeline(cluster::events);
+    cluster.start();
+  }
+
+  /** Claims that nothing was found. Otherwise prints examples and keeps the nodes' logs. */
+  protected final void none(String text, String unit, Collection<?> found) {
+    claims.none(text, unit, found.size());
+    if (!found.isEmpty()) {
+      found.stream().limit(EXAMPLES_MAX).forEach(example -> claims.note("  " + example));
+      claims.note("  logs in " + cluster.keepLogs().orElseThrow());
+    }
+  }
+
+  /** Returns the matching verdicts from a log position on, each once however many print it. */
+  protected final List<VerdictEvent> verdictsSince(long position, Predicate<VerdictEvent> wanted) {
+    return cluster.verdicts().since(position).stream()
+        .map(Sighting::event)
+        .filter(wanted)
+        .distinct()
+        .toList();
+  }
+
+  /** True if the verdict is DEAD although its subject was healthy. */
+  protected final boolean isFalseDead(VerdictEvent event) {
+    return isDead(event) && !cluster.health().wasIll(event.kind(), event.id(), event.atMillis());
+  }
+
+  /** True if the verdict is DEAD. */
+  protected static boolean isDead(VerdictEvent event) {
+    return event.to().equals("DEAD");
+  }
+
+  /** Sums the node's metrics whose name and labels contain a match for the expression. */
+  protected static double metric(DemoNode node, String regex) throws InterruptedException {
+    try {
+      return Scrape.parse(node.api().metrics()).sum(Pattern.compile(regex));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Waits for a condition, and fails the test on timeout. */
+  public static void await(String what, Duration limit, Poll.Question question)
+      throws InterruptedException {
+    assertTrue(Poll.until(limit, question), "not within " + limit.toSeconds() + " s: " + what);
+  }
+
+  /** Returns the wall-clock time in milliseconds, the clock of the nodes' verdicts. */
+  protected static long now() {
+    return System.currentTimeMillis();
+  }
+}
