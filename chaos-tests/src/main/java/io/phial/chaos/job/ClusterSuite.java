@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -25,9 +26,7 @@ public abstract class ClusterSuite {
   private static final int EXAMPLES_MAX = 10;
 
   /** The cluster, once it has been started. */
-  @SuppressWarnings("NullAway.Init") // Each subclass starts it before use.
-  @AutoClose
-  protected DemoCluster cluster;
+  @AutoClose protected DemoCluster cluster;
 
   /** The claims of the running test, or of the class during its setup. */
   protected Claims claims;
@@ -35,12 +34,24 @@ public abstract class ClusterSuite {
   /** Creates a suite without a cluster. */
   protected ClusterSuite() {}
 
-  /** Selects where claims are published. An {@code AfterAll} method must call this first. */
+  /** Selects where claims are published. */
   @BeforeAll
   @BeforeEach
   protected final void publishTo(Claims current) {
     claims = current;
   }
+
+  /** Calls {@link #afterTests}, unless the setup failed and there is nothing to judge. */
+  @AfterAll
+  protected final void finish(Claims ofClass) throws IOException {
+    if (!ofClass.equals(claims)) {
+      claims = ofClass;
+      afterTests();
+    }
+  }
+
+  /** Measures the claims that span all tests. The cluster is still running. */
+  protected void afterTests() throws IOException {}
 
   /** Starts the cluster and adds its timeline to the report. */
   protected final void start(ClusterSpec spec) throws IOException, InterruptedException {

@@ -6,7 +6,6 @@ import io.phial.chaos.input.GossipInput;
 import io.phial.chaos.input.HttpInput;
 import io.phial.chaos.input.Malformed;
 import io.phial.chaos.prove.ClaimSuite;
-import io.phial.chaos.prove.Claims;
 import io.phial.core.wire.AesGcmSeal;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
@@ -35,7 +34,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -143,9 +141,8 @@ class JobClaims extends NodeFaults {
     killNode();
   }
 
-  @AfterAll
-  void falseDeaths(Claims ofClass) {
-    publishTo(ofClass);
+  @Override
+  protected void afterTests() {
     countFalseDeaths();
   }
 

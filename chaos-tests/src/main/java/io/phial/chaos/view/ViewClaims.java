@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.chaos.job.ClusterSuite;
 import io.phial.chaos.prove.ClaimSuite;
-import io.phial.chaos.prove.Claims;
 import io.phial.core.placement.Slots;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoNode;
@@ -31,7 +30,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
@@ -218,9 +216,8 @@ class ViewClaims extends ClusterSuite {
     assertAll(active.stream().map(fault -> fault::close));
   }
 
-  @AfterAll
-  void sideEffects(Claims ofClass) throws IOException {
-    publishTo(ofClass);
+  @Override
+  protected void afterTests() throws IOException {
     none(
         "DEAD verdicts for healthy clients",
         "verdicts",
