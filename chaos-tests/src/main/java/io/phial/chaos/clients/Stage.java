@@ -1,205 +1,164 @@
 package io.phial.chaos.clients;
 
-import io.phial.chaos.claim.AreaRun;
-import io.phial.chaos.claim.Claim;
-import io.phial.chaos.claim.Ledger;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
-import io.phial.demo.DemoException;
 import io.phial.demo.DemoNode;
 import io.phial.demo.Sighting;
 import io.phial.demo.VerdictEvent;
-import io.phial.harness.Poll;
+import io.phial.harness.Tool;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.WebSocket;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A cluster with all protocols enabled, and the third-party programs that use it. */
-final class Stage implements AutoCloseable {
-  static final Duration LIMIT = Duration.ofSeconds(20);
-  private static final Pattern PORTS =
-      Pattern.compile("listening for clients .* websocket=(\\d+) mqtt=(\\d+) grpc=(\\d+)");
+/** Three nodes with all protocols enabled, and the third-party programs that use them. */
+final class Stage {
+  /** The id of a TCP server that the nodes probe. */
+  static final String PROBED = "probed";
+
+  /** Debian's own Python, which has Debian's modules. */
+  private static final String PYTHON = "/usr/bin/python3";
 
   private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-  private final Ledger ledger;
-  private final DemoCluster cluster;
-  private final List<RealProgram> programs = new ArrayList<>();
-  private final Map<Claim, Double> numbers = new HashMap<>();
+  final DemoCluster cluster;
+  private final int probedPort = Program.freePort();
 
-  /** One node's ports of the protocols. */
-  record Ports(int webSocket, int mqtt, int grpc) {}
-
-  /** A step's work. */
-  @FunctionalInterface
-  interface Body {
-    void measure() throws Exception;
+  Stage(long seed) throws IOException {
+    String target = PROBED + " tcp://127.0.0.1:" + probedPort + " interval=500ms timeout=400ms";
+    List<String> settings =
+        List.of("mqtt.port=0", "websocket.port=0", "grpc.port=0", "probe.targets=" + target);
+    cluster = new DemoCluster(ClusterSpec.defaults().withSeed(seed).withSettings(settings));
   }
 
-  private Stage(Ledger ledger, DemoCluster cluster) {
-    this.ledger = ledger;
-    this.cluster = cluster;
+  void start() throws IOException, InterruptedException {
+    cluster.start();
+    python(
+        PROBED,
+        "socket",
+        """
+        s = socket.create_server(("127.0.0.1", %s))
+        while True: held = s.accept()
+        """
+            .formatted(probedPort));
   }
 
-  /** Starts three nodes and a TCP target for them to probe. */
-  static Stage start(Ledger ledger, long seed) throws IOException, InterruptedException {
-    int target = ClientsScript.freePort();
-    ClusterSpec spec =
-        ClusterSpec.defaults()
-            .withSeed(seed)
-            .withSettings(
-                List.of(
-                    "mqtt.port=0",
-                    "websocket.port=0",
-                    "grpc.port=0",
-                    "probe.targets=probed tcp://127.0.0.1:"
-                        + target
-                        + " interval=500ms timeout=400ms"));
-    Stage stage = new Stage(ledger, new DemoCluster(spec));
-    try {
-      stage.cluster.start();
-      stage.target(target);
-    } catch (IOException | InterruptedException | RuntimeException e) {
-      stage.close();
-      throw e;
+  /** Returns the port that a node chose for websocket, mqtt or grpc. */
+  int port(int node, String protocol) throws IOException {
+    Matcher found =
+        Pattern.compile("listening for clients .* " + protocol + "=(\\d+)")
+            .matcher(log(cluster.nodes().get(node)));
+    assertTrue(found.find(), "the node did not log its " + protocol + " port");
+    return Integer.parseInt(found.group(1));
+  }
+
+  String log(DemoNode node) throws IOException {
+    return Files.readString(cluster.logs().resolve(node.id() + ".log"));
+  }
+
+  /** Waits for a verdict on all nodes. Returns the time from {@code since} to the last of them. */
+  long awaitAll(String id, String verdict, long since) throws InterruptedException {
+    Predicate<VerdictEvent> wanted =
+        e -> e.id().equals(id) && e.to().equals(verdict) && e.atMillis() >= since;
+    long lastMillis = 0;
+    for (DemoNode node : cluster.nodesUp()) {
+      Optional<Sighting> seen =
+          cluster
+              .verdicts()
+              .await(s -> s.observer().equals(node.id()) && wanted.test(s.event()), Program.LIMIT);
+      assertTrue(seen.isPresent(), id + " is not " + verdict + " on " + node.id());
+      lastMillis = Math.max(lastMillis, seen.orElseThrow().readMillis());
     }
-    return stage;
+    return lastMillis - since;
   }
 
-  private void target(int port) throws IOException {
-    String body =
-        String.format(
-            Locale.ROOT,
-            "import socket\ns = socket.create_server(('127.0.0.1', %d))\nwhile True: held = s.accept()",
-            port);
-    run("target", List.of(RealProgram.PYTHON, "-c", body));
+  /** Adds a fault to the timeline, and returns how long all nodes took to declare it DEAD. */
+  long millisToDead(String id, long faultMillis) throws InterruptedException {
+    cluster.health().ill(VerdictEvent.CLIENT, id, faultMillis);
+    return awaitAll(id, "DEAD", faultMillis);
   }
 
-  DemoCluster cluster() {
-    return cluster;
+  /** Starts a program and waits until its client is ALIVE on all nodes. */
+  Program client(String id, String... command) throws IOException, InterruptedException {
+    Program program = Program.start(cluster, id, List.of(command));
+    awaitAll(id, "ALIVE", 0);
+    return program;
   }
 
-  /** Returns the matching verdicts for a client, one per reporting node. */
-  List<VerdictEvent> events(String id, String to, long since) {
-    return cluster
-        .verdicts()
-        .find(
-            s ->
-                s.event().id().equals(id)
-                    && s.event().to().equals(to)
-                    && s.event().atMillis() >= since)
-        .stream()
-        .map(s -> s.event())
-        .toList();
+  /** Starts mosquitto_sub or mosquitto_pub on the first node. Blanks separate the options. */
+  Program mosquitto(String tool, String id, String options)
+      throws IOException, InterruptedException {
+    return client(
+        id, (tool + " -p " + port(0, "mqtt") + " -i " + id + " " + options).split(" ", -1));
   }
 
-  /** When the verdict arrived at the last node, in milliseconds of the wall clock. */
-  long awaitAll(String id, String to, long since) throws InterruptedException {
-    List<String> up = cluster.nodesUp().stream().map(DemoNode::id).toList();
-    Map<String, VerdictEvent> found =
-        cluster
-            .verdicts()
-            .awaitOnEach(
-                up, e -> e.id().equals(id) && e.to().equals(to) && e.atMillis() >= since, LIMIT);
-    if (found.size() < up.size()) {
-      throw new DemoException(id + " is not " + to + " on all nodes: " + found.keySet());
-    }
-    return cluster.verdicts().find(s -> s.event().equals(found.get(s.observer()))).stream()
-        .mapToLong(Sighting::readMillis)
-        .max()
-        .orElseThrow();
+  /** Starts a paho client that prints the reason and exits when it is disconnected. */
+  Program paho(String id, int node, int keepAliveSeconds) throws IOException, InterruptedException {
+    return python(
+        id,
+        "os, paho.mqtt.client as m",
+        """
+        def end(c, u, rc, p=None):
+            print("told", getattr(rc, "value", rc), getattr(p, "ServerReference", ""))
+            os._exit(0)
+        c = m.Client("%s", protocol=m.MQTTv5); c.on_disconnect = end
+        c.will_set("lwt/%s", "gone", qos=1)
+        c.connect("127.0.0.1", %s, keepalive=%s); c.loop_forever()
+        """
+            .formatted(id, id, port(node, "mqtt"), keepAliveSeconds));
+  }
+
+  /** Starts a WebSocket client that sends beats, or else only answers pings until it is closed. */
+  Program webSocket(String id, int node, String query, boolean beats)
+      throws IOException, InterruptedException {
+    return python(
+        id,
+        "asyncio, websockets",
+        """
+        async def main():
+            s = await websockets.connect("ws://127.0.0.1:%s/v1/beat?id=%s")
+            while %s:
+                await s.send("HEARTBEAT"); await s.recv(); await asyncio.sleep(1)
+            await s.wait_closed(); print("told", s.close_code, s.close_reason)
+        asyncio.run(main())
+        """
+            .formatted(port(node, "websocket"), id + query, beats ? "True" : "False"));
+  }
+
+  private Program python(String id, String modules, String script)
+      throws IOException, InterruptedException {
+    String imports = "import " + modules + "\n";
+    Tool.Result check = Tool.attempt(Program.LIMIT, List.of(PYTHON, "-c", imports));
+    assumeTrue(check.exitCode() == 0, PYTHON + " cannot import " + modules);
+    return client(id, PYTHON, "-u", "-c", imports + script);
   }
 
   /** Returns a client's status on a node, as JSON. */
   static String row(DemoNode node, String id) throws IOException, InterruptedException {
-    URI uri = URI.create(node.ports().url() + "/v1/clients/" + id);
-    return HTTP.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
-        .body();
+    return http("GET", node.ports().url() + "/v1/clients/" + id);
   }
 
-  static void await(String what, Poll.Question question) throws InterruptedException {
-    if (!Poll.until(LIMIT, question)) {
-      throw new DemoException(what + ": wait timed out");
-    }
+  static String http(String method, String url) throws IOException, InterruptedException {
+    HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url)).timeout(Program.LIMIT);
+    request.method(method, HttpRequest.BodyPublishers.noBody());
+    return HTTP.send(request.build(), BodyHandlers.ofString()).body();
   }
 
-  String mqtt(int node) throws IOException {
-    return Integer.toString(ports(node).mqtt());
-  }
-
-  Ports ports(int node) throws IOException {
-    Path log = cluster.logs().resolve(cluster.nodes().get(node).id() + ".log");
-    Matcher found = PORTS.matcher(Files.readString(log));
-    if (!found.find()) {
-      throw new DemoException("the ports are not in " + log);
-    }
-    return new Ports(
-        Integer.parseInt(found.group(1)),
-        Integer.parseInt(found.group(2)),
-        Integer.parseInt(found.group(3)));
-  }
-
-  RealProgram run(String name, List<String> command) throws IOException {
-    RealProgram program = RealProgram.start(cluster.logs(), name, command);
-    programs.add(program);
-    return program;
-  }
-
-  RealProgram python(String name, String module, String body)
-      throws IOException, InterruptedException {
-    RealProgram program = RealProgram.python(cluster.logs(), name, module, body);
-    programs.add(program);
-    return program;
-  }
-
-  void note(String line) {
-    ledger.note("  " + line);
-  }
-
-  void put(Claim claim, long number) {
-    numbers.put(claim, (double) number);
-  }
-
-  /** Runs a step if any of its claims is selected. A failure does not stop later steps. */
-  void step(List<Claim> claims, Body body) throws InterruptedException {
-    if (!ledger.wants(claims)) {
-      return;
-    }
-    long startNanos = System.nanoTime();
-    String reason = "the step produced no measurement";
-    try {
-      body.measure();
-    } catch (InterruptedException e) {
-      throw e;
-    } catch (Exception e) {
-      reason = AreaRun.sentence(e);
-    }
-    Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
-    for (Claim claim : claims) {
-      Double number = numbers.remove(claim);
-      if (number == null) {
-        ledger.unmeasured(claim, reason, took);
-      } else {
-        ledger.measured(claim, number, took);
-      }
-    }
-  }
-
-  @Override
-  public void close() {
-    programs.forEach(RealProgram::close);
-    cluster.close();
+  static WebSocket connect(String url) {
+    return HTTP.newWebSocketBuilder()
+        .connectTimeout(Program.LIMIT)
+        .buildAsync(URI.create(url), new WebSocket.Listener() {})
+        .join();
   }
 }

@@ -153,8 +153,7 @@ public final class Attacker {
             SessionRequest.welcome(0, Files.readString(files.resolve("session.json"))));
     for (int i = 0; i < wires.size(); i++) {
       Wire wire = wires.get(i);
-      String victim =
-          "bank/" + SecurityScript.PROTOCOLS.get(i % SecurityScript.PROTOCOLS.size()) + "-0";
+      String victim = "bank/" + Lab.PROTOCOLS.get(i % Lab.PROTOCOLS.size()) + "-0";
       all.forEach(forgery -> forgery.send().accept(wire, victim));
       report(
           wire.hello(victim, wire.token().isEmpty() ? null : own.key()),

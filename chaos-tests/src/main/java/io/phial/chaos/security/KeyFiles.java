@@ -1,5 +1,6 @@
 package io.phial.chaos.security;
 
+import io.phial.chaos.clients.Program;
 import io.phial.core.wire.KeyRing;
 import io.phial.harness.Tool;
 import io.phial.node.auth.Rights;
@@ -14,20 +15,21 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.stream.Stream;
 
-/** An old and a new generation of every key, in a temporary directory that all nodes read. */
-final class KeyFiles implements AutoCloseable {
+/** An old and a new generation of every key, in a directory that all nodes read. */
+final class KeyFiles {
   static final int OLD = 0;
   static final int NEW = 1;
 
-  private final Path directory = Files.createTempDirectory("phial-keys-");
+  private final Path directory;
   private final List<TokenIssuer> issuers = List.of(TokenIssuer.generate(), TokenIssuer.generate());
   private final List<byte[]> secrets = List.of(random(), random());
   private final List<byte[]> gossipKeys = List.of(random(), random());
   private final byte[] clusterId = random();
 
-  KeyFiles() throws IOException, InterruptedException {
+  KeyFiles(Path parent) throws IOException, InterruptedException {
+    Program.assumeInstalled("openssl");
+    directory = Files.createTempDirectory(parent, "keys-");
     for (int generation : List.of(OLD, NEW)) {
       Tool.run(
           "openssl",
@@ -87,15 +89,5 @@ final class KeyFiles implements AutoCloseable {
 
   void write(String name, String text) throws IOException {
     Files.move(Files.writeString(path("next"), text), path(name), StandardCopyOption.ATOMIC_MOVE);
-  }
-
-  @Override
-  public void close() throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      for (Path file : files.toList()) {
-        Files.delete(file);
-      }
-    }
-    Files.delete(directory);
   }
 }

@@ -1,0 +1,265 @@
+package io.phial.chaos.security;
+
+import io.phial.chaos.clients.Findings;
+import io.phial.chaos.clients.Program;
+import io.phial.chaos.clients.StormClaims;
+import io.phial.chaos.prove.ClaimSuite;
+import io.phial.chaos.prove.Claims;
+import io.phial.demo.VerdictEvent;
+import io.phial.harness.Event;
+import io.phial.harness.NetLab;
+import io.phial.harness.Poll;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Attacks three protected nodes, rotates their keys and repeats the storm with access control. Harm
+ * is judged by what the nodes and the clients print, not by the replies to the attacker.
+ */
+@ClaimSuite
+@Tag("security")
+class SecurityClaims {
+  private static final int SILENCED = 10;
+
+  private final Set<String> silenced = new HashSet<>();
+  private final List<Event> faults = new ArrayList<>();
+  private Path directory;
+  private @Nullable Lab running;
+  private boolean isReusable;
+
+  @BeforeAll
+  void useDirectory(@TempDir Path temporary) {
+    directory = temporary;
+  }
+
+  @AfterAll
+  void closeLab() {
+    if (running != null) {
+      running.close();
+      running = null;
+    }
+    silenced.clear();
+  }
+
+  /** Starts a lab with this many clients per protocol. Quick tests share a smaller one. */
+  private Lab lab(Claims claims, int clients) throws Exception {
+    if (running != null && isReusable) {
+      return running;
+    }
+    closeLab();
+    NetLab.obstacle().ifPresent(Assumptions::abort);
+    Program.assumeInstalled("curl");
+    Lab lab = new Lab(claims, new KeyFiles(directory));
+    running = lab;
+    lab.start(claims.isQuick() ? 20 : clients);
+    // The first step of the rotation takes effect during the attacks, which saves time.
+    lab.keys.accept(KeyFiles.OLD, KeyFiles.NEW);
+    isReusable = claims.isQuick();
+    return lab;
+  }
+
+  @Test
+  @Order(1)
+  void shouldWithstandAttacks(Claims claims) throws Exception {
+    Lab lab = lab(claims, 100);
+    long begun = begin(claims, lab, "attacks");
+    long registrations = lab.sum("registrations");
+    List<String> found = new ArrayList<>(lab.attack("control"));
+    found.addAll(lab.attack("intrude"));
+    if (!claims.isQuick()) {
+      found.addAll(lab.attack("join " + lab.network.hosts().get(Lab.ATTACKER_HOST).address()));
+      found.addAll(lab.attack("flood 0 97000"));
+    }
+    // The bystanders fall silent while the attacker sends its last ids.
+    long silencedAt = silence(lab, 0);
+    found.addAll(lab.attack(claims.isQuick() ? "flood 0 1000" : "flood 97000 100000"));
+    long underAttack = meanMillisToDead(lab, silencedAt);
+    matching(found, "note").forEach(claims::note);
+    List<String> hidden = silenced.stream().filter(id -> !isNowDead(lab, id)).toList();
+    Findings.none(claims, "deaths of others that an attack hid", "clients", hidden);
+    Findings.none(
+        claims,
+        "attacks that read foreign ids, passed a ceiling, came from a foreign page or entered a port between nodes",
+        "attacks",
+        matching(found, "breach"));
+    Findings.none(
+        claims,
+        "control attacks with a shop/ token that had no effect on shop/ clients",
+        "attacks",
+        matching(found, "control"));
+    String beat = "/v1/clients/bank/new-NODE/beat?interval=10m";
+    claims.none(
+        "nodes that refuse another tenant's new client after an attack with invented ids (100,000 at 300/s, half of them under shop/; quick: 1,000)",
+        "nodes",
+        lab.failures(lab.keys.read("bank.token"), "PUT", beat));
+    claims.none(
+        "false DEAD or LEFT verdicts and lost registrations of others under attack, with no token and with a shop/ token",
+        "events",
+        falseVerdicts(claims, lab, begun) + lab.sum("registrations") - registrations);
+    if (!claims.isQuick()) {
+      long extra = underAttack - meanMillisToDead(lab, silence(lab, SILENCED));
+      claims.atMost(
+          "extra time to declare a silent bystander DEAD under attack", 1_000, "ms", extra);
+    }
+  }
+
+  private static List<String> matching(List<String> lines, String prefix) {
+    return lines.stream().filter(line -> line.startsWith(prefix)).toList();
+  }
+
+  private long silence(Lab lab, int first) {
+    lab.program("udp").process().tell("abandon " + first + " " + (first + SILENCED));
+    long now = System.currentTimeMillis();
+    for (int i = first; i < first + SILENCED; i++) {
+      silenced.add("bank/udp-" + i);
+      faults.add(new Event(now, Event.Kind.FAULT, "bank/udp-" + i, "falls silent"));
+    }
+    return now;
+  }
+
+  private static boolean isNowDead(Lab lab, String id) {
+    return lab.verdicts.stream()
+        .filter(event -> event.id().equals(id))
+        .max(Comparator.comparingLong(VerdictEvent::atMillis).thenComparing(SecurityClaims::isDead))
+        .filter(SecurityClaims::isDead)
+        .isPresent();
+  }
+
+  private static boolean isDead(VerdictEvent event) {
+    return event.to().equals("DEAD");
+  }
+
+  private long meanMillisToDead(Lab lab, long since) throws InterruptedException {
+    Poll.until(Duration.ofMinutes(1), () -> silenced.stream().allMatch(id -> isNowDead(lab, id)));
+    return (long)
+        lab.verdicts.stream()
+            .filter(e -> e.atMillis() >= since && silenced.contains(e.id()) && isDead(e))
+            .mapToLong(e -> e.atMillis() - since)
+            .average()
+            .orElse(60_000);
+  }
+
+  /** Follows the guide on rotating keys, for all four kinds at once. */
+  @Test
+  @Order(2)
+  void shouldRotateAllKeys(Claims claims) throws Exception {
+    Lab lab = lab(claims, 1_000);
+    long begun = begin(claims, lab, "key rotation");
+    long connections = connections(lab);
+    long registered = lab.sum("registered");
+    String token = lab.keys.token(KeyFiles.NEW, "bank", "bank/");
+    lab.await("the new signing key", () -> lab.failures(token, "GET", "/v1/nodes") == 0);
+    lab.awaitMetric("phial_gossip_keys", 2);
+    lab.awaitMetric("phial_clients_secrets", 2);
+    lab.keys.accept(KeyFiles.NEW, KeyFiles.OLD);
+    lab.awaitMetric("phial_gossip_key_used", KeyFiles.NEW + 1);
+    lab.awaitMetric("phial_cluster_values_old_key", 0);
+    lab.await(
+        "new keys at all datagram clients",
+        () -> {
+          List<Double> before = lab.metric("phial_ingress_old_key_total");
+          Thread.sleep(claims.isQuick() ? 1_000 : 30_000);
+          return before.stream().allMatch(count -> count > 0)
+              && before.equals(lab.metric("phial_ingress_old_key_total"));
+        });
+    lab.keys.accept(KeyFiles.NEW);
+    lab.awaitMetric("phial_gossip_keys", 1);
+    Poll.until(Duration.ofMinutes(1), () -> lab.oldKeys("works").isEmpty());
+    Findings.none(
+        claims,
+        "old signing keys, certificates, client secrets and gossip keys that work after their rotation",
+        "keys",
+        lab.oldKeys("works"));
+    // A client with an interval of 10 s that was locked out is DEAD within a minute.
+    Thread.sleep(claims.isQuick() ? 0 : 60_000);
+    long lost = connections(lab) - connections + Math.max(0, registered - lab.sum("registered"));
+    claims.none(
+        "false DEAD or LEFT verdicts and lost registrations during the rotation of all keys under 5,000 clients of five protocols (quick: 100)",
+        "events",
+        falseVerdicts(claims, lab, begun) + lost);
+  }
+
+  /** Leaves out datagram clients, because they register again to fetch their new keys. */
+  private static long connections(Lab lab) {
+    return Lab.PROTOCOLS.stream()
+        .filter(protocol -> !protocol.equals("udp"))
+        .mapToLong(protocol -> lab.program(protocol).count("registrations"))
+        .sum();
+  }
+
+  /** Ignores SUSPECT verdicts, because some are expected at the promised rate of mistakes. */
+  private long falseVerdicts(Claims claims, Lab lab, long since) {
+    List<VerdictEvent> wrong =
+        lab.verdicts.stream()
+            .filter(e -> e.atMillis() >= since)
+            .filter(
+                e ->
+                    e.to().equals("LEFT")
+                        || e.id().contains("invented")
+                        || (isDead(e) && !silenced.contains(e.id())))
+            .toList();
+    wrong.stream().limit(10).forEach(event -> claims.note(event.toString()));
+    return wrong.size();
+  }
+
+  /** Starts a timeline, and returns the current time. */
+  private long begin(Claims claims, Lab lab, String what) {
+    long now = System.currentTimeMillis();
+    faults.clear();
+    faults.add(new Event(now, Event.Kind.FAULT, "cluster", what));
+    claims.timeline(
+        () ->
+            Stream.concat(
+                    faults.stream(),
+                    lab.verdicts.stream()
+                        .filter(e -> e.atMillis() >= now)
+                        .map(SecurityClaims::event))
+                .toList());
+    return now;
+  }
+
+  private static Event event(VerdictEvent verdict) {
+    Event.Kind kind =
+        switch (verdict.to()) {
+          case "ALIVE" -> Event.Kind.ALIVE;
+          case "DEAD", "LEFT" -> Event.Kind.DEAD;
+          default -> Event.Kind.SUSPECT;
+        };
+    return new Event(verdict.atMillis(), kind, verdict.id(), verdict.reason());
+  }
+
+  @Test
+  @Order(3)
+  @Tag(ClaimSuite.SLOW)
+  void shouldRecoverFromStorm(Claims claims) throws Exception {
+    closeLab();
+    KeyFiles keys = new KeyFiles(directory);
+    keys.accept(KeyFiles.OLD);
+    keys.write("fleet.token", keys.token(KeyFiles.OLD, "fleet", "*"));
+    keys.write(
+        "tcp.token",
+        IntStream.range(0, StormClaims.TCP_CLIENTS)
+            .mapToObj(i -> keys.token(KeyFiles.OLD, "client-" + i, "*"))
+            .collect(Collectors.joining("\n")));
+    StormClaims.measure(
+        claims,
+        new StormClaims.Access(
+            keys.path("jwks.json"), keys.path("fleet.token"), keys.path("tcp.token")));
+  }
+}
