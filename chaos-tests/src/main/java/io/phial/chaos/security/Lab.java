@@ -27,8 +27,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Three protected nodes, the bank/ clients and an {@link Attacker}, on five network hosts. */
@@ -49,6 +51,7 @@ final class Lab implements AutoCloseable {
   private final Claims claims;
   private final Warden warden = Warden.start();
   private final Map<String, Program> programs = new HashMap<>();
+  private String lastMetric = "";
 
   Lab(Claims claims, KeyFiles keys) throws IOException, InterruptedException {
     this.claims = claims;
@@ -186,15 +189,22 @@ final class Lab implements AutoCloseable {
           programs.values().forEach(Program::checkRunning);
           return question.ask();
         };
-    assertTrue(Poll.until(limit, checked), "timed out waiting for " + what);
+    assertTrue(
+        Poll.until(limit, checked), () -> "timed out waiting for " + what + "; " + lastMetric);
   }
 
   void awaitMetric(String name, int value) throws InterruptedException {
+    awaitMetric(name, (node, number) -> number == value);
+  }
+
+  /** Waits until the metric of each node, given with the node's index, is as wanted. */
+  void awaitMetric(String name, BiPredicate<Integer, Double> wanted) throws InterruptedException {
     await(
-        name + " " + value,
+        name,
         () -> {
           Thread.sleep(400); // a scrape is too expensive to repeat at the usual rate
-          return metric(name).stream().allMatch(number -> number == value);
+          List<Double> values = metric(name);
+          return IntStream.range(0, values.size()).allMatch(i -> wanted.test(i, values.get(i)));
         });
   }
 
@@ -209,6 +219,7 @@ final class Lab implements AutoCloseable {
         values.add(-1.0);
       }
     }
+    lastMetric = name + " was " + values;
     return values;
   }
 

@@ -12,6 +12,7 @@ import io.phial.harness.Poll;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("security")
 class SecurityClaims {
   private static final int SILENCED = 10;
+  private static final String SECRET_CHANGES = "phial_clients_secret_reloads_total.*\"changed";
 
   private final Set<String> silenced = new HashSet<>();
   private final List<Event> faults = new ArrayList<>();
@@ -167,15 +169,19 @@ class SecurityClaims {
     lab.await("the new signing key", () -> lab.failures(token, "GET", "/v1/nodes") == 0);
     lab.awaitMetric("phial_gossip_keys", 2);
     lab.awaitMetric("phial_clients_secrets", 2);
+    List<Double> reloads = lab.metric(SECRET_CHANGES);
     lab.keys.accept(KeyFiles.NEW, KeyFiles.OLD);
     lab.awaitMetric("phial_gossip_key_used", KeyFiles.NEW + 1);
     lab.awaitMetric("phial_cluster_values_old_key", 0);
+    lab.awaitMetric(SECRET_CHANGES, (node, count) -> count > reloads.get(node));
     lab.await(
         "new keys at all datagram clients",
         () -> {
           List<Double> before = lab.metric("phial_ingress_old_key_total");
           Thread.sleep(claims.isQuick() ? 1_000 : 30_000);
-          return before.stream().allMatch(count -> count > 0)
+          // A node counts nothing if its clients have moved to other nodes.
+          return Collections.max(before) > 0
+              && Collections.min(before) >= 0
               && before.equals(lab.metric("phial_ingress_old_key_total"));
         });
     lab.keys.accept(KeyFiles.NEW);
