@@ -1,104 +1,79 @@
 package io.phial.chaos.container;
 
-import io.phial.chaos.claim.Bound;
-import io.phial.chaos.claim.Claim;
-import io.phial.chaos.claim.Ledger;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.phial.chaos.prove.ClaimSuite;
+import io.phial.chaos.prove.Claims;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the node chart with a real Helm. Needs no cluster. */
-final class ChartClaims {
-  static final Claim SETS =
-      claim(
-          "chart value sets that Helm lints and renders, including the defaults", Bound.atLeast(9));
-  static final Claim PROBLEMS =
-      claim(
-          "schema violations and mismatched selectors, ports, probes or volumes in the"
-              + " rendered chart",
-          Bound.exactly(0));
-  static final Claim TYPOS =
-      claim("misspelled chart values that Helm does not reject by name", Bound.exactly(0));
-  static final List<Claim> ALL = List.of(SETS, PROBLEMS, TYPOS);
+@ClaimSuite
+@Tag("kubernetes")
+class ChartClaims {
+  Charts charts;
 
-  private ChartClaims() {}
-
-  private static Claim claim(String text, Bound bound) {
-    return new Claim(KubernetesArea.AREA, text, bound, "");
+  @BeforeAll
+  void copyCharts(@TempDir Path dir) throws IOException {
+    charts = new Charts(dir);
   }
 
-  static void measure(Ledger ledger) throws IOException {
-    long begun = System.nanoTime();
-    Optional<String> missing = Charts.missing();
-    if (missing.isPresent()) {
-      ALL.forEach(claim -> ledger.unmeasured(claim, missing.get(), Duration.ZERO));
-      return;
+  @Test
+  void valueSets(Claims claims) throws IOException {
+    List<String> sets = new ArrayList<>(List.of("{}"));
+    for (String file : charts.valueFiles()) {
+      sets.add(charts.read(file));
     }
-    try (Charts charts = new Charts()) {
-      List<String> problems = new ArrayList<>();
-      int sets = 0;
-      for (Path[] values : sets(charts)) {
-        sets += charts.lints(charts.nodes(), values) ? 1 : 0;
-        problems.addAll(
-            ChartReview.of(new Manifests(charts.render(charts.nodes(), "rel", "ns", values))));
-      }
-      List<String> typos = typos(charts);
-      problems.forEach(problem -> ledger.note("  " + problem));
-      typos.forEach(typo -> ledger.note("  not rejected: " + typo));
-      Duration took = Duration.ofNanos(System.nanoTime() - begun);
-      ledger.measured(SETS, sets, took);
-      ledger.measured(PROBLEMS, problems.size(), took);
-      ledger.measured(TYPOS, typos.size(), took);
+    List<String> problems = new ArrayList<>();
+    for (String values : sets) {
+      assertTrue(charts.lints(Charts.NODES, values), "Helm's lint rejects these values: " + values);
+      problems.addAll(ChartReview.of(Manifests.of(charts.nodes(values))));
     }
+    String text = "chart value sets that Helm lints and renders, including the defaults";
+    claims.atLeast(text, 9, "", sets.size());
+    text = "schema violations and mismatched selectors, ports, probes or volumes";
+    none(claims, text + " in the rendered chart", problems);
   }
 
-  /** Returns the defaults and each values file that ships with the chart. */
-  static List<Path[]> sets(Charts charts) throws IOException {
-    List<Path[]> sets = new ArrayList<>();
-    sets.add(new Path[0]);
-    charts.valueSets().forEach(file -> sets.add(new Path[] {file}));
-    return sets;
+  @Test
+  void misspelledValues(Claims claims) throws IOException {
+    List<String> accepted = acceptedTypos(Manifests.parse(charts.read("values.yaml")), "%s");
+    none(claims, "misspelled chart values that Helm does not reject by name", accepted);
   }
 
-  /** Misspells each default key in turn and returns those that Helm does not reject by name. */
-  static List<String> typos(Charts charts) throws IOException {
-    Map<String, String> tries = new TreeMap<>();
-    mistype(
-        Manifests.parse(Files.readString(charts.nodes().resolve("values.yaml"))), "", "", tries);
-    List<String> taken = new ArrayList<>();
-    for (Map.Entry<String, String> typo : tries.entrySet()) {
-      String key = typo.getKey().replaceFirst(".*\\.", "");
+  /** Misspells each key in turn. The format puts a value at the place of these defaults. */
+  private List<String> acceptedTypos(JsonNode defaults, String format) throws IOException {
+    List<String> accepted = new ArrayList<>();
+    for (Map.Entry<String, JsonNode> entry : defaults.properties()) {
+      String typo = entry.getKey() + "x";
+      String values = format.formatted("{" + typo + ": 1}");
       try {
-        charts.render(charts.nodes(), "rel", "ns", charts.values(typo.getValue()));
-        taken.add(typo.getKey());
+        charts.nodes(values);
+        accepted.add(values);
       } catch (RuntimeException e) {
-        if (!String.valueOf(e.getMessage()).contains("'" + key + "'")) {
-          taken.add(typo.getKey() + ": " + e.getMessage());
+        if (!String.valueOf(e.getMessage()).contains("'" + typo + "'")) {
+          accepted.add(values + ": " + e.getMessage());
         }
       }
+      accepted.addAll(
+          acceptedTypos(entry.getValue(), format.formatted("{" + entry.getKey() + ": %s}")));
     }
-    return taken;
+    return accepted;
   }
 
-  /** Maps the path of each misspelled key to a values document with only that key. */
-  private static void mistype(
-      Map<String, Object> values, String path, String open, Map<String, String> into) {
-    values.forEach(
-        (key, value) -> {
-          into.put(path + key + "x", open + "{" + key + "x: 1}" + "}".repeat(depth(open)));
-          if (value instanceof Map) {
-            mistype(Manifests.map(value), path + key + ".", open + "{" + key + ": ", into);
-          }
-        });
-  }
-
-  private static int depth(String open) {
-    return (int) open.chars().filter(c -> c == '{').count();
+  /** Claims that there are no problems. If there are some, the failure names them. */
+  static void none(Claims claims, String text, Collection<String> problems) {
+    claims.none(text, "", problems.size());
+    assertEquals(List.of(), problems.stream().limit(10).toList(), text);
   }
 }

@@ -1,9 +1,9 @@
 package io.phial.chaos.container;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.node.config.ConfigException;
 import io.phial.node.config.ConfigLoader;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,6 +12,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Cross-checks the rendered objects of the node chart. An API server validates objects separately,
@@ -19,56 +21,49 @@ import java.util.Set;
  */
 final class ChartReview {
   private static final int PORT_NAME_MAX = 15;
-  private static final Set<String> INNER_PORTS =
-      Set.of("gossip-udp", "gossip-tcp", "hazelcast", "bus");
+
+  /** Pods read their keys from a Secret. The review passes them in the environment. */
+  private static final Map<String, String> ENVIRONMENT =
+      Map.of(
+          "PHIAL_NODE_BIND",
+          "0.0.0.0",
+          "PHIAL_NODE_ADVERTISE",
+          "10.0.0.1",
+          "PHIAL_CLIENTS_SECRET",
+          "01".repeat(32),
+          "PHIAL_GOSSIP_KEYS",
+          "1:AAECAwQFBgcICQoLDA0ODw==,cluster:" + "00".repeat(16));
 
   private final List<String> problems = new ArrayList<>();
   private final Manifests manifests;
-  private final Map<String, Object> set;
-  private final Map<String, Object> labels;
-  private final Map<String, Object> pod;
-  private final Map<String, Object> node;
+  private final JsonNode set;
+  private final JsonNode pod;
+  private final JsonNode node;
+  private final String config;
 
   /** Protocols of the container's ports, by name. */
-  private final Map<String, Object> ports = new HashMap<>();
+  private final Map<String, JsonNode> ports = new HashMap<>();
 
   private ChartReview(Manifests manifests) {
     this.manifests = manifests;
-    this.set = spec(manifests.only("StatefulSet"));
-    Map<String, Object> template = map(set, "template");
-    this.labels = map(map(template, "metadata"), "labels");
-    this.pod = map(template, "spec");
-    this.node = Manifests.list(pod.get("containers")).get(0);
+    set = manifests.first("StatefulSet").path("spec");
+    pod = manifests.pod();
+    node = manifests.container();
+    config = manifests.filesOf(pod.at("/volumes/0")).get("phial.yaml");
   }
 
   /** Returns one message per problem. */
   static List<String> of(Manifests manifests) throws IOException {
     ChartReview review = new ChartReview(manifests);
-    review.readStrictly();
+    manifests.objects().forEach(o -> StrictReader.problem(o).ifPresent(review.problems::add));
     review.ports();
     review.selectors();
     review.services();
-    review.fence();
+    manifests.every("NetworkPolicy").forEach(policy -> review.policy(policy.path("spec")));
     review.volumes();
     review.security();
-    review.config();
-    return List.copyOf(review.problems);
-  }
-
-  private static Map<String, Object> map(Map<String, Object> parent, String field) {
-    return Manifests.map(parent.get(field));
-  }
-
-  private static Map<String, Object> spec(Map<String, Object> object) {
-    return map(object, "spec");
-  }
-
-  private static List<Map<String, Object>> list(Map<String, Object> parent, String field) {
-    return Manifests.list(parent.get(field));
-  }
-
-  private static String name(Map<String, Object> object) {
-    return String.valueOf(map(object, "metadata").get("name"));
+    review.settings();
+    return review.problems;
   }
 
   private void expect(boolean holds, String problem) {
@@ -77,182 +72,139 @@ final class ChartReview {
     }
   }
 
-  private void readStrictly() {
-    for (Map<String, Object> object : manifests.all()) {
-      try {
-        StrictReader.check(object);
-      } catch (IllegalArgumentException e) {
-        problems.add(String.valueOf(e.getMessage()));
-      }
-    }
-  }
-
   private void ports() {
+    JsonNode settings = Manifests.parse(config);
     Set<String> numbers = new HashSet<>();
-    for (Map<String, Object> port : list(node, "ports")) {
-      String name = String.valueOf(port.get("name"));
-      expect(ports.put(name, port.get("protocol")) == null, "two ports called " + name);
+    for (JsonNode port : node.path("ports")) {
+      String name = Manifests.name(port);
+      JsonNode number = port.required("containerPort");
+      expect(ports.put(name, port.required("protocol")) == null, "two ports called " + name);
       expect(name.length() <= PORT_NAME_MAX, "port name too long: " + name);
-      String number = port.get("containerPort") + "/" + port.get("protocol");
-      expect(numbers.add(number), "two ports " + number);
+      expect(numbers.add(number + "/" + port.get("protocol")), "two ports " + number);
+      String setting =
+          switch (name) {
+            case "gossip-udp", "gossip-tcp" -> "gossip.port";
+            case "bus" -> "hazelcast.bus-port";
+            default -> name.endsWith("-tls") ? name.replace("-tls", ".tls-port") : name + ".port";
+          };
+      expect(number.equals(settings.get(setting)), port + " differs from " + setting);
     }
     for (String probe : List.of("startupProbe", "livenessProbe", "readinessProbe")) {
-      Object port = map(map(node, probe), "httpGet").get("port");
-      expect(ports.containsKey(String.valueOf(port)), probe + " uses unknown port " + port);
+      String port = node.path(probe).at("/httpGet/port").asText();
+      expect(ports.containsKey(port), probe + " uses unknown port " + port);
     }
   }
 
   private void selectors() {
-    expectFinds(labels, map(map(set, "selector"), "matchLabels"), "StatefulSet");
-    for (Map<String, Object> budget : manifests.every("PodDisruptionBudget")) {
-      expectFinds(labels, map(map(spec(budget), "selector"), "matchLabels"), "budget");
+    expectPods(set.at("/selector/matchLabels"), "StatefulSet");
+    for (JsonNode budget : manifests.every("PodDisruptionBudget")) {
+      expectPods(budget.at("/spec/selector/matchLabels"), "budget");
     }
-    for (Map<String, Object> spread : list(pod, "topologySpreadConstraints")) {
-      expectFinds(labels, map(map(spread, "labelSelector"), "matchLabels"), "topology spread");
+    for (JsonNode spread : pod.path("topologySpreadConstraints")) {
+      expectPods(spread.at("/labelSelector/matchLabels"), "topology spread");
     }
-    for (Map<String, Object> monitor : manifests.every("ServiceMonitor")) {
-      Map<String, Object> wanted = map(map(spec(monitor), "selector"), "matchLabels");
-      Object port = list(spec(monitor), "endpoints").get(0).get("port");
+    for (JsonNode monitor : manifests.every("ServiceMonitor")) {
+      String port = monitor.at("/spec/endpoints/0/port").asText();
       long found =
           manifests.every("Service").stream()
-              .filter(
-                  s -> map(map(s, "metadata"), "labels").entrySet().containsAll(wanted.entrySet()))
-              .filter(
-                  s -> list(spec(s), "ports").stream().anyMatch(p -> port.equals(p.get("name"))))
+              .filter(service -> selects(monitor.at("/spec/selector/matchLabels"), service))
+              .filter(service -> names(service.at("/spec/ports")).contains(port))
               .count();
       expect(found == 1, "ServiceMonitor finds port " + port + " at " + found + " services");
     }
   }
 
-  private void expectFinds(Map<String, Object> all, Map<String, Object> wanted, String who) {
-    expect(
-        !wanted.isEmpty() && all.entrySet().containsAll(wanted.entrySet()),
-        who + " selects no pods");
+  private void expectPods(JsonNode labels, String who) {
+    expect(selects(labels, manifests.template()), who + " selects no pods");
+  }
+
+  private static boolean selects(JsonNode labels, JsonNode object) {
+    return !labels.isEmpty()
+        && object.at("/metadata/labels").properties().containsAll(labels.properties());
+  }
+
+  private static Set<String> names(JsonNode... lists) {
+    return Stream.of(lists)
+        .flatMap(JsonNode::valueStream)
+        .map(Manifests::name)
+        .collect(Collectors.toSet());
+  }
+
+  private void expectPort(JsonNode port, String field, String who) {
+    JsonNode protocol = ports.get(port.path(field).asText());
+    expect(port.path("protocol").equals(protocol), who + " uses an unknown port: " + port);
   }
 
   private void services() {
-    boolean governed = false;
-    for (Map<String, Object> service : manifests.every("Service")) {
-      Map<String, Object> spec = spec(service);
-      String name = name(service);
-      expectFinds(labels, map(spec, "selector"), "service " + name);
-      for (Map<String, Object> port : list(spec, "ports")) {
-        Object protocol = ports.get(String.valueOf(port.get("targetPort")));
-        expect(port.get("protocol").equals(protocol), name + " targets an unknown port: " + port);
-      }
-      governed |=
-          name.equals(set.get("serviceName"))
-              && "None".equals(spec.get("clusterIP"))
-              && Boolean.TRUE.equals(spec.get("publishNotReadyAddresses"));
+    boolean isGoverned = false;
+    for (JsonNode service : manifests.every("Service")) {
+      String name = Manifests.name(service);
+      expectPods(service.at("/spec/selector"), "service " + name);
+      service.at("/spec/ports").forEach(port -> expectPort(port, "targetPort", "service " + name));
+      isGoverned |=
+          name.equals(set.path("serviceName").asText())
+              && service.at("/spec/clusterIP").asText().equals("None")
+              && service.at("/spec/publishNotReadyAddresses").booleanValue();
     }
-    expect(
-        governed,
-        "no headless service " + set.get("serviceName") + " that publishes not-ready addresses");
+    expect(isGoverned, "serviceName must be a headless service that publishes not-ready addresses");
   }
 
-  /**
-   * Checks that every port has a rule, internal ports admit only nodes, and nodes reach the API.
-   */
-  private void fence() {
-    for (Map<String, Object> policy : manifests.every("NetworkPolicy")) {
-      Map<String, Object> own = map(map(spec(policy), "podSelector"), "matchLabels");
-      expectFinds(labels, own, "policy");
-      Map<String, Object> nodes = Map.of("podSelector", Map.of("matchLabels", own));
-      Set<String> open = new HashSet<>();
-      for (Map<String, Object> rule : list(spec(policy), "ingress")) {
-        List<Map<String, Object>> from = list(rule, "from");
-        boolean nodesOnly = from.equals(List.of(nodes));
-        boolean nodesToo =
-            from.isEmpty()
-                || from.contains(nodes)
-                || from.contains(Map.of("namespaceSelector", Map.of()));
-        for (Map<String, Object> port : list(rule, "ports")) {
-          String name = String.valueOf(port.get("port"));
-          open.add(name);
-          expect(port.get("protocol").equals(ports.get(name)), "policy opens unknown port " + port);
-          expect(nodesOnly || !INNER_PORTS.contains(name), name + " is not restricted to nodes");
+  /** Every port must have a rule, internal ports admit only nodes, and nodes reach the API. */
+  private void policy(JsonNode spec) {
+    expectPods(spec.at("/podSelector/matchLabels"), "policy");
+    JsonNode nodes = Manifests.parse("podSelector: " + spec.path("podSelector"));
+    JsonNode anyPod = Manifests.parse("namespaceSelector: {}");
+    Set<String> open = new HashSet<>();
+    for (JsonNode rule : spec.path("ingress")) {
+      List<JsonNode> from = rule.path("from").valueStream().toList();
+      for (JsonNode port : rule.path("ports")) {
+        String name = port.path("port").asText();
+        open.add(name);
+        expectPort(port, "port", "policy");
+        if (name.matches("gossip-udp|gossip-tcp|hazelcast|bus")) {
+          expect(from.equals(List.of(nodes)), name + " is not restricted to nodes");
+        } else if (name.equals("http")) {
           // Nodes forward HTTP beats to the client's owner.
-          expect(nodesToo || !name.equals("http"), "nodes do not reach each other's API");
+          boolean admitsNodes = from.isEmpty() || from.contains(nodes) || from.contains(anyPod);
+          expect(admitsNodes, "nodes do not reach each other's API");
         }
       }
-      expect(open.equals(ports.keySet()), "policy opens " + open + " of " + ports.keySet());
     }
+    expect(open.equals(ports.keySet()), "policy opens " + open + " of " + ports.keySet());
   }
 
   private void volumes() {
-    Set<String> there = new HashSet<>();
-    for (Map<String, Object> volume : list(pod, "volumes")) {
-      there.add(String.valueOf(volume.get("name")));
-    }
-    list(set, "volumeClaimTemplates").forEach(claim -> there.add(name(claim)));
-    Set<String> mounted = new HashSet<>();
-    list(node, "volumeMounts").forEach(mount -> mounted.add(String.valueOf(mount.get("name"))));
-    expect(mounted.equals(there), "the container mounts " + mounted + " of " + there);
+    Set<String> volumes = names(pod.path("volumes"), set.path("volumeClaimTemplates"));
+    Set<String> mounted = names(node.path("volumeMounts"));
+    expect(mounted.equals(volumes), "the container mounts " + mounted + " of " + volumes);
   }
 
-  // Checks the restricted Pod Security Standard, and that no needless token is mounted.
+  /** Checks the restricted Pod Security Standard, and that no needless token is mounted. */
   private void security() {
-    Map<String, Object> own = map(node, "securityContext");
-    Map<String, Object> all = map(pod, "securityContext");
-    expect(Boolean.FALSE.equals(own.get("allowPrivilegeEscalation")), "privileges may escalate");
-    expect(
-        Boolean.TRUE.equals(own.get("readOnlyRootFilesystem")), "the root file system is writable");
-    expect(List.of("ALL").equals(map(own, "capabilities").get("drop")), "capabilities are kept");
-    expect(Boolean.TRUE.equals(all.get("runAsNonRoot")), "may run as root");
-    expect("RuntimeDefault".equals(map(all, "seccompProfile").get("type")), "no seccomp profile");
-    Object needsToken = configText().contains("auth.kubernetes-jwks");
-    expect(
-        needsToken.equals(pod.get("automountServiceAccountToken")),
-        "automountServiceAccountToken must be " + needsToken);
+    expectValue(node, "/securityContext/allowPrivilegeEscalation", "false");
+    expectValue(node, "/securityContext/readOnlyRootFilesystem", "true");
+    expectValue(node, "/securityContext/capabilities/drop", "[\"ALL\"]");
+    expectValue(pod, "/securityContext/runAsNonRoot", "true");
+    expectValue(pod, "/securityContext/seccompProfile/type", "\"RuntimeDefault\"");
+    boolean needsToken = config.contains("auth.kubernetes-jwks");
+    expectValue(pod, "/automountServiceAccountToken", Boolean.toString(needsToken));
     for (String field : List.of("hostNetwork", "hostPID", "hostIPC")) {
-      expect(!pod.containsKey(field), field + " is set");
+      expect(!pod.has(field), field + " is set");
     }
   }
 
-  /**
-   * Checks that a node accepts the rendered settings and that their ports match the container's.
-   */
-  private void config() throws IOException {
-    String text = configText();
+  private void expectValue(JsonNode spec, String path, String json) {
+    expect(spec.at(path).toString().equals(json), path + " must be " + json);
+  }
+
+  private void settings() throws IOException {
     Path file = Files.createTempFile("phial", ".yaml");
     try {
-      Files.writeString(file, text);
-      // Pods read their keys from a Secret. This check passes them in the environment.
-      ConfigLoader.load(
-          file,
-          Map.of(
-              "PHIAL_NODE_BIND",
-              "0.0.0.0",
-              "PHIAL_NODE_ADVERTISE",
-              "10.0.0.1",
-              "PHIAL_CLIENTS_SECRET",
-              "01".repeat(32),
-              "PHIAL_GOSSIP_KEYS",
-              "1:AAECAwQFBgcICQoLDA0ODw==,cluster:" + "00".repeat(16)),
-          Map.of());
+      ConfigLoader.load(Files.writeString(file, config), ENVIRONMENT, Map.of());
     } catch (ConfigException e) {
       problems.add("a node rejects its settings: " + e.getMessage());
     } finally {
       Files.delete(file);
     }
-    Map<String, Object> settings = Manifests.parse(text);
-    for (Map<String, Object> port : list(node, "ports")) {
-      Object number = settings.get(setting(String.valueOf(port.get("name"))));
-      expect(port.get("containerPort").equals(number), port + " but the node has " + number);
-    }
-  }
-
-  private String configText() {
-    byte[] file =
-        manifests.filesOf(list(pod, "volumes").get(0)).getOrDefault("phial.yaml", new byte[0]);
-    return new String(file, StandardCharsets.UTF_8);
-  }
-
-  private static String setting(String port) {
-    return switch (port) {
-      case "gossip-udp", "gossip-tcp" -> "gossip.port";
-      case "bus" -> "hazelcast.bus-port";
-      default -> port.endsWith("-tls") ? port.replace("-tls", ".tls-port") : port + ".port";
-    };
   }
 }

@@ -1,17 +1,21 @@
 package io.phial.chaos.container;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import com.github.dockerjava.api.DockerClient;
+import io.phial.harness.Tool;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.testcontainers.DockerClientFactory;
+import org.testcontainers.containers.GenericContainer;
 
 /** The local container engine and the required images. */
 final class Engine {
   /** The image of node and agent; image/build makes it. */
   static final String IMAGE = "phial:dev";
-
-  /** The optional Java 25 image: {@code JAVA_HOME=… image/build --local phial:jdk25}. */
-  static final String IMAGE_25 = "phial:jdk25";
 
   /** A shell and iptables; image/build --local makes it, too. */
   static final String TOOLS = "phial-base/tools";
@@ -26,31 +30,41 @@ final class Engine {
   }
 
   /**
-   * Returns why containers cannot run, or empty if they can. Checks with {@code docker} first,
-   * because Testcontainers spends minutes trying to pull a missing image.
+   * Aborts the test unless containers of this image can run. Asks {@code docker} first, because
+   * Testcontainers spends minutes trying to pull a missing image.
    */
-  static Optional<String> missing() {
-    Optional<String> why = Cli.missing(IMAGE, TOOLS, System.getenv("TESTCONTAINERS_RYUK_DISABLED"));
-    if (why.isPresent()) {
-      return why;
+  static void assumeImage(String image) throws IOException, InterruptedException {
+    assumeTrue(succeeds("docker", "version"), "the docker command cannot reach a container engine");
+    for (String needed : List.of(image, TOOLS)) {
+      assumeTrue(
+          succeeds("docker", "image", "inspect", needed),
+          "the image " + needed + " is missing: run image/build --local " + image);
     }
-    try {
-      return DockerClientFactory.instance().isDockerAvailable()
-          ? Optional.empty()
-          : Optional.of("no container engine answers");
-    } catch (RuntimeException e) {
-      return Optional.of("no container engine answers: " + e.getMessage());
-    }
+    assumeTrue(
+        Boolean.parseBoolean(System.getenv("TESTCONTAINERS_RYUK_DISABLED")),
+        "the containers are removed by label, so set TESTCONTAINERS_RYUK_DISABLED=true");
+    assumeTrue(DockerClientFactory.instance().isDockerAvailable(), "no container engine answers");
   }
 
-  /** Whether an image is on this machine. */
-  static boolean has(String image) {
-    return Cli.isHere(image);
+  static boolean succeeds(String... command) throws IOException, InterruptedException {
+    return Tool.attempt(Duration.ofSeconds(15), List.of(command)).exitCode() == 0;
   }
 
-  /** Bytes of an image, all layers. */
-  static long bytes(String image) {
-    Long size = client().inspectImageCmd(image).exec().getSize();
-    return size == null ? 0 : size;
+  /** Returns a container that is never pulled and carries the labels. */
+  static GenericContainer<?> container(String image) {
+    return new GenericContainer<>(image).withImagePullPolicy(any -> false).withLabels(LABELS);
+  }
+
+  /** Runs a script on a container's network, so that the container needs no privileges or tools. */
+  static String onNetworkOf(GenericContainer<?> target, String script)
+      throws IOException, InterruptedException {
+    String run = "docker run --rm --label io.phial.test=pods --cap-add NET_ADMIN --cap-add NET_RAW";
+    String network = " --network container:" + target.getContainerId() + " ";
+    return Tool.run("sh", "-c", "exec " + run + network + TOOLS + " sh -c \"$0\"", script);
+  }
+
+  /** Returns the directory of a container's main process under /proc. */
+  static Path process(GenericContainer<?> container) {
+    return Path.of("/proc/" + container.getCurrentContainerInfo().getState().getPidLong());
   }
 }

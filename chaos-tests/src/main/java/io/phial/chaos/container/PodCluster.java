@@ -1,281 +1,198 @@
 package io.phial.chaos.container;
 
-import com.github.dockerjava.api.model.HostConfig;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.Network.Ipam;
+import io.phial.client.Phial;
+import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
-import io.phial.demo.DemoException;
+import io.phial.demo.Sighting;
+import io.phial.demo.VerdictEvent;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
-import org.testcontainers.utility.DockerImageName;
 
 /**
- * Runs three nodes from the charts, and optionally a program with its agent, on one network with
- * Kubernetes DNS names.
+ * Runs three nodes and a program with its agent from the charts, on one network with Kubernetes DNS
+ * names. Pods are numbered: the nodes from 0, then the program.
  */
 final class PodCluster implements AutoCloseable {
-  static final int NODES = 3;
-  private static final Duration READY_LIMIT = Duration.ofMinutes(4);
-  private static final String ID = "shop/web/web-0";
+  static final List<Integer> NODES = List.of(0, 1, 2);
+  static final int PROGRAM = 3;
+  static final String PROGRAM_ID = "shop/web/web-0";
+  static final Duration START_LIMIT = Duration.ofMinutes(4);
+  private static final Duration ANSWER_LIMIT = Duration.ofMillis(1_500);
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().connectTimeout(ANSWER_LIMIT).build();
 
+  private final String subnet = "10.213." + ThreadLocalRandom.current().nextInt(1, 250) + ".";
   private final Manifests manifests;
-  private final Manifests web;
-  private final Map<String, Object> nodePod;
-  private final Map<String, Object> nodeSpec;
-  private final Map<String, Object> webPod;
-  private final Map<String, Object> appSpec;
-  private final Map<String, Object> agentSpec;
-  private final String image;
-  private final Path files;
-  private final int third = ThreadLocalRandom.current().nextInt(1, 250);
+  private final Pod web;
+  private final Path dir;
   private final Network network;
-  private final List<GenericContainer<?>> nodes = new ArrayList<>();
-  private @Nullable GenericContainer<?> sandbox;
-  private @Nullable GenericContainer<?> app;
-  private @Nullable GenericContainer<?> agent;
 
-  PodCluster() throws IOException {
-    this(Engine.IMAGE);
-  }
+  /** The nodes come first. */
+  private final List<GenericContainer<?>> containers = new ArrayList<>();
 
-  /** Prepares pods with a different image, to test another Java version. */
-  PodCluster(String image) throws IOException {
-    this.image = image;
-    String ca;
-    try (Charts charts = new Charts()) {
-      // The harness reaches the nodes by address, so the certificate must name them.
-      List<String> addresses = IntStream.range(0, NODES).mapToObj(this::address).toList();
-      Path access = charts.values(PodTokens.values() + "\ntls: {extraNames: " + addresses + "}");
-      manifests = charts.pods(charts.nodes(), "phial", "phial", "nodes-values.yaml", access);
-      ca = String.valueOf(Manifests.map(manifests.only("ConfigMap").get("data")).get("ca.crt"));
-      Path trust = charts.values("phial:\n  ca: |\n" + ca.indent(4));
-      web = charts.pods(charts.web(), "web", PodTokens.NAMESPACE, "web-values.yaml", trust);
-    }
-    nodePod = manifests.podOf("StatefulSet");
-    nodeSpec = Manifests.list(nodePod.get("containers")).get(0);
-    webPod = web.podOf("Deployment");
-    appSpec = Manifests.list(webPod.get("containers")).get(0);
-    agentSpec = Manifests.list(webPod.get("initContainers")).get(0);
-    files =
-        Files.createTempDirectory(
-            "phial-pods",
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-xr-x")));
-    Files.writeString(caFile(), ca);
+  private GenericContainer<?> sandbox;
+  private GenericContainer<?> agent;
+  private GenericContainer<?> program;
+
+  /** Renders the pods with this tag of the image, or aborts the test if they cannot run. */
+  PodCluster(String tag, Path dir) throws IOException, InterruptedException {
+    Engine.assumeImage("phial:" + tag);
+    this.dir = dir;
+    Charts charts = new Charts(dir.resolve("charts"));
+    // The tests reach the nodes by address, so the certificate must name them.
+    String names = "tls: {extraNames: " + NODES.stream().map(this::address).toList() + "}";
+    manifests =
+        Manifests.of(renderNodes(charts, PodTokens.values(), names, "image: {tag: " + tag + "}"));
+    JsonNode ca = manifests.first("ConfigMap").requiredAt("/data/ca.crt");
+    Files.writeString(dir.resolve("ca.crt"), ca.asText());
+    String values = "phial: {image: 'phial:" + tag + "', ca: " + ca + "}";
+    String rendered =
+        charts.render(Charts.WEB, "web", PodTokens.NAMESPACE, resource("web-values.yaml"), values);
+    web = new Pod(Manifests.of(rendered), "web-0", address(PROGRAM), dir.resolve("web-0"));
+    Ipam ipam = new Ipam().withConfig(new Ipam.Config().withSubnet(subnet + "0/24"));
     network =
         Network.builder()
-            .createNetworkCmdModifier(
-                create ->
-                    create
-                        .withLabels(Engine.LABELS)
-                        .withIpam(
-                            new Ipam()
-                                .withConfig(
-                                    new Ipam.Config().withSubnet("10.213." + third + ".0/24"))))
+            .createNetworkCmdModifier(c -> c.withLabels(Engine.LABELS).withIpam(ipam))
             .build();
   }
 
-  /** Starts the nodes; returns when all are ready. */
-  void start() throws IOException, InterruptedException {
-    for (int i = 0; i < NODES; i++) {
-      String name = "phial-" + i;
-      String address = address(i);
-      Path own = Files.createDirectories(files.resolve(name));
-      GenericContainer<?> node =
-          new Pod(manifests, nodePod, from(nodeSpec), name, address, own)
-              .container(create -> create.withHostName(name).withIpv4Address(address))
-              .withNetwork(network)
-              .withNetworkAliases(manifests.serviceNames("phial").toArray(String[]::new));
-      node.withNetworkAliases(name);
-      nodes.add(node);
+  /** Renders the node chart with the values for containers, then these. */
+  static String renderNodes(Charts charts, String... values) throws IOException {
+    Stream<String> all = Stream.concat(Stream.of(resource("nodes-values.yaml")), Stream.of(values));
+    return charts.render(Charts.NODES, "phial", "phial", all.toArray(String[]::new));
+  }
+
+  private static String resource(String name) throws IOException {
+    try (InputStream in = PodCluster.class.getResourceAsStream(name)) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
-    nodes.parallelStream().forEach(GenericContainer::start);
-    for (int i = 0; i < NODES; i++) {
-      awaitProbe(nodeSpec, "startupProbe", address(i));
+  }
+
+  /** Starts all pods and waits until the program is ALIVE. */
+  void start() throws Exception {
+    for (int i : NODES) {
+      Pod pod = new Pod(manifests, "phial-" + i, address(i), dir.resolve("phial-" + i));
+      attach(pod.container(manifests.container()), pod)
+          .withNetworkAliases(manifests.serviceNames("phial").toArray(String[]::new));
+    }
+    containers.parallelStream().forEach(GenericContainer::start);
+    for (int i : NODES) {
+      awaitProbe(i, manifests.container(), "startupProbe");
     }
     awaitReady();
+    // Like a pod's pause container, this keeps the namespaces alive when other containers exit.
+    sandbox = attach(Engine.container(Engine.TOOLS), web);
+    sandbox.withCommand("sh", "-c", "trap 'exit 0' TERM; while :; do sleep 1; done").start();
+    agent = startInSandbox(web.container(web.manifests().agent()));
+    // The agent has no start-up probe, so the kubelet starts the program at once.
+    startProgram();
+    awaitProbe(PROGRAM, web.manifests().agent(), "livenessProbe");
   }
 
-  private Map<String, Object> from(Map<String, Object> spec) {
-    Map<String, Object> changed = new HashMap<>(spec);
-    changed.put("image", image);
-    return changed;
+  private GenericContainer<?> attach(GenericContainer<?> container, Pod pod) {
+    containers.add(container);
+    return container
+        .withNetwork(network)
+        .withNetworkAliases(pod.name())
+        .withCreateContainerCmdModifier(
+            c -> c.withHostName(pod.name()).withIpv4Address(pod.address()));
   }
 
-  /** Runs a probe like the kubelet, with the rendered period, timeout and failure threshold. */
-  private static void awaitProbe(Map<String, Object> spec, String name, String address)
-      throws InterruptedException {
-    Manifests.Probe probe = Manifests.probe(spec, name);
-    String url = "http://" + address + ":" + probe.port() + probe.path();
-    for (int failures = 0; !passes(probe, url); failures++) {
-      if (failures >= probe.failures()) {
-        throw new DemoException(name + " " + url + " failed " + failures + " times");
-      }
-      Thread.sleep(probe.periodSeconds() * 1000L);
-    }
+  /** Starts the program in a new container and waits until it is ALIVE. */
+  void startProgram() throws Exception {
+    program =
+        startInSandbox(
+            web.container(web.manifests().container())
+                .withCreateContainerCmdModifier(
+                    create -> create.getHostConfig().withTmpFs(Map.of("/tmp", "rw,mode=1777"))));
+    await(START_LIMIT, "the program ALIVE", () -> programVerdict().equals("ALIVE"));
   }
 
-  private static boolean passes(Manifests.Probe probe, String url) {
-    return Ask.status(url, Duration.ofSeconds(probe.timeoutSeconds())) == 200;
-  }
-
-  /** Runs a node's probe once and returns whether it passes. */
-  boolean passes(int node, String name) {
-    Manifests.Probe probe = Manifests.probe(nodeSpec, name);
-    return passes(probe, "http://" + address(node) + ":" + probe.port() + probe.path());
-  }
-
-  /** Returns the agent's preStop command. */
-  List<String> agentPreStop() {
-    return Manifests.preStop(agentSpec);
-  }
-
-  /** Returns how long the program's preStop hook sleeps. */
-  int appPreStopSeconds() {
-    return Manifests.preStopSeconds(appSpec);
-  }
-
-  int nodeGraceSeconds() {
-    return Manifests.graceSeconds(nodePod);
-  }
-
-  int appGraceSeconds() {
-    return Manifests.graceSeconds(webPod);
-  }
-
-  void awaitReady() throws InterruptedException {
-    for (int i = 0; i < NODES; i++) {
-      int node = i;
-      Ask.until(READY_LIMIT, "node " + i + " ready", () -> passes(node, "readinessProbe"));
-    }
-    for (int i = 0; i < NODES; i++) {
-      int node = i;
-      Ask.until(
-          READY_LIMIT,
-          "all nodes ALIVE at " + i,
-          () -> Ask.states(api(node)).equals("ALIVE ALIVE ALIVE"));
-    }
-  }
-
-  /** Starts the program and its agent; returns when the nodes say that it is ALIVE. */
-  void startAgent() throws IOException, InterruptedException {
-    startSandbox();
-    GenericContainer<?> started =
-        new Pod(web, webPod, from(agentSpec), "web-0", address(NODES), files)
-            .container(create -> join(create.getHostConfig()));
-    agent = started;
-    started.start();
-    // A native sidecar without a start-up probe: the program is started as soon as it runs.
-    startApp();
-    Ask.until(READY_LIMIT, "the program ALIVE", () -> verdict().equals("ALIVE"));
-    awaitProbe(agentSpec, "livenessProbe", address(NODES));
-  }
-
-  // Like a pod's pause container, this keeps the namespaces alive when other containers exit.
-  private void startSandbox() {
-    GenericContainer<?> started =
-        new GenericContainer<>(DockerImageName.parse(Engine.TOOLS))
-            .withImagePullPolicy(any -> false)
-            .withLabels(Engine.LABELS)
-            .withCommand("sh", "-c", "trap 'exit 0' TERM; while :; do sleep 1; done")
-            .withNetwork(network)
-            .withCreateContainerCmdModifier(
-                create -> create.withHostName("web-0").withIpv4Address(address(NODES)));
-    sandbox = started;
-    started.start();
-  }
-
-  /** Starts the program, again if need be. */
-  void startApp() throws IOException {
-    GenericContainer<?> started =
-        new Pod(web, webPod, appSpec, "web-0", address(NODES), files)
-            .container(
-                create -> {
-                  join(create.getHostConfig());
-                  create.getHostConfig().withTmpFs(Map.of("/tmp", "rw,mode=1777"));
-                });
-    app = started;
-    started.start();
-  }
-
-  private void join(@Nullable HostConfig host) {
-    String id = require(sandbox).getContainerId();
-    if (host != null) {
-      host.withNetworkMode("container:" + id).withPidMode("container:" + id);
-    }
-  }
-
-  private static GenericContainer<?> require(@Nullable GenericContainer<?> container) {
-    if (container == null) {
-      throw new IllegalStateException("not started");
-    }
+  private GenericContainer<?> startInSandbox(GenericContainer<?> container) {
+    String mode = "container:" + sandbox.getContainerId();
+    containers.add(container);
+    container
+        .withCreateContainerCmdModifier(
+            c -> c.getHostConfig().withNetworkMode(mode).withPidMode(mode))
+        .start();
     return container;
   }
 
-  String address(int node) {
-    return "10.213." + third + "." + (10 + node);
+  /** Runs a probe like the kubelet, with the rendered period, timeout and failure threshold. */
+  private void awaitProbe(int pod, JsonNode container, String name) throws InterruptedException {
+    JsonNode probe = container.path(name);
+    for (int failures = 0; !passes(pod, container, name); failures++) {
+      assertTrue(failures < probe.path("failureThreshold").asInt(3), name + " fails at pod " + pod);
+      Thread.sleep(probe.path("periodSeconds").asInt(10) * 1_000L);
+    }
   }
 
-  String api(int node) {
-    return "http://" + address(node) + ":" + Manifests.port(nodeSpec, "http");
+  private boolean passes(int pod, JsonNode container, String name) throws InterruptedException {
+    JsonNode probe = container.required(name);
+    int port = Manifests.port(container, probe.at("/httpGet/port").asText());
+    String url = "http://" + address(pod) + ":" + port + probe.at("/httpGet/path").asText();
+    return get(url, Duration.ofSeconds(probe.path("timeoutSeconds").asInt(1))).isPresent();
   }
 
-  String tlsApi(int node) {
-    return "https://" + address(node) + ":" + Manifests.port(nodeSpec, "http-tls");
+  /** Waits until every node is ready and sees all nodes ALIVE. */
+  void awaitReady() throws Exception {
+    for (int i : NODES) {
+      await(
+          START_LIMIT,
+          "node " + i + " ready",
+          () -> passes(i, manifests.container(), "readinessProbe"));
+    }
+    for (int i : NODES) {
+      await(
+          START_LIMIT,
+          "all nodes ALIVE at " + i,
+          () -> states(i).values().stream().filter("ALIVE"::equals).count() == NODES.size());
+    }
   }
 
-  Path caFile() {
-    return files.resolve("ca.crt");
+  static void await(String what, Callable<Boolean> condition) throws Exception {
+    await(Duration.ofMinutes(1), what, condition);
   }
 
-  String metrics(int node) {
-    return "http://" + address(node) + ":" + Manifests.port(nodeSpec, "health") + "/metrics";
+  /** Polls more often than {@link Poll}, because claims time this wait. */
+  static void await(Duration limit, String what, Callable<Boolean> condition) throws Exception {
+    long startNanos = System.nanoTime();
+    while (!condition.call()) {
+      assertTrue(System.nanoTime() - startNanos < limit.toNanos(), "timed out waiting for " + what);
+      Thread.sleep(20);
+    }
   }
 
-  /** Where a node takes beats by TCP and UDP. */
-  Endpoint beats(int node) {
-    return new Endpoint(address(node), Manifests.port(nodeSpec, "tcp"));
-  }
-
-  String nodeId(int node) {
-    return nodes.get(node).getContainerId();
-  }
-
-  String appId() {
-    return require(app).getContainerId();
-  }
-
-  String agentId() {
-    return require(agent).getContainerId();
-  }
-
-  List<String> aliases() {
-    return manifests.serviceNames("phial");
-  }
-
-  Network network() {
-    return network;
-  }
-
-  /** Returns the profile that the nodes apply to the program. */
-  String profile() {
-    return Ask.client(api(0), ID).path("profile").asText("");
-  }
-
-  /** Returns the program's verdict from the first node that has one. */
-  String verdict() {
-    for (int i = 0; i < NODES; i++) {
-      String verdict = Ask.verdict(api(i), ID);
+  /** Returns the program's verdict at the first node that has one. */
+  String programVerdict() throws InterruptedException {
+    for (int i : NODES) {
+      String verdict = verdict(i, PROGRAM_ID);
       if (!verdict.isEmpty()) {
         return verdict;
       }
@@ -283,32 +200,131 @@ final class PodCluster implements AutoCloseable {
     return "";
   }
 
-  /** Returns whether the program has this verdict on every node. */
-  boolean isEverywhere(String verdict) {
-    for (int i = 0; i < NODES; i++) {
-      if (!Ask.verdict(api(i), ID).equals(verdict)) {
-        return false;
-      }
+  /** Returns a client's verdict at a node, or an empty text. */
+  String verdict(int node, String id) throws InterruptedException {
+    return client(node, id).path("verdict").asText("");
+  }
+
+  JsonNode client(int node, String id) throws InterruptedException {
+    return ask(node, "/v1/clients/" + URLEncoder.encode(id, StandardCharsets.UTF_8));
+  }
+
+  /** Returns the states of all nodes by id, as one node sees them. */
+  Map<String, String> states(int node) throws InterruptedException {
+    Map<String, String> states = new HashMap<>();
+    for (JsonNode row : ask(node, "/v1/nodes").path("nodes")) {
+      states.put(row.path("id").asText(), row.path("state").asText());
     }
-    return true;
+    return states;
+  }
+
+  /** Queries a node's API. The answer is empty if the request fails. */
+  JsonNode ask(int node, String path) throws InterruptedException {
+    return json(get("http://" + endpoint(node, "http") + path, ANSWER_LIMIT).orElse(""));
   }
 
   /** Asks the agent on its loopback, as the program would. */
-  String askAgent(String path) throws IOException, InterruptedException {
-    return require(sandbox)
-        .execInContainer("wget", "-q", "-O", "-", "http://127.0.0.1:7171" + path)
-        .getStdout();
+  JsonNode askAgent(String path) throws IOException, InterruptedException {
+    return json(
+        sandbox.execInContainer("wget", "-qO-", "http://127.0.0.1:7171" + path).getStdout());
+  }
+
+  private static JsonNode json(String text) {
+    try {
+      return Manifests.JSON.readTree(text);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the body if the status is 200. */
+  static Optional<String> get(String url, Duration limit) throws InterruptedException {
+    HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url)).timeout(limit);
+    // Probes and scrapes must work without a token.
+    if (url.contains("/v1/")) {
+      request.header("authorization", "Bearer " + PodTokens.HARNESS);
+    }
+    try {
+      HttpResponse<String> answer = HTTP.send(request.build(), BodyHandlers.ofString());
+      return answer.statusCode() == 200 ? Optional.of(answer.body()) : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Connects a client. Its number decides which node it tries first. */
+  Phial connect(String id, int number, Transport transport) {
+    List<Integer> order = NODES.stream().map(i -> (number + i) % NODES.size()).toList();
+    var client = Phial.builder().id(id).transport(transport).token(PodTokens.HARNESS);
+    client.nodes(order.stream().map(i -> endpoint(i, "tcp")).toList());
+    if (transport == Transport.UDP) {
+      client.sessionUrls(order.stream().map(i -> "https://" + endpoint(i, "http-tls")).toList());
+      client.caFile(dir.resolve("ca.crt"));
+    }
+    return client.connect();
+  }
+
+  /** Returns the verdicts from this time on. Unlike an event stream, logs survive a restart. */
+  List<Sighting> verdicts(long sinceMillis) {
+    List<Sighting> all = new ArrayList<>();
+    for (int i : NODES) {
+      node(i)
+          .getLogs()
+          .lines()
+          .flatMap(line -> VerdictEvent.parse(line).stream())
+          .filter(event -> event.atMillis() >= sinceMillis)
+          .forEach(event -> all.add(Sighting.now("phial-" + i, event)));
+    }
+    return all;
+  }
+
+  void disconnect(int node) {
+    var command = Engine.client().disconnectFromNetworkCmd().withNetworkId(network.getId());
+    command.withContainerId(node(node).getContainerId()).exec();
+  }
+
+  /** Gives a disconnected node its address and names back. */
+  void reconnect(int node) {
+    var address = new ContainerNetwork.Ipam().withIpv4Address(address(node));
+    var settings = new ContainerNetwork().withAliases(manifests.serviceNames("phial"));
+    var command = Engine.client().connectToNetworkCmd().withNetworkId(network.getId());
+    command.withContainerId(node(node).getContainerId());
+    command.withContainerNetwork(settings.withIpamConfig(address)).exec();
+  }
+
+  String address(int pod) {
+    return subnet + (10 + pod);
+  }
+
+  Endpoint endpoint(int node, String port) {
+    return new Endpoint(address(node), Manifests.port(manifests.container(), port));
+  }
+
+  GenericContainer<?> node(int node) {
+    return containers.get(node);
+  }
+
+  GenericContainer<?> agent() {
+    return agent;
+  }
+
+  GenericContainer<?> program() {
+    return program;
+  }
+
+  Manifests nodeManifests() {
+    return manifests;
+  }
+
+  Manifests webManifests() {
+    return web.manifests();
   }
 
   @Override
   public void close() {
-    for (GenericContainer<?> container : new GenericContainer<?>[] {agent, app, sandbox}) {
-      if (container != null) {
-        container.stop();
-      }
+    for (int i = containers.size() - 1; i >= 0; i--) {
+      containers.get(i).stop();
     }
-    nodes.forEach(GenericContainer::stop);
     network.close();
-    Charts.remove(files);
   }
 }

@@ -1,74 +1,48 @@
 package io.phial.chaos.container;
 
-import com.google.gson.Gson;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.gson.JsonElement;
-import java.lang.reflect.InvocationTargetException;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
+import com.google.gson.JsonParser;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Validates rendered objects strictly against the Kubernetes API models. */
 final class StrictReader {
-  private static final String MODELS = "io.kubernetes.client.openapi.models.";
-  private static final Set<String> MONITOR_FIELDS = Set.of("selector", "endpoints");
-  private static final Set<String> ENDPOINT_FIELDS = Set.of("port", "path", "interval");
-
   private StrictReader() {}
 
-  /**
-   * Checks an object.
-   *
-   * @throws IllegalArgumentException with the field's name when one is unknown, missing or
-   *     ill-shaped
-   */
-  static void check(Map<String, Object> object) {
-    String version = String.valueOf(object.get("apiVersion"));
-    String kind = String.valueOf(object.get("kind"));
+  /** Returns a message with the field's name if one is unknown, missing or ill-shaped. */
+  static Optional<String> problem(JsonNode object) {
+    String kind = object.path("kind").asText();
+    JsonNode spec = object.path("spec");
+    // Custom resources have no model here, but we use only a few of their fields.
+    if (kind.equals("ServiceMonitor")) {
+      return unknown(Stream.of(spec), "selector|endpoints")
+          .or(() -> unknown(spec.path("endpoints").valueStream(), "port|path|interval"));
+    }
     if (kind.equals("PrometheusRule")) {
-      checkRules(object);
-      return;
+      Stream<JsonNode> rules = spec.findValues("rules").stream().flatMap(JsonNode::valueStream);
+      return unknown(Stream.of(spec), "groups")
+          .or(() -> unknown(spec.path("groups").valueStream(), "name|rules"))
+          .or(() -> unknown(rules, "alert|expr|for|labels|annotations"));
     }
-    if (version.startsWith("monitoring.coreos.com/")) {
-      checkMonitor(object);
-      return;
-    }
-    String prefix = version.replaceFirst(".*/", "");
-    String name = Character.toUpperCase(prefix.charAt(0)) + prefix.substring(1) + kind;
+    String version = object.path("apiVersion").asText().replaceFirst("(.*/)?v", "V");
     try {
-      Class<?> model = Class.forName(MODELS + name);
-      JsonElement json = new Gson().toJsonTree(object);
+      Class<?> model = Class.forName("io.kubernetes.client.openapi.models." + version + kind);
+      JsonElement json = JsonParser.parseString(object.toString());
       model.getMethod("validateJsonElement", JsonElement.class).invoke(null, json);
       model.getMethod("fromJson", String.class).invoke(null, json.toString());
-    } catch (InvocationTargetException e) {
-      throw new IllegalArgumentException(kind + ": " + e.getCause().getMessage(), e.getCause());
+      return Optional.empty();
     } catch (ReflectiveOperationException e) {
-      throw new IllegalArgumentException("no model of " + version + " " + kind, e);
+      return Optional.of(kind + ": " + Objects.requireNonNullElse(e.getCause(), e));
     }
   }
 
-  // A custom resource has no model here; the few fields that we use are known.
-  private static void checkMonitor(Map<String, Object> object) {
-    Map<String, Object> spec = Manifests.map(object.get("spec"));
-    requireWithin(spec.keySet(), MONITOR_FIELDS);
-    for (Object endpoint : (List<?>) spec.get("endpoints")) {
-      requireWithin(Manifests.map(endpoint).keySet(), ENDPOINT_FIELDS);
-    }
-  }
-
-  private static void checkRules(Map<String, Object> object) {
-    Map<String, Object> spec = Manifests.map(object.get("spec"));
-    requireWithin(spec.keySet(), Set.of("groups"));
-    for (Map<String, Object> group : Manifests.list(spec.get("groups"))) {
-      requireWithin(group.keySet(), Set.of("name", "rules"));
-      for (Map<String, Object> rule : Manifests.list(group.get("rules"))) {
-        requireWithin(rule.keySet(), Set.of("alert", "expr", "for", "labels", "annotations"));
-      }
-    }
-  }
-
-  private static void requireWithin(Set<String> fields, Set<String> known) {
-    if (!known.containsAll(fields)) {
-      throw new IllegalArgumentException("fields must be among " + known + ", were " + fields);
-    }
+  private static Optional<String> unknown(Stream<JsonNode> objects, String known) {
+    return objects
+        .flatMap(JsonNode::propertyStream)
+        .filter(field -> !field.getKey().matches(known))
+        .map(field -> "field must be one of " + known + ", was " + field.getKey())
+        .findFirst();
   }
 }

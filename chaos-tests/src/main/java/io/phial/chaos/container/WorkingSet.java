@@ -9,11 +9,10 @@ import java.util.List;
 final class WorkingSet {
   private WorkingSet() {}
 
-  /** Returns the working set of the cgroup of a process on this host, in MiB; NaN if unreadable. */
-  static double mebibytes(long pid) {
+  /** Returns the working set for a process directory under /proc, in MiB; NaN if unreadable. */
+  static double mebibytes(Path process) {
     try {
-      return mebibytes(
-          Files.readAllLines(Path.of("/proc/" + pid + "/cgroup")), Path.of("/sys/fs/cgroup"));
+      return mebibytes(Files.readAllLines(process.resolve("cgroup")), Path.of("/sys/fs/cgroup"));
     } catch (IOException e) {
       return Double.NaN;
     }

@@ -1,63 +1,293 @@
 package io.phial.chaos.outage;
 
-import io.phial.chaos.claim.Bound;
-import io.phial.chaos.claim.Claim;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.chaos.bench.BenchLauncher;
+import io.phial.chaos.membership.BenchClients;
+import io.phial.chaos.prove.ClaimSuite;
+import io.phial.chaos.prove.Claims;
+import io.phial.core.wire.Endpoint;
+import io.phial.demo.ClusterSpec;
+import io.phial.demo.DemoCluster;
+import io.phial.demo.DemoNode;
+import io.phial.demo.Sighting;
+import io.phial.harness.ChildProcess;
+import io.phial.harness.Poll;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Claims about partitions and cluster outages. */
-final class OutageClaims {
-  static final String AREA = "outage";
+/** Kills all three nodes of a cluster, or all but one. */
+@ClaimSuite
+@Tag("outage")
+class OutageClaims {
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final long POLL_MILLIS = 200;
+  private static final long LATE_VERDICTS_MILLIS = 10_000;
+  private static final int JOBS = 20;
+  private static final int GRACE_SECONDS = 3;
+  private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** A majority of three nodes is split from the other two. */
-  static final SplitClaims UNEVEN = SplitClaims.of("a 3:2 partition");
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private DemoCluster cluster;
 
-  /** A 2:2 partition, in which neither side has a majority. */
-  static final SplitClaims EVEN = SplitClaims.of("a 2:2 partition");
-
-  /** One node and its clients are split from the other two nodes. */
-  static final SplitClaims LONE = SplitClaims.of("a 1:2 partition");
-
-  static final Claim RESTART_FORGOTTEN =
-      zero("clients forgotten after all nodes are killed and restarted", "clients");
-  static final Claim RESTART_CONFUSED =
-      zero("clients with the wrong verdict after all nodes are killed and restarted", "clients");
-  static final Claim RESTART_FALSE =
-      zero(
-          "DEAD verdicts for healthy clients after all nodes are killed and restarted", "verdicts");
-
-  static final Claim LAST_UNJUDGED =
-      zero(
-          "healthy or crashed clients with the wrong verdict after two of three nodes are"
-              + " killed",
-          "clients");
-  static final Claim LAST_FALSE =
-      zero(
-          "DEAD verdicts for healthy clients while two of three nodes are killed and restarted",
-          "verdicts");
-  static final Claim LAST_UNLISTED =
-      zero(
-          "DEAD clients missing from a node's list after two of three nodes are killed"
-              + " and restarted",
-          "clients");
-
-  static final Claim CONNECTED_UNJUDGED =
-      zero(
-          "healthy or crashed TCP clients with the wrong verdict after a node is killed",
-          "clients");
-  static final Claim CONNECTED_FALSE =
-      zero("DEAD verdicts for healthy TCP clients that fail over from a killed node", "verdicts");
-
-  private OutageClaims() {}
-
-  static List<Claim> last() {
-    return List.of(LAST_UNJUDGED, LAST_FALSE, LAST_UNLISTED, CONNECTED_UNJUDGED, CONNECTED_FALSE);
+  private void start(Claims claims, String... settings) throws Exception {
+    cluster =
+        new DemoCluster(
+            ClusterSpec.defaults().withSeed(claims.seed()).withSettings(List.of(settings)));
+    claims.timeline(cluster::events);
+    cluster.start();
   }
 
-  static List<Claim> restart() {
-    return List.of(RESTART_FORGOTTEN, RESTART_CONFUSED, RESTART_FALSE);
+  @AfterEach
+  void stop() {
+    if (cluster != null) {
+      cluster.close();
+    }
   }
 
-  private static Claim zero(String text, String unit) {
-    return new Claim(AREA, text, Bound.exactly(0), unit);
+  /** LEFT and DEAD clients must keep their verdict. Other clients are UNKNOWN until they beat. */
+  @Test
+  void wholeRestart(Claims claims, @TempDir Path data) throws Exception {
+    start(claims, dataDirectories(data), "cluster.checkpoint=1s");
+    DemoNode first = cluster.node("n1");
+    BenchClients quick = new BenchClients("quick-", 40, 20);
+    ChildProcess quickBench = startUdp(quick, "500ms");
+    // These clients die with the nodes. Their grace period outlasts the restart.
+    ChildProcess slowBench = startUdp(new BenchClients("slow-", 200, 0), "30s");
+    for (int i = 0; i < 20; i++) {
+      send(first, "PUT", "/leaving-" + i + "/beat?interval=30s");
+    }
+    awaitCount(first, "ALIVE", 40 + 200 + 20);
+    for (int i = 0; i < 20; i++) {
+      send(first, "DELETE", "/leaving-" + i + "/beat");
+    }
+    quick.crashVictims(quickBench);
+    awaitCount(first, "DEAD", quick.victims());
+    Thread.sleep(2_000); // two checkpoints
+
+    Map<String, String> expected = verdicts(first);
+    assertFalse(expected.isEmpty(), "n1 lists no clients");
+    expected.replaceAll((id, verdict) -> expectedAfterRestart(id, quick));
+    long position = cluster.verdicts().position();
+    killAll();
+    slowBench.kill();
+    restartAll();
+    // Nodes restore the records once the new view exists. Healthy clients are ALIVE one beat later.
+    long startNanos = System.nanoTime();
+    Map<String, String> after;
+    do {
+      Thread.sleep(POLL_MILLIS);
+      after = verdicts(first);
+    } while (!after.equals(expected) && System.nanoTime() - startNanos < LIMIT.toNanos() / 4);
+    after.keySet().retainAll(expected.keySet());
+    long wrong =
+        after.entrySet().stream().filter(row -> !expected.entrySet().contains(row)).count();
+    String when = " after all nodes are killed and restarted";
+    claims.none("clients forgotten" + when, "clients", expected.size() - after.size());
+    claims.none("clients with the wrong verdict" + when, "clients", wrong);
+    claims.none("DEAD verdicts for healthy clients" + when, "verdicts", falseDead(position, quick));
+  }
+
+  private static String expectedAfterRestart(String id, BenchClients quick) {
+    if (id.startsWith(quick.prefix())) {
+      return quick.isVictim(id) ? "DEAD" : "ALIVE";
+    }
+    return id.startsWith("leaving-") ? "LEFT" : "UNKNOWN";
+  }
+
+  @Test
+  @Tag(ClaimSuite.SLOW)
+  void missedJobs(Claims claims, @TempDir Path data) throws Exception {
+    start(claims, dataDirectories(data));
+    int early = awaitDeaths(claims, "", schedule("plain-", 15));
+
+    Map<String, Long> deadlines = schedule("restarted-", 45);
+    killAll();
+    restartAll();
+    early += awaitDeaths(claims, ", when all nodes are killed and restarted", deadlines);
+
+    deadlines = schedule("moved-", 15);
+    cluster.kill(cluster.node(cluster.node("n1").api().client("moved-0").orElseThrow().home()));
+    early += awaitDeaths(claims, ", when its owner is killed", deadlines);
+    claims.none("scheduled jobs declared DEAD before interval plus grace", "jobs", early);
+  }
+
+  /**
+   * Returns the jobs' wall-clock deadlines by id. Each job beats twice, so a node that restores the
+   * older beat is early, and one that restarts the clock is late.
+   */
+  private Map<String, Long> schedule(String prefix, int intervalSeconds) throws Exception {
+    Map<String, Long> deadlines = new TreeMap<>();
+    String query = "/beat?interval=" + intervalSeconds + "s&grace=" + GRACE_SECONDS + "s";
+    for (int round = 0; round < 2; round++) {
+      for (int i = 0; i < JOBS; i++) {
+        long due = System.currentTimeMillis() + (intervalSeconds + GRACE_SECONDS) * 1_000L;
+        deadlines.put(prefix + i, due);
+        send(cluster.nodes().get(i % 3), "PUT", "/" + prefix + i + query);
+      }
+      Thread.sleep(1_000);
+    }
+    return deadlines;
+  }
+
+  /** Claims that no verdict is late, and returns how many were early. */
+  private int awaitDeaths(Claims claims, String when, Map<String, Long> deadlines)
+      throws Exception {
+    long latest = 0;
+    int early = 0;
+    for (Map.Entry<String, Long> job : deadlines.entrySet()) {
+      Predicate<Sighting> dead =
+          s -> s.event().id().equals(job.getKey()) && s.event().to().equals("DEAD");
+      Optional<Sighting> death = cluster.verdicts().await(dead, Duration.ofSeconds(90));
+      assertTrue(death.isPresent(), job.getKey() + " was not declared DEAD");
+      early += death.get().event().atMillis() < job.getValue() ? 1 : 0;
+      latest = Math.max(latest, death.get().readMillis() - job.getValue());
+    }
+    String text = "delay of DEAD for a scheduled job after interval plus grace";
+    claims.atMost(text + when, 1_000, "ms", latest);
+    return early;
+  }
+
+  /** All clients fail over to a node without a majority. Then the other nodes return. */
+  @Test
+  @Tag(ClaimSuite.SLOW)
+  void lastNode(Claims claims) throws Exception {
+    start(claims);
+    DemoNode last = cluster.node("n1");
+    BenchClients clients = new BenchClients("last-", 200, 20);
+    ChildProcess bench = startUdp(clients, "1s");
+    int wrong = missing(last, clients, "ALIVE", clients.count());
+    long position = cluster.verdicts().position();
+    List<DemoNode> lost = cluster.nodes().subList(1, 3);
+    lost.forEach(cluster::kill);
+    wrong += missing(last, clients, "ALIVE", clients.count());
+    clients.crashVictims(bench);
+    wrong += missing(last, clients, "DEAD", clients.victims());
+    String fault = " two of three nodes are killed";
+    claims.none(
+        "healthy or crashed clients with the wrong verdict after" + fault, "clients", wrong);
+
+    cluster.restart(lost);
+    missing(last, clients, "ALIVE", clients.survivors());
+    Thread.sleep(LATE_VERDICTS_MILLIS);
+    fault += " and restarted";
+    long dead = falseDead(position, clients);
+    claims.none("DEAD verdicts for healthy clients while" + fault, "verdicts", dead);
+    int unlisted = 0;
+    for (DemoNode node : cluster.nodes()) {
+      unlisted += missing(node, clients, "DEAD", clients.victims());
+    }
+    claims.none("DEAD clients missing from a node's list after" + fault, "clients", unlisted);
+    loseConnections(claims, last);
+  }
+
+  /** Kills a restarted node again, together with some TCP clients. */
+  private void loseConnections(Claims claims, DemoNode witness) throws Exception {
+    BenchClients clients = new BenchClients("connected-", 300, 30);
+    List<Endpoint> ports = cluster.nodes().stream().map(n -> n.ports().tcpEndpoint()).toList();
+    ChildProcess bench =
+        BenchLauncher.start(cluster, "tcp", ports, clients.args("tcp", "1s"), line -> {});
+    int wrong = missing(witness, clients, "ALIVE", clients.count());
+    long position = cluster.verdicts().position();
+    clients.crashVictims(bench);
+    cluster.kill(cluster.node("n3"));
+    wrong += missing(witness, clients, "DEAD", clients.victims());
+    wrong += missing(witness, clients, "ALIVE", clients.survivors());
+    String text = "healthy or crashed TCP clients with the wrong verdict after a node is killed";
+    claims.none(text, "clients", wrong);
+    Thread.sleep(LATE_VERDICTS_MILLIS);
+    text = "DEAD verdicts for healthy TCP clients that fail over from a killed node";
+    claims.none(text, "verdicts", falseDead(position, clients));
+  }
+
+  /** Creates one directory per node and returns the setting for them. */
+  private static String dataDirectories(Path data) throws IOException {
+    for (String node : List.of("n1", "n2", "n3")) {
+      Files.createDirectory(data.resolve(node));
+    }
+    return "node.data-dir=" + data.resolve("{node}");
+  }
+
+  private void killAll() {
+    cluster.nodes().forEach(cluster::kill);
+  }
+
+  private void restartAll() throws Exception {
+    for (DemoNode node : cluster.nodes()) {
+      node.process().end(LIMIT);
+    }
+    cluster.restart(cluster.nodes());
+  }
+
+  private ChildProcess startUdp(BenchClients clients, String interval) throws IOException {
+    return BenchLauncher.start(cluster, cluster.nodes(), clients.args("udp", interval), line -> {});
+  }
+
+  private long falseDead(long position, BenchClients clients) {
+    return cluster.verdicts().since(position).stream()
+        .filter(s -> s.event().to().equals("DEAD") && clients.isSurvivor(s.event().id()))
+        .count();
+  }
+
+  private static void awaitCount(DemoNode node, String verdict, int count) throws Exception {
+    boolean reached = Poll.until(LIMIT, () -> node.api().count(verdict).orElse(0) == count);
+    assertTrue(reached, node + " does not list " + count + " clients as " + verdict);
+  }
+
+  private static Map<String, String> verdicts(DemoNode node) throws InterruptedException {
+    Map<String, String> verdicts = new HashMap<>();
+    node.api().clients("", 1_000).orElse(List.of()).forEach(c -> verdicts.put(c.id(), c.verdict()));
+    return verdicts;
+  }
+
+  /** Returns how many clients a node does not list within a minute. Partial answers count. */
+  private int missing(DemoNode node, BenchClients clients, String verdict, int wanted)
+      throws InterruptedException {
+    String query = "?limit=0&prefix=" + clients.prefix() + "&verdict=" + verdict;
+    long startNanos = System.nanoTime();
+    int missing = wanted;
+    while (missing > 0 && System.nanoTime() - startNanos < LIMIT.toNanos()) {
+      Thread.sleep(POLL_MILLIS);
+      try {
+        missing =
+            Math.max(0, wanted - JSON.readTree(send(node, "GET", query)).path("total").asInt());
+      } catch (IOException e) {
+        missing = wanted;
+      }
+    }
+    return missing;
+  }
+
+  private String send(DemoNode node, String method, String path)
+      throws IOException, InterruptedException {
+    URI uri = URI.create(node.ports().url() + "/v1/clients" + path);
+    var request =
+        HttpRequest.newBuilder(uri).timeout(LIMIT).method(method, BodyPublishers.noBody());
+    HttpResponse<String> response = http.send(request.build(), BodyHandlers.ofString());
+    if (response.statusCode() >= 400) {
+      throw new IOException(method + " " + uri + " returned status " + response.statusCode());
+    }
+    return response.body();
   }
 }

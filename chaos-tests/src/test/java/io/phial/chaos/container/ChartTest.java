@@ -3,71 +3,38 @@ package io.phial.chaos.container;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.phial.chaos.prove.ClaimSuite;
 import io.phial.node.config.Setting;
 import io.phial.node.config.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the charts with a real Helm: lint, rendering, validation, cross-checks and bad values. */
-class ChartTest {
+/** Tests the charts with a real Helm. Inherits the claims, so that the build runs them too. */
+@ClaimSuite
+class ChartTest extends ChartClaims {
   private static final int STACKS_AND_JVM_MEBIBYTES = 64;
-
-  private static Charts charts;
-
-  @BeforeAll
-  static void layOut() throws IOException {
-    Charts.missing().ifPresent(why -> Assumptions.abort(why));
-    charts = new Charts();
-  }
-
-  @AfterAll
-  static void remove() {
-    if (charts != null) {
-      charts.close();
-    }
-  }
-
-  @Test
-  void shouldLintAndBeReadStrictlyAndHangTogether() throws IOException {
-    List<Path[]> sets = ChartClaims.sets(charts);
-    assertThat(sets).hasSizeGreaterThanOrEqualTo(9);
-    for (Path[] values : sets) {
-      assertThat(charts.lints(charts.nodes(), values)).as("lint %s", (Object) values).isTrue();
-      String rendered = charts.render(charts.nodes(), "rel", "ns", values);
-      assertThat(ChartReview.of(new Manifests(rendered))).as("%s", (Object) values).isEmpty();
-    }
-  }
+  private static final String CA = "phial: {ca: PEM}";
+  private static final String OTHER_JOB = "job=(?!\"rel-phial\", namespace=\"ns\")";
 
   @Test
   void shouldNoticeWhatDoesNotFit() throws IOException {
-    String rendered = charts.render(charts.nodes(), "rel", "ns");
     String broken =
-        rendered
+        charts
+            .nodes()
             .replace("targetPort: udp", "targetPort: upd")
             .replace("{path: /readyz, port: health}", "{path: /readyz, port: halth}")
             .replace("name: tmp, mountPath", "name: temp, mountPath")
             .replace("minReadySeconds", "minReadySecs")
             .replace("namespaceSelector: {}", "namespaceSelector: {matchLabels: {a: b}}");
-    assertThat(ChartReview.of(new Manifests(broken)))
-        .anyMatch(problem -> problem.contains("upd"))
-        .anyMatch(problem -> problem.contains("halth"))
-        .anyMatch(problem -> problem.contains("temp"))
-        .anyMatch(problem -> problem.contains("minReadySecs"))
-        .anyMatch(problem -> problem.contains("each other's API"));
-  }
-
-  @Test
-  void shouldRefuseEveryMistypedKeyByItsName() throws IOException {
-    assertThat(ChartClaims.typos(charts)).isEmpty();
+    assertThat(ChartReview.of(Manifests.of(broken)).toString())
+        .contains("upd", "halth", "temp", "minReadySecs", "each other's API");
   }
 
   @ParameterizedTest
@@ -87,81 +54,81 @@ class ChartTest {
         "node: {config: {member.stabilty: 5s}} | 'member.stabilty'",
         "node: {config: {profiles.iot.interval-mni: 5s}} | 'profiles.iot.interval-mni'",
       })
-  void shouldRefuseWhatCannotBeMeant(String values, String named) throws IOException {
-    Path file = charts.values(values);
-    assertThatThrownBy(() -> charts.render(charts.nodes(), "rel", "ns", file))
-        .hasMessageContaining(named);
+  void shouldRefuseWhatCannotBeMeant(String values, String named) {
+    assertThatThrownBy(() -> charts.nodes(values)).hasMessageContaining(named);
   }
 
   @Test
   void shouldServeThoseOutsideWhenAServiceIsOpenToThem() throws IOException {
-    String inside = charts.render(charts.nodes(), "rel", "ns");
-    assertThat(inside).contains("- namespaceSelector: {}").doesNotContain("clients.redirect");
-    Path api = charts.values("services: {api: {type: LoadBalancer}}");
-    assertThat(charts.render(charts.nodes(), "rel", "ns", api))
+    assertThat(charts.nodes())
+        .contains("- namespaceSelector: {}")
+        .doesNotContain("clients.redirect");
+    assertThat(charts.nodes("services: {api: {type: LoadBalancer}}"))
         .doesNotContain("namespaceSelector", "clients.redirect");
-    Path tcp = charts.values("services: {tcp: {type: NodePort}}");
-    assertThat(charts.render(charts.nodes(), "rel", "ns", tcp))
+    assertThat(charts.nodes("services: {tcp: {type: NodePort}}"))
         .contains("- namespaceSelector: {}", "clients.redirect: false");
   }
 
   @Test
-  void shouldInstallAlertsAndDashboardOnlyWhenAsked() {
-    assertThat(charts.render(charts.nodes(), "rel", "ns"))
-        .doesNotContain("PrometheusRule", "grafana_dashboard");
+  void shouldInstallAlertsAndDashboardOnlyWhenAsked() throws IOException {
+    assertThat(charts.nodes()).doesNotContain("PrometheusRule", "grafana_dashboard");
   }
 
   @Test
-  void shouldAlertOnlyOnTheNodesOfItsRelease() {
+  void shouldAlertOnlyOnTheNodesOfItsRelease() throws IOException {
     Manifests release = monitored("ns");
     // The operator names the job after the Service that it scrapes.
     assertThat(release.serviceNames("ns")).contains("rel-phial");
-    assertThat(release.only("PrometheusRule").toString())
+    assertThat(plain(release.first("PrometheusRule")))
         .contains("PhialDown", "up{job=\"rel-phial\"", "{{ $labels.instance }}")
         .doesNotContain("PhialClientsDied")
-        .doesNotContainPattern("job=(?!\"rel-phial\", namespace=\"ns\")");
+        .doesNotContainPattern(OTHER_JOB);
   }
 
   @Test
-  void shouldGiveEachReleaseItsOwnDashboard() {
-    Map<String, Object> one = dashboard("ns");
-    assertThat(dashboard("other"))
-        .doesNotContainEntry("uid", one.get("uid"))
-        .doesNotContainEntry("title", one.get("title"));
-    assertThat(one.toString())
-        .contains("up{job=\"rel-phial\"", "{{instance}}", "name=datasource")
-        .doesNotContain("$job", "name=job")
-        .doesNotContainPattern("job=(?!\"rel-phial\", namespace=\"ns\")");
+  void shouldGiveEachReleaseItsOwnDashboard() throws IOException {
+    JsonNode one = dashboard("ns");
+    JsonNode other = dashboard("other");
+    assertThat(other.path("uid").asText()).isNotEqualTo(one.path("uid").asText());
+    assertThat(other.path("title").asText()).isNotEqualTo(one.path("title").asText());
+    assertThat(plain(one))
+        .contains("up{job=\"rel-phial\"", "{{instance}}", "\"name\":\"datasource\"")
+        .doesNotContain("$job", "\"name\":\"job\"")
+        .doesNotContainPattern(OTHER_JOB);
   }
 
-  private static Manifests monitored(String namespace) {
-    Path values = charts.nodes().resolve("ci/monitoring-values.yaml");
-    return new Manifests(charts.render(charts.nodes(), "rel", namespace, values));
+  private static String plain(JsonNode json) {
+    return json.toString().replace("\\\"", "\"");
   }
 
-  private static Map<String, Object> dashboard(String namespace) {
-    Map<String, Object> files =
+  private Manifests monitored(String namespace) throws IOException {
+    String values = charts.read("ci/monitoring-values.yaml");
+    return Manifests.of(charts.render(Charts.NODES, "rel", namespace, values));
+  }
+
+  private JsonNode dashboard(String namespace) throws IOException {
+    JsonNode files =
         monitored(namespace).every("ConfigMap").stream()
-            .filter(map -> map.get("metadata").toString().contains("grafana_dashboard=1"))
-            .map(map -> Manifests.map(map.get("data")))
+            .filter(map -> map.at("/metadata/labels/grafana_dashboard").asText().equals("1"))
             .findFirst()
-            .orElseThrow();
-    Map<String, Object> dashboard = Manifests.parse(files.values().iterator().next().toString());
-    assertThat(files).containsOnlyKeys(dashboard.get("uid") + ".json");
+            .orElseThrow()
+            .path("data");
+    JsonNode dashboard = Manifests.parse(files.iterator().next().asText());
+    assertThat(files.fieldNames())
+        .toIterable()
+        .containsOnly(dashboard.path("uid").asText() + ".json");
     return dashboard;
   }
 
   /** If this test fails, copy the expected value into the schema. */
   @Test
   void shouldKnowTheSettingsThatTheNodeKnows() throws IOException {
-    Object schema = Manifests.parse(Files.readString(Path.of("../helm/phial/values.schema.json")));
-    for (String key : List.of("properties", "node", "properties", "config")) {
-      schema = Manifests.map(schema).get(key);
-    }
-    Map<String, Object> config = Manifests.map(schema);
-    String profiles = Manifests.map(config.get("patternProperties")).keySet().iterator().next();
+    JsonNode schema = Manifests.parse(charts.read("values.schema.json"));
+    JsonNode config = schema.at("/properties/node/properties/config");
+    String profiles = config.path("patternProperties").fieldNames().next();
     List<String> known = Settings.all().stream().map(Setting::name).toList();
-    assertThat(Manifests.map(config.get("properties")).keySet())
+    assertThat(config.path("properties").fieldNames())
+        .toIterable()
         .containsExactlyInAnyOrderElementsOf(
             known.stream().filter(name -> !name.matches("profiles\\..*\\..*")).toList());
     assertThat(known.stream().filter(name -> name.startsWith("profiles.iot.")))
@@ -172,101 +139,93 @@ class ChartTest {
 
   @Test
   void shouldAddTheAgentToTheExamplesPod() throws IOException {
-    assertThat(charts.lints(charts.web(), ca())).isTrue();
-    Manifests web = new Manifests(charts.render(charts.web(), "shop", "ns", ca()));
-    web.all().forEach(StrictReader::check);
-    Map<String, Object> pod = web.podOf("Deployment");
-    Map<String, Object> agent = Manifests.list(pod.get("initContainers")).get(0);
-    assertThat(agent)
-        .containsEntry("restartPolicy", "Always")
-        .as("nothing of the agent's keeps the program from starting or from serving")
-        .doesNotContainKeys("startupProbe", "readinessProbe");
-    assertThat(Manifests.probe(agent, "livenessProbe").port()).isEqualTo(7172);
-    assertThat(Manifests.preStop(agent)).isNotEmpty();
-    assertThat(pod).containsEntry("shareProcessNamespace", true);
-    Map<String, Object> program = Manifests.list(pod.get("containers")).get(0);
+    assertThat(charts.lints(Charts.WEB, CA)).isTrue();
+    Manifests web = web(CA);
+    web.objects().forEach(object -> assertThat(StrictReader.problem(object)).isEmpty());
+    JsonNode agent = web.agent();
+    assertThat(agent.path("restartPolicy").asText()).isEqualTo("Always");
+    // The agent must not keep the program from starting or from serving.
+    assertThat(agent.fieldNames()).toIterable().doesNotContain("startupProbe", "readinessProbe");
+    assertThat(Manifests.port(agent, agent.at("/livenessProbe/httpGet/port").asText()))
+        .isEqualTo(7172);
+    assertThat(agent.at("/lifecycle/preStop/exec/command")).isNotEmpty();
+    assertThat(web.pod().path("shareProcessNamespace").booleanValue()).isTrue();
     // The hooks start together, and the agent's hook must take effect before the program exits.
-    assertThat(Manifests.preStopSeconds(program)).isBetween(3, Manifests.graceSeconds(pod) / 2);
-    Object volume = Manifests.list(agent.get("volumeMounts")).get(0).get("name");
-    assertThat(Manifests.list(pod.get("volumes"))).anyMatch(v -> volume.equals(v.get("name")));
+    assertThat(web.preStopSeconds()).isBetween(3, web.graceSeconds() / 2);
+    assertThat(web.pod().path("volumes"))
+        .map(Manifests::name)
+        .contains(agent.at("/volumeMounts/0/name").asText());
   }
 
   @Test
   void shouldGenerateNewKeysAndKeepTheSigningKeyFromTheNodes() throws IOException {
-    Path hook = charts.values("node: {config: {webhooks.urls: 'https://example.com/s3cret'}}");
-    Manifests one = new Manifests(charts.render(charts.nodes(), "rel", "ns", hook));
-    Manifests other = new Manifests(charts.render(charts.nodes(), "rel", "ns"));
+    String hook = "node: {config: {webhooks.urls: 'https://example.com/s3cret'}}";
+    Manifests one = Manifests.of(charts.nodes(hook));
+    Manifests other = Manifests.of(charts.nodes());
 
     assertThat(one.every("Secret")).hasSize(7).doesNotContainAnyElementsOf(other.every("Secret"));
     assertThat(one.every("ConfigMap").toString()).doesNotContain("s3cret", "PRIVATE");
-    assertThat(one.podOf("StatefulSet").toString()).contains("jwks").doesNotContain("token-key");
+    assertThat(one.pod().toString()).contains("jwks").doesNotContain("token-key");
   }
 
   @Test
-  void shouldKeepItsSecretsInAnUpgradeAndLeaveThoseOfOthersAlone() throws IOException {
-    try (Charts own = new Charts()) {
-      String installed = own.render(own.nodes(), "rel", "ns");
-      own.pretendInstalled("rel", new Manifests(installed).every("Secret"));
-      assertThat(own.render(own.nodes(), "rel", "ns")).isEqualTo(installed);
+  void shouldKeepItsSecretsInAnUpgradeAndLeaveThoseOfOthersAlone(@TempDir Path dir)
+      throws IOException {
+    Charts own = new Charts(dir);
+    String installed = own.nodes();
+    own.pretendInstalled("rel", Manifests.of(installed).every("Secret"));
+    assertThat(own.nodes()).isEqualTo(installed);
 
-      own.pretendInstalled("other", new Manifests(installed).every("Secret"));
-      assertThat(new Manifests(own.render(own.nodes(), "rel", "ns")).every("Secret"))
-          .singleElement()
-          .asString()
-          .contains("rel-phial-config");
-    }
+    own.pretendInstalled("other", Manifests.of(installed).every("Secret"));
+    assertThat(Manifests.of(own.nodes()).every("Secret"))
+        .map(Manifests::name)
+        .containsExactly("rel-phial-config");
   }
 
   @Test
-  void shouldRenderTheSameEveryTimeWithExistingSecrets() {
-    Path own = charts.nodes().resolve("ci/existing-secrets-values.yaml");
-    assertThat(charts.render(charts.nodes(), "rel", "ns", own))
-        .isEqualTo(charts.render(charts.nodes(), "rel", "ns", own));
+  void shouldRenderTheSameEveryTimeWithExistingSecrets() throws IOException {
+    String own = charts.read("ci/existing-secrets-values.yaml");
+    assertThat(charts.nodes(own)).isEqualTo(charts.nodes(own));
   }
 
   @Test
   void shouldGiveTheAgentATokenAndNeverFallBackToPlainText() throws IOException {
-    Manifests web = new Manifests(charts.render(charts.web(), "shop", "ns", ca()));
-    Map<String, Object> access = Manifests.list(web.podOf("Deployment").get("volumes")).get(1);
-    assertThat(access.toString()).contains("audience=phial, expirationSeconds=3600");
-    assertThat(web.filesOf(access)).containsOnlyKeys("token", "ca.crt");
-    assertThat(web.filesOf(access).get("ca.crt")).asString().isEqualTo("PEM");
-    assertThatThrownBy(() -> charts.render(charts.web(), "shop", "ns"))
-        .hasMessageContaining("cannot look up the CA");
-  }
-
-  private static Path ca() throws IOException {
-    return charts.values("phial: {ca: PEM}");
+    Manifests web = web(CA);
+    JsonNode access = web.pod().at("/volumes/1");
+    assertThat(access.toString()).contains("\"audience\":\"phial\",\"expirationSeconds\":3600");
+    assertThat(web.filesOf(access))
+        .containsOnlyKeys("token", "ca.crt")
+        .containsEntry("ca.crt", "PEM");
+    assertThatThrownBy(this::web).hasMessageContaining("cannot look up the CA");
   }
 
   @Test
   void shouldTellTheAgentItsZone() throws IOException {
-    assertThat(zone(charts.render(charts.web(), "shop", "ns", ca())))
-        .containsEntry(
-            "valueFrom",
-            Map.of(
-                "fieldRef", Map.of("fieldPath", "metadata.labels['topology.kubernetes.io/zone']")));
-    Path given = charts.values("phial: {zone: rack-7}");
-    assertThat(zone(charts.render(charts.web(), "shop", "ns", ca(), given)))
-        .containsEntry("value", "rack-7");
+    assertThat(zone(web(CA)).at("/valueFrom/fieldRef/fieldPath").asText())
+        .isEqualTo("metadata.labels['topology.kubernetes.io/zone']");
+    assertThat(zone(web(CA, "phial: {zone: rack-7}")).path("value").asText()).isEqualTo("rack-7");
   }
 
-  private static Map<String, Object> zone(String rendered) {
-    Map<String, Object> pod = new Manifests(rendered).podOf("Deployment");
-    return Manifests.list(Manifests.list(pod.get("initContainers")).get(0).get("env")).stream()
-        .filter(entry -> "PHIAL_AGENT_ZONE".equals(entry.get("name")))
-        .reduce((one, other) -> Map.of("twice", one))
-        .orElseThrow();
+  private static JsonNode zone(Manifests web) {
+    return Manifests.named(web.agent().path("env"), "PHIAL_AGENT_ZONE");
+  }
+
+  @Test
+  void shouldRefuseATypoInTheAgentsSettings() {
+    assertThatThrownBy(() -> web(CA, "phial: {htpp: 8080/healthz}")).hasMessageContaining("htpp");
+  }
+
+  private Manifests web(String... values) throws IOException {
+    return Manifests.of(charts.render(Charts.WEB, "shop", "ns", values));
   }
 
   /** The limits for heap, buffers, classes and code must together fit the container's limit. */
   @Test
   void shouldGiveANodeTheMemoryThatJavaMayTake() throws IOException {
-    Map<String, Object> pod =
-        new Manifests(charts.render(charts.nodes(), "rel", "ns")).podOf("StatefulSet");
-    Map<String, Object> node = Manifests.list(pod.get("containers")).get(0);
-    Map<String, Object> limits = Manifests.map(Manifests.map(node.get("resources")).get("limits"));
-    double limit = Integer.parseInt(String.valueOf(limits.get("memory")).replace("Mi", ""));
+    JsonNode resources = Manifests.of(charts.nodes()).container().path("resources");
+    assertThat(resources.at("/requests/memory").asText())
+        .isEqualTo(PodClaims.REQUEST_MEBIBYTES + "Mi");
+    double limit = Integer.parseInt(resources.at("/limits/memory").asText().replace("Mi", ""));
     String options = Files.readString(Path.of("../image/node.jvm"));
     double heap = limit * number(options, "MaxRAMPercentage=") / 100;
     double rest = number(options, "MaxMetaspaceSize=") + number(options, "ReservedCodeCacheSize=");
@@ -276,12 +235,5 @@ class ChartTest {
 
   private static int number(String text, String after) {
     return Integer.parseInt(text.split(after, 2)[1].split("\\D", 2)[0]);
-  }
-
-  @Test
-  void shouldRefuseATypoInTheAgentsSettings() throws IOException {
-    Path file = charts.values("phial: {htpp: 8080/healthz}");
-    assertThatThrownBy(() -> charts.render(charts.web(), "shop", "ns", ca(), file))
-        .hasMessageContaining("htpp");
   }
 }

@@ -13,7 +13,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,7 +59,7 @@ class DocumentedCommandsIT {
 
   @Test
   void shouldBuildTheImageAndRenderTheCharts() throws Exception {
-    Engine.missing().ifPresent(Assumptions::abort);
+    Engine.assumeImage(Engine.IMAGE);
     run(
         KUBERNETES,
         Map.of(

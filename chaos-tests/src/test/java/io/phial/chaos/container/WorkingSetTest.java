@@ -21,12 +21,4 @@ class WorkingSetTest {
     assertThat(WorkingSet.mebibytes(List.of("4:memory:/pod", "0::/pod"), root)).isEqualTo(2);
     assertThat(WorkingSet.mebibytes(List.of("0::/pod"), root)).isEqualTo(4);
   }
-
-  @Test
-  void shouldBeBoundedByTheMemoryRequestOfTheChart() throws IOException {
-    Object resources =
-        Manifests.parse(Files.readString(Path.of("../helm/phial/values.yaml"))).get("resources");
-    assertThat(Manifests.map(Manifests.map(resources).get("requests")))
-        .containsEntry("memory", (int) KubernetesArea.WORKING_SET.bound().value() + "Mi");
-  }
 }

@@ -1,0 +1,39 @@
+package io.phial.chaos.membership;
+
+import io.phial.harness.ChildProcess;
+import java.util.List;
+
+/**
+ * The clients of one {@code phial-chaos bench} process.
+ *
+ * @param prefix of their ids, which end in a number
+ * @param count of all clients
+ * @param victims how many of them {@link #crashVictims} stops
+ */
+public record BenchClients(String prefix, int count, int victims) {
+  /** Returns the arguments of the bench command. */
+  public List<String> args(String protocol, String interval) {
+    String line = "--protocol %s --interval %s --clients %s --id-prefix %s --duration 1h";
+    return List.of(line.formatted(protocol, interval, count, prefix).split(" ", -1));
+  }
+
+  /** Returns how many clients are not victims. */
+  public int survivors() {
+    return count - victims;
+  }
+
+  /** Stops the victims without a goodbye. */
+  public void crashVictims(ChildProcess bench) {
+    bench.tell("abandon " + survivors() + " " + count);
+  }
+
+  /** True if this id belongs to a survivor. */
+  public boolean isSurvivor(String id) {
+    return id.startsWith(prefix) && !isVictim(id);
+  }
+
+  /** True if this id belongs to a victim. */
+  public boolean isVictim(String id) {
+    return id.startsWith(prefix) && Integer.parseInt(id.substring(prefix.length())) >= survivors();
+  }
+}
