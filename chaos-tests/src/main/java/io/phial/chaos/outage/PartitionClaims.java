@@ -18,9 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Cuts two nodes and their clients off from a Hazelcast cluster, crashes some clients on each side,
@@ -40,9 +39,22 @@ class PartitionClaims {
   /** The node of the far side that has clients. On the near side, that is n1. */
   private String farNode;
 
-  @ParameterizedTest
-  @CsvSource({"5, a 3:2 partition", "4, a 2:2 partition", "3, a 1:2 partition"})
-  void partition(int nodes, String name, Claims claims, @TempDir Path logs) throws Exception {
+  @Test
+  void majority(Claims claims, @TempDir Path logs) throws Exception {
+    partition(5, "a 3:2 partition", claims, logs);
+  }
+
+  @Test
+  void equalHalves(Claims claims, @TempDir Path logs) throws Exception {
+    partition(4, "a 2:2 partition", claims, logs);
+  }
+
+  @Test
+  void loneNode(Claims claims, @TempDir Path logs) throws Exception {
+    partition(3, "a 1:2 partition", claims, logs);
+  }
+
+  private void partition(int nodes, String name, Claims claims, Path logs) throws Exception {
     try (NetCluster opened = new NetCluster(nodes, logs)) {
       cluster = opened;
       claims.timeline(cluster::events);
