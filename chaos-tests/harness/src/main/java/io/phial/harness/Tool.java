@@ -9,6 +9,7 @@ import java.util.List;
 /** Runs system commands. */
 public final class Tool {
   private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration WATCHED_FROM = Duration.ofMinutes(2);
   private static final int OUTPUT_BYTES_MAX = 1 << 24;
 
   /** A condition whose check may fail. */
@@ -58,8 +59,18 @@ public final class Tool {
     limited.addAll(command);
     Process process = new ProcessBuilder(limited).redirectErrorStream(true).start();
     process.getOutputStream().close();
-    byte[] output = process.getInputStream().readNBytes(OUTPUT_BYTES_MAX);
-    return new Result(process.waitFor(), new String(output, StandardCharsets.UTF_8));
+    // Ctrl-C does not reach the process group of timeout, so a warden watches the long programs.
+    try (Warden warden = limit.compareTo(WATCHED_FROM) >= 0 ? Warden.start() : null) {
+      if (warden != null) {
+        warden.add(process.pid());
+      }
+      byte[] output = process.getInputStream().readNBytes(OUTPUT_BYTES_MAX);
+      int exitCode = process.waitFor();
+      if (warden != null) {
+        warden.drop(process.pid());
+      }
+      return new Result(exitCode, new String(output, StandardCharsets.UTF_8));
+    }
   }
 
   /**

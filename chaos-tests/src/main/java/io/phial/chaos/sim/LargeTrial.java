@@ -1,10 +1,12 @@
 package io.phial.chaos.sim;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.phial.harness.Tool;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Simulates one hang among thousands of nodes for 60 s of virtual time. Every node tracks every
@@ -25,28 +27,16 @@ public final class LargeTrial {
     if (system.getTotalMemorySize() >> 30 <= HEAP_GIGABYTES) {
       throw new IOException("the simulation needs a heap of " + HEAP_GIGABYTES + " GB");
     }
-    Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx" + HEAP_GIGABYTES + "g",
-                "-XX:+UseParallelGC",
-                "-cp",
-                System.getProperty("java.class.path"),
-                LargeTrial.class.getName(),
-                Long.toString(seed),
-                Integer.toString(nodes))
-            .redirectErrorStream(true)
-            .start();
-    try {
-      int status = process.waitFor();
-      String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      if (status != 0) {
-        throw new IOException("the simulation exited with " + status + ": " + firstLine(said));
-      }
-      return Integer.parseInt(said.strip());
-    } finally {
-      process.destroyForcibly();
+    List<String> args = List.of(Long.toString(seed), Integer.toString(nodes));
+    List<String> command =
+        new ArrayList<>(io.phial.harness.Cluster.javaCommand(LargeTrial.class, args));
+    command.addAll(1, List.of("-Xmx" + HEAP_GIGABYTES + "g", "-XX:+UseParallelGC"));
+    Tool.Result result = Tool.attempt(Duration.ofHours(1), command);
+    if (result.exitCode() != 0) {
+      throw new IOException(
+          "the simulation exited with " + result.exitCode() + ": " + firstLine(result.output()));
     }
+    return Integer.parseInt(result.output().strip());
   }
 
   private static String firstLine(String text) {
