@@ -73,7 +73,7 @@ class ArrowsTest {
   void shouldKeepTheClaimModelAndTheInputFreeOfTheRest() {
     noClasses()
         .that()
-        .resideInAnyPackage("io.phial.chaos.claim..", "io.phial.chaos.input..")
+        .resideInAnyPackage("io.phial.chaos.prove..", "io.phial.chaos.input..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(

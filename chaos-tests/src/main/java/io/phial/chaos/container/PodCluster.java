@@ -180,7 +180,7 @@ final class PodCluster implements AutoCloseable {
     await(Duration.ofMinutes(1), what, condition);
   }
 
-  /** Polls more often than {@link Poll}, because claims time this wait. */
+  /** Polls more often than {@code Poll}, because claims time this wait. */
   static void await(Duration limit, String what, Callable<Boolean> condition) throws Exception {
     long startNanos = System.nanoTime();
     while (!condition.call()) {
