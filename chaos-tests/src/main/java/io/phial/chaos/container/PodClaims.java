@@ -78,7 +78,7 @@ class PodClaims {
   }
 
   /** States a claim about time or memory, which depends on the machine. */
-  void atMost(Claims claims, String text, double bound, String unit, double measured) {
+  void atMost(Claims claims, String text, double bound, String unit, Number measured) {
     claims.atMost(text, bound, unit, measured);
   }
 

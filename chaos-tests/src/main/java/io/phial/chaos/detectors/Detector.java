@@ -10,7 +10,7 @@ public abstract class Detector {
 
   static final double SECOND_NANOS = 1e9;
   static final double LN10 = Math.log(10);
-  private static final double SILENCE_NANOS_MAX = (double) (Long.MAX_VALUE / 4);
+  private static final double SILENCE_NANOS_MAX = Long.MAX_VALUE / 4.0;
 
   private boolean hasHeard;
   private long sequence;

@@ -7,6 +7,7 @@ import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
 import io.phial.demo.NodePorts;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -26,7 +27,9 @@ public final class SeedTalk {
       throws IOException, InterruptedException {
     try (Socket socket = new Socket()) {
       socket.setTcpNoDelay(true);
-      socket.connect(new InetSocketAddress(NodePorts.HOST, node.ports().tcp()), ANSWER_MILLIS_MAX);
+      socket.connect(
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), node.ports().tcp()),
+          ANSWER_MILLIS_MAX);
       int wrong = exchange(socket, 0, BEAT);
       for (int cut = 1; cut < BEAT.length(); cut++) {
         wrong += exchange(socket, GAP_MILLIS, BEAT.substring(0, cut), BEAT.substring(cut));

@@ -37,22 +37,22 @@ public final class Claims {
   }
 
   /** Claims that the measured number does not exceed the bound. */
-  public void atMost(String text, double bound, String unit, double measured) {
-    publish(new Measurement(text, "<=", bound, unit, measured));
+  public void atMost(String text, double bound, String unit, Number measured) {
+    publish(new Measurement(text, "<=", bound, unit, measured.doubleValue()));
   }
 
   /** Claims that the measured number reaches the bound. */
-  public void atLeast(String text, double bound, String unit, double measured) {
-    publish(new Measurement(text, ">=", bound, unit, measured));
+  public void atLeast(String text, double bound, String unit, Number measured) {
+    publish(new Measurement(text, ">=", bound, unit, measured.doubleValue()));
   }
 
   /** Claims that the measured number equals the bound. */
-  public void exactly(String text, double bound, String unit, double measured) {
-    publish(new Measurement(text, "=", bound, unit, measured));
+  public void exactly(String text, double bound, String unit, Number measured) {
+    publish(new Measurement(text, "=", bound, unit, measured.doubleValue()));
   }
 
   /** Claims that something never happened. */
-  public void none(String text, String unit, double count) {
+  public void none(String text, String unit, Number count) {
     exactly(text, 0, unit, count);
   }
 

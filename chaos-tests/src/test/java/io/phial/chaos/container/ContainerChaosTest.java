@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 8, unit = TimeUnit.MINUTES)
 class ContainerChaosTest extends PodClaims {
   @Override
-  void atMost(Claims claims, String text, double bound, String unit, double measured) {
+  void atMost(Claims claims, String text, double bound, String unit, Number measured) {
     claims.note(text + ": " + measured + " " + unit);
   }
 
