@@ -5,7 +5,7 @@ clients:
   - {name: steady, count: 100}
 duration: 55
 faults:
-  - {at: 0, for: 3.5, fault: freeze, members: [m1], suspectedWithin: 2.5}
+  - {at: 0, for: 3.5, fault: freeze, members: [m1], suspectedWithin: 2.5, survives: true}
   - {at: 12, for: 12, fault: freeze, members: [m1], suspectedWithin: 2.5, deadWithin: 7}
 expect:
   wrongNodeSuspicions: 0

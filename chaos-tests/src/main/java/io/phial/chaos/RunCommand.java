@@ -23,7 +23,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -75,9 +74,16 @@ final class RunCommand implements Callable<Integer> {
     Map<String, Scenario> scenarios = new LinkedHashMap<>();
     for (String name : names.isEmpty() ? ScenarioFile.SHIPPED : names) {
       try {
-        scenarios.put(name, ScenarioFile.read(name));
+        Scenario scenario = ScenarioFile.read(name);
+        if (scenario.expect().isEmpty()
+            && scenario.faults().stream()
+                .allMatch(s -> s.suspectedWithin() + s.deadWithin() == 0)) {
+          throw new IllegalArgumentException(name + ": a scenario needs at least one expectation");
+        }
+        scenarios.put(name, scenario);
       } catch (IllegalArgumentException e) {
-        throw new ParameterException(line, e.getMessage(), e);
+        line.getErr().println(e.getMessage());
+        return 2;
       }
     }
     for (var entry : scenarios.entrySet()) {

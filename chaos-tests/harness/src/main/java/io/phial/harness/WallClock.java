@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** A member's wall clock: libfaketime adds the offset that it reads from a file once a second. */
+/** A member's wall clock: libfaketime adds the offset that it reads from a file. */
 record WallClock(Path library, Path file) {
   private static final String LIBRARY = "faketime/libfaketimeMT.so.1";
 

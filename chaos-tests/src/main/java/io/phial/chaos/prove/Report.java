@@ -92,6 +92,11 @@ public final class Report {
   public int write(CommandLine line, String areaHeading) throws IOException {
     List<List<String>> rows = new ArrayList<>(List.of(withArea(areaHeading, Result.HEADER)));
     results().forEach(result -> rows.add(withArea(result.area(), result.cells())));
+    if (results().stream().allMatch(result -> result.samples().size() <= 1)) {
+      // With one sample, the median and the worst are the same number.
+      rows.replaceAll(row -> List.of(row.get(0), row.get(1), row.get(2), row.get(4), row.get(5)));
+      rows.set(0, List.of(areaHeading, "claim", "bound", "measured", "holds"));
+    }
     if (isJson) {
       results().forEach(result -> line.getOut().println(result.json()));
     } else {

@@ -16,6 +16,6 @@ public interface Backend {
   /** Injects a fault now. It heals by itself. */
   void inject(Scenario.Step step) throws IOException, InterruptedException;
 
-  /** Returns how many clients the cluster lists as ALIVE; 0 if it cannot tell. */
-  long aliveClients() throws InterruptedException;
+  /** Returns how many clients of a group the cluster lists as ALIVE; 0 if it cannot tell. */
+  long aliveClients(Scenario.Clients group) throws InterruptedException;
 }

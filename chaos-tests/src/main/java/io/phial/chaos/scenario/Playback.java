@@ -16,8 +16,11 @@ import java.util.stream.Stream;
  * infinity means never. Verdicts may arrive on any thread.
  */
 public final class Playback {
-  /** A verdict this soon after a fault is still its effect, because processes start slowly. */
-  private static final double AFTERMATH = 15;
+  /** A verdict this soon after a fault is still its effect. */
+  private static final double AFTERMATH = 5;
+
+  /** The same for faults that end with the start of a process, which is slow. */
+  private static final double START_AFTERMATH = 15;
 
   private static final double START_LIMIT = 180;
   private static final double NEVER = Double.POSITIVE_INFINITY;
@@ -29,7 +32,12 @@ public final class Playback {
   /** A step as it really happened. */
   private record Injection(Step step, double from, double until) {
     boolean covers(double at) {
-      return at >= from && (at <= until + AFTERMATH || step.fault() == Kind.REPLACE);
+      double aftermath = endsProcess(step) ? START_AFTERMATH : AFTERMATH;
+      return at >= from && (at <= until + aftermath || step.fault() == Kind.REPLACE);
+    }
+
+    boolean stops(String member) {
+      return step.fault().stopsProcess() && step.members().contains(member);
     }
   }
 
@@ -91,8 +99,7 @@ public final class Playback {
   public void start() throws IOException, InterruptedException {
     backend.start(this);
     double limit = backend.now() + START_LIMIT;
-    int clients = scenario.clients().stream().mapToInt(Clients::count).sum();
-    while (allAliveSince() == NEVER || (clients > 0 && backend.aliveClients() < clients)) {
+    while (allAliveSince() == NEVER || missingClients() > 0) {
       if (backend.now() > limit) {
         String who = allAliveSince() == NEVER ? "nodes" : "clients";
         throw new IOException("not all " + who + " were alive within three minutes");
@@ -110,21 +117,25 @@ public final class Playback {
     for (Step step : scenario.faults()) {
       backend.runUntil(zero + step.at());
       double from = backend.now();
-      backend.inject(step);
       synchronized (this) {
-        injections.add(new Injection(step, from, backend.now() + step.lasts()));
-        if (endsProcess(step)) {
-          latest.keySet().removeIf(pair -> step.members().contains(pair.observer()));
-        }
+        latest.keySet().removeIf(p -> endsProcess(step) && step.members().contains(p.observer()));
       }
+      backend.inject(step);
+      injections.add(new Injection(step, from, backend.now() + step.lasts()));
     }
     backend.runUntil(zero + scenario.duration());
     synchronized (this) {
       isOver = true;
     }
-    int living =
-        scenario.clients().stream().filter(c -> isUpAtEnd(c.name())).mapToInt(Clients::count).sum();
-    lostClients = living == 0 ? 0 : Math.max(0, living - backend.aliveClients());
+    lostClients = missingClients();
+  }
+
+  private long missingClients() throws InterruptedException {
+    long missing = 0;
+    for (Clients group : scenario.clients()) {
+      missing += isUpAtEnd(group.name()) ? group.count() - backend.aliveClients(group) : 0;
+    }
+    return missing;
   }
 
   private static boolean endsProcess(Step step) {
@@ -133,12 +144,7 @@ public final class Playback {
 
   private boolean isUpAtEnd(String member) {
     return injections.stream()
-        .map(Injection::step)
-        .noneMatch(
-            s ->
-                s.fault().stopsProcess()
-                    && s.members().contains(member)
-                    && s.end() >= scenario.duration());
+        .noneMatch(one -> one.stops(member) && one.step().end() >= scenario.duration());
   }
 
   /** Returns since when all nodes that run at the end consider each other alive. */
@@ -153,7 +159,7 @@ public final class Playback {
         .flatMap(a -> ids.stream().filter(b -> !a.equals(b)).map(b -> latest.get(new Pair(a, b))))
         .mapToDouble(last -> last != null && last.kind() == Event.Kind.ALIVE ? last.at() : NEVER)
         .max()
-        .orElse(0);
+        .orElse(NEVER);
   }
 
   /** Returns the time from the end of the last fault of nodes until all nodes trust each other. */
@@ -175,42 +181,77 @@ public final class Playback {
 
   /**
    * Returns how long it took until a step's members were all detected. A node must be detected by
-   * all others that keep running; a client by any node.
+   * all others that run and are not cut off; a client by any node.
    *
    * @param kind SUSPECT, which DEAD also satisfies, or DEAD
    */
   public double detectionTime(int stepIndex, Event.Kind kind) {
     Injection injection = injections.get(stepIndex);
-    Step step = injection.step();
+    double from = injection.from();
     Map<Pair, Double> first = new HashMap<>();
     for (Verdict v : verdicts) {
-      if (injection.covers(v.at()) && (v.kind() == kind || v.kind() == Event.Kind.DEAD)) {
-        String observer = isClient(v.subject()) ? "" : v.observer();
-        first.putIfAbsent(new Pair(observer, v.subject()), v.at() - injection.from());
+      if ((v.kind() == kind || v.kind() == Event.Kind.DEAD)
+          && injection.covers(v.at())
+          && v.at() < nextStop(memberOf(v.subject()), from)) {
+        first.putIfAbsent(new Pair(isClient(v.subject()) ? "" : v.observer(), v.subject()), v.at());
       }
     }
-    Stream<Pair> nodes =
-        step.members().stream()
+    List<String> members = injection.step().members();
+    Stream<Double> nodes =
+        members.stream()
             .filter(scenario.nodes()::contains)
-            .flatMap(id -> observers(step).map(observer -> new Pair(observer, id)));
-    Stream<Pair> clients =
+            .map(node -> detectedAt(injection, node, first));
+    Stream<Double> clients =
         scenario.clients().stream()
-            .filter(group -> step.members().contains(group.name()))
-            .flatMap(group -> group.ids().stream().map(id -> new Pair("", id)));
-    return Stream.concat(nodes, clients)
-        .mapToDouble(pair -> first.getOrDefault(pair, NEVER))
-        .max()
+            .filter(group -> members.contains(group.name()))
+            .flatMap(group -> group.ids().stream())
+            .map(id -> first.getOrDefault(new Pair("", id), NEVER));
+    return Stream.concat(nodes, clients).reduce(from, Math::max) - from;
+  }
+
+  /** An observer that stops before its verdict counts as silent until then. */
+  private double detectedAt(Injection injection, String node, Map<Pair, Double> first) {
+    double from = injection.from();
+    double earliest = NEVER;
+    double last = from;
+    for (String observer : injection.step().others()) {
+      if (!stoppedAt(from).contains(observer) && !isCutOff(observer, from)) {
+        double at = first.getOrDefault(new Pair(observer, node), NEVER);
+        earliest = Math.min(earliest, at);
+        last = Math.max(last, Math.min(at, nextStop(observer, from)));
+      }
+    }
+    return Math.max(earliest, last);
+  }
+
+  private double nextStop(String member, double after) {
+    return injections.stream()
+        .filter(one -> one.stops(member) && one.from() > after)
+        .mapToDouble(Injection::from)
+        .min()
         .orElse(NEVER);
   }
 
-  private Stream<String> observers(Step step) {
-    List<String> down =
-        scenario.faults().stream()
-            .filter(s -> s.fault().stopsProcess() && s.at() < step.end())
-            .filter(s -> s.end() > step.at() || s.fault() == Kind.REPLACE)
-            .flatMap(s -> s.members().stream())
+  private Stream<Step> stepsAt(double at) {
+    return injections.stream().filter(one -> one.covers(at)).map(Injection::step);
+  }
+
+  private List<String> stoppedAt(double at) {
+    return stepsAt(at)
+        .filter(step -> step.fault().stopsProcess())
+        .flatMap(step -> step.members().stream())
+        .toList();
+  }
+
+  /** True if the node's side of its cuts has no working link to the other running nodes. */
+  private boolean isCutOff(String node, double at) {
+    List<String> sides =
+        stepsAt(at)
+            .filter(step -> step.fault().cutsLinks() && step.members().contains(node))
+            .flatMap(step -> Stream.concat(step.members().stream(), step.others().stream()))
             .toList();
-    return step.others().stream().filter(node -> !down.contains(node));
+    return !sides.isEmpty()
+        && scenario.nodes().stream().allMatch(n -> sides.contains(n) || stoppedAt(at).contains(n));
   }
 
   /** Counts the verdicts of this kind about nodes that no fault explains. */
@@ -228,27 +269,18 @@ public final class Playback {
   }
 
   private boolean isWrong(Verdict verdict) {
-    return verdict.kind() != Event.Kind.ALIVE
-        && injections.stream()
-            .noneMatch(i -> i.covers(verdict.at()) && explains(i.step(), verdict));
-  }
-
-  private boolean explains(Step step, Verdict verdict) {
-    boolean isHit = step.members().contains(memberOf(verdict.subject()));
-    if (!step.fault().cutsLinks()) {
-      return isHit
-          && (step.fault().stopsProcess()
-              || step.fault() == Kind.LOSS
-              || step.fault() == Kind.THROTTLE);
-    }
-    // While some link works, the nodes could learn from each other that all are alive.
-    boolean isComplete = step.members().size() + step.others().size() == scenario.nodes().size();
-    boolean isCutOffObserver = step.members().contains(verdict.observer());
-    return isComplete
-        && (isHit
-            || (isCutOffObserver
-                && verdict.kind() == Event.Kind.SUSPECT
-                && !isClient(verdict.subject())));
+    String subject = memberOf(verdict.subject());
+    double at = verdict.at();
+    List<Step> hits = stepsAt(at).filter(step -> step.members().contains(subject)).toList();
+    boolean isHidden = stoppedAt(at).contains(subject) || isCutOff(subject, at);
+    return switch (verdict.kind()) {
+      case DEAD -> !isHidden || hits.stream().allMatch(Step::survives);
+      case SUSPECT ->
+          !isHidden
+              && hits.stream().noneMatch(s -> s.fault() == Kind.LOSS || s.fault() == Kind.THROTTLE)
+              && (isClient(verdict.subject()) || !isCutOff(verdict.observer(), at));
+      default -> false;
+    };
   }
 
   /** Returns the faults and verdicts, those about nodes first. */

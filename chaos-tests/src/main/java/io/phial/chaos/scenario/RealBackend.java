@@ -145,11 +145,12 @@ public final class RealBackend implements Backend, AutoCloseable {
   }
 
   @Override
-  public long aliveClients() throws InterruptedException {
+  public long aliveClients(Clients group) throws InterruptedException {
     long fewest = Long.MAX_VALUE;
     for (Member node : nodes().stream().filter(cluster::isUp).toList()) {
       try {
-        String answer = node.httpGet("/v1/clients?limit=0&verdict=ALIVE");
+        String answer =
+            node.httpGet("/v1/clients?limit=0&verdict=ALIVE&prefix=" + group.name() + "-");
         fewest = Math.min(fewest, JSON.readTree(answer).path("total").asLong());
       } catch (IOException e) {
         return 0;

@@ -78,6 +78,7 @@ public record Scenario(
    * @param others the nodes on the far side of a partition or block
    * @param amount a share, seconds or cores, depending on the fault
    * @param suspectedWithin 0 if detection is not expected; the same for {@code deadWithin}
+   * @param survives true if this fault is too mild to excuse a DEAD verdict
    */
   public record Step(
       double at,
@@ -87,7 +88,8 @@ public record Scenario(
       List<String> others,
       double amount,
       double suspectedWithin,
-      double deadWithin) {
+      double deadWithin,
+      boolean survives) {
     double end() {
       return at + lasts;
     }

@@ -16,6 +16,7 @@ import io.vertx.json.schema.OutputUnit;
 import io.vertx.json.schema.Validator;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,6 +64,8 @@ public final class ScenarioFile {
         "SCENARIO must be a file or one of " + String.join(", ", SHIPPED) + ", was " + name);
     try {
       return parse(isShipped ? resource(name + ".yaml") : Files.readString(Path.of(name)));
+    } catch (CharacterCodingException e) {
+      throw new IllegalArgumentException(name + ": must be text in UTF-8", e);
     } catch (YAMLException | IllegalArgumentException e) {
       throw new IllegalArgumentException(name + ": " + e.getMessage(), e);
     }
@@ -77,6 +80,7 @@ public final class ScenarioFile {
   static Scenario parse(String yaml) throws IOException {
     LoaderOptions strict = new LoaderOptions();
     strict.setAllowDuplicateKeys(false);
+    strict.setMaxAliasesForCollections(0); // they can form a loop
     JsonNode tree = JSON.valueToTree(new Yaml(new SafeConstructor(strict)).load(yaml));
     require(tree.isObject(), "a scenario must be a YAML mapping");
     validate(tree);
@@ -102,6 +106,10 @@ public final class ScenarioFile {
     require(
         Set.copyOf(scenario.names()).size() == scenario.names().size(),
         "names must be unique, were " + scenario.names());
+    require(
+        !scenario.clients().isEmpty()
+            || scenario.expect().keySet().stream().noneMatch(key -> key.contains("Client")),
+        "expectations about clients need clients");
     for (int i = 0; i < steps.size(); i++) {
       check(scenario, scenario.faults().get(i), scenario.faults().subList(0, i));
     }
@@ -127,7 +135,8 @@ public final class ScenarioFile {
               result.getErrors(),
               Comparator.<OutputUnit>comparingInt(e -> e.getInstanceLocation().length())
                   .thenComparingInt(e -> e.getKeywordLocation().length()));
-      String error = deepest.getError().replace("False boolean schema", "Unknown field");
+      String error =
+          deepest.getError().replace("does not match additional properties schema", "is unknown");
       throw new IllegalArgumentException(deepest.getInstanceLocation() + ": " + error);
     }
   }
@@ -140,7 +149,7 @@ public final class ScenarioFile {
     List<String> allowed = hitsClients ? scenario.names() : scenario.nodes();
     require(allowed.containsAll(step.members()), where + "members must be among " + allowed);
     require(step.at() < scenario.duration(), where + "must begin before the scenario ends");
-    if (kind.cutsLinks()) {
+    if (kind.cutsLinks() || !step.others().isEmpty()) {
       require(
           !step.others().isEmpty()
               && scenario.nodes().containsAll(step.others())

@@ -7,6 +7,7 @@ import io.phial.chaos.scenario.Scenario.Clients;
 import io.phial.chaos.scenario.Scenario.Step;
 import io.phial.client.Phial;
 import io.phial.core.member.MemberOptions;
+import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.Verdict;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,8 +146,11 @@ public final class SimBackend implements Backend {
 
   private void inject(Step step, SimNode node, long nanos) {
     int self = node.index;
+    // Links are cut by address, so the cut also applies to the successor of a replaced node.
+    List<String> others =
+        step.others().stream().flatMap(id -> Stream.of(id, Scenario.successor(id))).toList();
     IntPredicate isOther =
-        i -> i < world.nodes().size() && step.others().contains(world.nodes().get(i).id);
+        i -> i < world.nodes().size() && others.contains(world.nodes().get(i).id);
     switch (step.fault()) {
       case KILL -> during(nanos, node::kill, () -> boot(node));
       case RESTART -> during(nanos, node::leave, () -> boot(node));
@@ -201,8 +206,15 @@ public final class SimBackend implements Backend {
   }
 
   @Override
-  public long aliveClients() {
-    return ingress == null || !owner().up ? 0 : ingress.shard().count(Verdict.ALIVE);
+  public long aliveClients(Clients group) {
+    if (ingress == null || !owner().up) {
+      return 0;
+    }
+    Shard shard = ingress.shard();
+    return group.ids().stream()
+        .mapToInt(shard::rowOf)
+        .filter(row -> row != Shard.NONE && shard.verdict(row) == Verdict.ALIVE)
+        .count();
   }
 
   private static long nanos(double seconds) {

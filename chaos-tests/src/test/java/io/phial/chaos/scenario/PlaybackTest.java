@@ -60,6 +60,26 @@ class PlaybackTest {
   }
 
   @Test
+  void shouldNotExcuseADeathByAMildFault() throws Exception {
+    for (String fault : List.of("throttle, amount: 1", "freeze, survives: true")) {
+      Playback run = play("fault: " + fault, "11 m2 m1 SUSPECT", "12 m2 m1 DEAD");
+      assertThat(run.wrongAboutNodes(SUSPECT)).isZero();
+      assertThat(run.wrongAboutNodes(DEAD)).isOne();
+    }
+  }
+
+  @Test
+  void shouldJudgeOverlappingFaults() throws Exception {
+    String then = "fault: freeze}, {for: 5, fault: kill, ";
+    Playback late = play(then + "at: 18, members: [m3]", "11 m2 m1 DEAD");
+    assertThat(late.detectionTime(0, DEAD)).as("m3 was blind until it stopped").isEqualTo(8);
+    Playback next = play(then + "at: 21, members: [m1]", "22 m2 m1 DEAD", "22 m3 m1 DEAD");
+    assertThat(next.detectionTime(0, DEAD)).as("the verdicts belong to the kill").isInfinite();
+    String cut = "fault: block, others: [m2]}, {at: 10, for: 9, fault: kill, members: [m3]";
+    assertThat(play(cut, "15 m2 m1 DEAD").wrongAboutNodes(DEAD)).isZero();
+  }
+
+  @Test
   void shouldExpectARestartedNodeToReportAgain() throws Exception {
     assertThat(play("fault: kill", "25 m1 m2 ALIVE").recoveryTime()).isInfinite();
   }
@@ -107,7 +127,7 @@ class PlaybackTest {
     public void inject(Scenario.Step step) {}
 
     @Override
-    public long aliveClients() {
+    public long aliveClients(Scenario.Clients group) {
       return 0;
     }
   }
