@@ -99,7 +99,9 @@ final class RunCommand implements Callable<Integer> {
             play(name, scenario, backend);
           }
         }
+        line.getErr().println("  " + report.summary(name));
       } catch (IOException | IllegalStateException e) {
+        line.getErr().println("  " + e.getMessage());
         report.addError(name, "the scenario runs", e);
       }
     }

@@ -17,6 +17,7 @@ import io.phial.demo.VerdictEvent;
 import io.phial.harness.ChildProcess;
 import io.phial.harness.Tool;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -313,8 +314,12 @@ class BrokerClaims extends ClusterSuite {
         LIMIT,
         () -> {
           for (DemoNode node : cluster.nodesUp()) {
-            if (metric(node, "^phial_broker_connected") > 0) {
-              connected.add(node);
+            try {
+              if (metric(node, "^phial_broker_connected") > 0) {
+                connected.add(node);
+              }
+            } catch (UncheckedIOException e) {
+              // A busy node may miss one request. Ask again.
             }
           }
           return !connected.isEmpty();

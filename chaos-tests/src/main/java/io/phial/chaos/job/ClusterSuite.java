@@ -41,10 +41,10 @@ public abstract class ClusterSuite {
     claims = current;
   }
 
-  /** Calls {@link #afterTests}, unless the setup failed and there is nothing to judge. */
+  /** Calls {@link #afterTests}, unless the setup failed or tests were left out. */
   @AfterAll
   protected final void finish(Claims ofClass) throws IOException {
-    if (!ofClass.equals(claims)) {
+    if (!ofClass.equals(claims) && !ofClass.isPartial()) {
       claims = ofClass;
       afterTests();
     }

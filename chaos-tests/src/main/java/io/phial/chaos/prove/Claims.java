@@ -16,6 +16,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class Claims {
   static final String SEED = "phial.seed";
   static final String QUICK = "phial.quick";
+  static final String PARTIAL = "phial.partial";
   static final ObjectMapper JSON = new ObjectMapper();
 
   private final ExtensionContext context;
@@ -34,6 +35,11 @@ public final class Claims {
   /** True if the test should measure at a smaller scale. */
   public boolean isQuick() {
     return context.getConfigurationParameter(QUICK, Boolean::valueOf).orElse(false);
+  }
+
+  /** True if {@code --only} may have left out some tests of the class. */
+  public boolean isPartial() {
+    return context.getConfigurationParameter(PARTIAL, Boolean::valueOf).orElse(false);
   }
 
   /** Claims that the measured number does not exceed the bound. */

@@ -158,6 +158,7 @@ public final class ProveCommand implements Callable<Integer> {
         .filters(ClassNameFilter.includeClassNamePatterns(suitePattern), filter)
         .filters(EngineFilter.includeEngines("junit-jupiter"))
         .configurationParameter(Claims.SEED, Long.toString(runSeed))
+        .configurationParameter(Claims.PARTIAL, Boolean.toString(!only.isEmpty()))
         .configurationParameter(Claims.QUICK, Boolean.toString(isQuick))
         .configurationParameter("junit.jupiter.execution.timeout.default", "30 m")
         .configurationParameter(

@@ -79,6 +79,12 @@ public final class Report {
     return event.kind() == Event.Kind.FAULT || event.kind() == Event.Kind.HEALED;
   }
 
+  /** Counts the outcomes of one area in a sentence. */
+  public String summary(String area) {
+    return Result.summary(
+        results().stream().filter(r -> r.area().equals(area)).map(Result::outcome).toList());
+  }
+
   List<Result> results() {
     return List.copyOf(results.values());
   }

@@ -7,6 +7,7 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Assumptions;
 
 /**
  * Simulates one hang among thousands of nodes for 60 s of virtual time. Every node tracks every
@@ -20,13 +21,13 @@ public final class LargeTrial {
   /**
    * Counts the nodes that have not declared a hung node DEAD after 30 s.
    *
-   * @throws IOException if the machine has too little memory or the simulation fails
+   * @throws IOException if the simulation fails
    */
   public static int unaware(long seed, int nodes) throws IOException, InterruptedException {
     var system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-    if (system.getTotalMemorySize() >> 30 <= HEAP_GIGABYTES) {
-      throw new IOException("the simulation needs a heap of " + HEAP_GIGABYTES + " GB");
-    }
+    Assumptions.assumeTrue(
+        system.getTotalMemorySize() >> 30 > HEAP_GIGABYTES,
+        "the simulation needs a heap of " + HEAP_GIGABYTES + " GB");
     List<String> args = List.of(Long.toString(seed), Integer.toString(nodes));
     List<String> command =
         new ArrayList<>(io.phial.harness.Cluster.javaCommand(LargeTrial.class, args));
