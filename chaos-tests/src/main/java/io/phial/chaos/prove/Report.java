@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,8 @@ import picocli.CommandLine.ParameterException;
 
 /** Collects numbers and timelines, and writes them as its options say. Not thread-safe. */
 public final class Report {
-  private static final int VERDICTS_MAX = 1_000;
+  private static final int VERDICTS_MAX = 2_000;
+  private static final int PER_SUBJECT_MAX = 200;
 
   private final Map<List<String>, Result> results = new LinkedHashMap<>();
   private final ArrayNode timelines = Claims.JSON.createArrayNode();
@@ -70,7 +72,11 @@ public final class Report {
   /** Adds a timeline with all of its faults and the first verdicts of the list. */
   public void addTimeline(String title, List<Event> events) {
     List<Event> shown = new ArrayList<>(events.stream().filter(Report::isFault).toList());
-    events.stream().filter(event -> !isFault(event)).limit(VERDICTS_MAX).forEach(shown::add);
+    Map<String, Integer> counts = new HashMap<>();
+    events.stream()
+        .filter(e -> !isFault(e) && counts.merge(e.subject(), 1, Integer::sum) <= PER_SUBJECT_MAX)
+        .limit(VERDICTS_MAX)
+        .forEach(shown::add);
     ObjectNode timeline = timelines.addObject().put("title", title);
     timeline.put("omitted", events.size() - shown.size()).putPOJO("events", shown);
   }
