@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -25,6 +26,7 @@ public final class Member {
   public static final int PORTS = 10;
 
   private static final long POLL_MILLIS = 50;
+  private static final List<String> MERGE_ERRORS = List.of("sh", "-c", "exec \"$@\" 2>&1", "sh");
   private static final int HTTP_MILLIS = 2_000;
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -40,6 +42,7 @@ public final class Member {
   private volatile Consumer<String> output = line -> {};
   private volatile @Nullable ChildProcess process;
   private volatile @Nullable Thread poller;
+  private volatile boolean readsErrors;
   private volatile String lastPoll = "";
 
   Member(Cluster cluster, String name, @Nullable Host host, int port) {
@@ -206,8 +209,10 @@ public final class Member {
   }
 
   synchronized void launch() throws IOException {
+    List<String> all = new ArrayList<>(readsErrors ? MERGE_ERRORS : List.of());
+    all.addAll(command);
     ChildProcess child =
-        ChildProcess.start(name, command, environment, log(), this::onLine, cluster.warden());
+        ChildProcess.start(name, all, environment, log(), this::onLine, cluster.warden());
     process = child;
     if (clock != null) {
       cluster.warden().atExit(WallClock.cleanup(child.pid()));
@@ -242,6 +247,12 @@ public final class Member {
   /** Passes each line of standard output to a handler, on another thread. Call before the start. */
   public void onOutput(Consumer<String> handler) {
     output = handler;
+  }
+
+  /** Like {@link #onOutput}, but also passes the lines of standard error, where most logs go. */
+  public void onOutputAndErrors(Consumer<String> handler) {
+    readsErrors = true;
+    onOutput(handler);
   }
 
   /**

@@ -14,6 +14,8 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The failure detector that the nodes of a scenario run. */
@@ -33,8 +35,23 @@ sealed interface Program {
     static final int HAZELCAST = 2;
     static final int BEATS = 3;
 
+    private static final Pattern NODE_VERDICT =
+        Pattern.compile(" node verdict id=(\\S+) from=\\w+ to=(\\w+)");
+
     Phial(String image, int zones) {
       this(image, zones, newKeys());
+    }
+
+    /** The printed events are those of the whole cluster. Only the log has a node's own opinion. */
+    private static void read(String line, String observer, Playback log) {
+      Matcher own = NODE_VERDICT.matcher(line);
+      if (own.find()) {
+        log.addState(observer, own.group(1), own.group(2));
+      } else {
+        VerdictEvent.parse(line)
+            .filter(event -> event.kind().equals(VerdictEvent.CLIENT))
+            .ifPresent(event -> log.addState(observer, event.id(), event.to()));
+      }
     }
 
     private static String newKeys() {
@@ -45,8 +62,7 @@ sealed interface Program {
     @Override
     public void start(Member member, String id, List<Member> nodes, Playback log)
         throws IOException {
-      member.onOutput(
-          line -> VerdictEvent.parse(line).ifPresent(e -> log.addState(id, e.id(), e.to())));
+      member.onOutputAndErrors(line -> read(line, id, log));
       String seeds =
           nodes.stream()
               .map(node -> node.address() + ":" + (node.port() + GOSSIP))
