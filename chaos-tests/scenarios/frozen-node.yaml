@@ -10,7 +10,7 @@ faults:
 expect:
   wrongNodeSuspicions: 0
   wrongNodeDeaths: 0
-  wrongClientSuspicions: 5
+  wrongClientSuspicions: 25 # a fifth of the clients send to m1, and their beats are late until they switch
   wrongClientDeaths: 0
   lostClients: 0
   recoveredWithin: 15
