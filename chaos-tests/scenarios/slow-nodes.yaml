@@ -3,7 +3,7 @@ description: Two nodes are short of processor time, one is far away, and one has
 cluster: {nodes: 5}
 clients:
   - {name: steady, count: 100}
-duration: 40
+duration: 60
 faults:
   - {at: 0, for: 30, fault: throttle, amount: 0.1, members: [m1, m2]}
   - {at: 0, for: 30, fault: delay, amount: 0.15, members: [m3]}
