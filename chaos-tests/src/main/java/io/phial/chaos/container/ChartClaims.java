@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -56,7 +57,7 @@ class ChartClaims {
     List<String> accepted = new ArrayList<>();
     for (Map.Entry<String, JsonNode> entry : defaults.properties()) {
       String typo = entry.getKey() + "x";
-      String values = format.formatted("{" + typo + ": 1}");
+      String values = String.format(Locale.ROOT, format, "{" + typo + ": 1}");
       try {
         charts.nodes(values);
         accepted.add(values);
@@ -66,7 +67,9 @@ class ChartClaims {
         }
       }
       accepted.addAll(
-          acceptedTypos(entry.getValue(), format.formatted("{" + entry.getKey() + ": %s}")));
+          acceptedTypos(
+              entry.getValue(),
+              String.format(Locale.ROOT, format, "{" + entry.getKey() + ": %s}")));
     }
     return accepted;
   }

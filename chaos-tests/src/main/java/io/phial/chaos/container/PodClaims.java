@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.FutureTask;
@@ -107,9 +108,14 @@ class PodClaims {
     try {
       String text = "hung program %s, timed from before docker pause";
       awaitProgram("SUSPECT");
-      atMost(claims, text.formatted("marked SUSPECT"), 10_000, "ms", sinceFault());
       atMost(
-          claims, text.formatted("declared DEAD on all nodes"), 15_000, "ms", untilProgramDead());
+          claims, String.format(Locale.ROOT, text, "marked SUSPECT"), 10_000, "ms", sinceFault());
+      atMost(
+          claims,
+          String.format(Locale.ROOT, text, "declared DEAD on all nodes"),
+          15_000,
+          "ms",
+          untilProgramDead());
     } finally {
       docker.unpauseContainerCmd(pods.program().getContainerId()).exec();
     }

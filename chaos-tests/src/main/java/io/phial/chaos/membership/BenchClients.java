@@ -2,6 +2,7 @@ package io.phial.chaos.membership;
 
 import io.phial.harness.ChildProcess;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * The clients of one {@code phial-chaos bench} process.
@@ -14,7 +15,8 @@ public record BenchClients(String prefix, int count, int victims) {
   /** Returns the arguments of the bench command. */
   public List<String> args(String protocol, String interval) {
     String line = "--protocol %s --interval %s --clients %s --id-prefix %s --duration 1h";
-    return List.of(line.formatted(protocol, interval, count, prefix).split(" ", -1));
+    return List.of(
+        String.format(Locale.ROOT, line, protocol, interval, count, prefix).split(" ", -1));
   }
 
   /** Returns how many clients are not victims. */

@@ -7,6 +7,7 @@ import io.phial.harness.Host;
 import io.phial.harness.NetLab;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -47,8 +48,13 @@ class GossipClaims {
     long incarnation = incarnation();
     long at = cluster.pause("n5");
     String text = "hung node (SIGSTOP) %s by all four survivors";
-    claims.atMost(text.formatted("marked UNREACHABLE"), 2_000, "ms", until("UNREACHABLE", at));
-    claims.atMost(text.formatted("declared DEAD"), 6_000, "ms", until("DEAD", at));
+    claims.atMost(
+        String.format(Locale.ROOT, text, "marked UNREACHABLE"),
+        2_000,
+        "ms",
+        until("UNREACHABLE", at));
+    claims.atMost(
+        String.format(Locale.ROOT, text, "declared DEAD"), 6_000, "ms", until("DEAD", at));
     resume(claims, "being declared DEAD", incarnation);
   }
 
@@ -95,8 +101,13 @@ class GossipClaims {
     resume(claims, "a 45 s pause", incarnation);
     long at = cluster.pause("n5");
     String text = "hung node %s by all survivors, after an earlier 45 s pause";
-    claims.atMost(text.formatted("marked UNREACHABLE"), 2_000, "ms", until("UNREACHABLE", at));
-    claims.atMost(text.formatted("declared DEAD"), 6_000, "ms", until("DEAD", at));
+    claims.atMost(
+        String.format(Locale.ROOT, text, "marked UNREACHABLE"),
+        2_000,
+        "ms",
+        until("UNREACHABLE", at));
+    claims.atMost(
+        String.format(Locale.ROOT, text, "declared DEAD"), 6_000, "ms", until("DEAD", at));
   }
 
   /** Runs last, because the node stays dead. */

@@ -8,6 +8,7 @@ import io.phial.chaos.sim.PlanTrials;
 import io.phial.chaos.sim.Trials;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -39,8 +40,13 @@ class SimClaims {
       Trials.Hang hang = Trials.hang(claims.seed(), nodes, claims.isQuick() ? 61 : 41);
       String text =
           "simulated: hung node in a cluster of " + nodes + " %s by all survivors, median";
-      claims.atMost(text.formatted("marked UNREACHABLE"), 1_500, "ms", hang.unreachableMillis());
-      claims.atMost(text.formatted("declared DEAD"), 5_000, "ms", hang.deadMillis());
+      claims.atMost(
+          String.format(Locale.ROOT, text, "marked UNREACHABLE"),
+          1_500,
+          "ms",
+          hang.unreachableMillis());
+      claims.atMost(
+          String.format(Locale.ROOT, text, "declared DEAD"), 5_000, "ms", hang.deadMillis());
       hangs.add(hang);
     }
     int last = sizes.size() - 1;
