@@ -2,7 +2,6 @@ package io.phial.chaos.membership;
 
 import io.phial.harness.ChildProcess;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * The clients of one {@code phial-chaos bench} process.
@@ -14,9 +13,12 @@ import java.util.Locale;
 public record BenchClients(String prefix, int count, int victims) {
   /** Returns the arguments of the bench command. */
   public List<String> args(String protocol, String interval) {
-    String line = "--protocol %s --interval %s --clients %s --id-prefix %s --duration 1h";
     return List.of(
-        String.format(Locale.ROOT, line, protocol, interval, count, prefix).split(" ", -1));
+        "--protocol=" + protocol,
+        "--interval=" + interval,
+        "--clients=" + count,
+        "--id-prefix=" + prefix,
+        "--duration=1h");
   }
 
   /** Returns how many clients are not victims. */
