@@ -1,15 +1,15 @@
 package io.phial.chaos.container;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.phial.harness.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class DocumentedCommandsIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+  private static final Duration LIMIT = Duration.ofMinutes(4);
   private static final String KUBERNETES = "docs/guides/kubernetes.md";
   private static final String ISOLATED =
       "exec unshare --map-root-user --net --pid --mount-proc --kill-child ";
@@ -54,19 +55,16 @@ class DocumentedCommandsIT {
   @ParameterizedTest
   @MethodSource("pages")
   void shouldRunEveryCommand(String page) throws Exception {
-    run(page, Map.of());
+    run(page);
   }
 
   @Test
   void shouldBuildTheImageAndRenderTheCharts() throws Exception {
     Engine.assumeImage(Engine.IMAGE);
-    run(
-        KUBERNETES,
-        Map.of(
-            "REGISTRY", "guide", "BUILD_IMAGE", "phial-base/build", "RUN_IMAGE", "phial-base/run"));
+    run(KUBERNETES, "REGISTRY=guide", "BUILD_IMAGE=phial-base/build", "RUN_IMAGE=phial-base/run");
   }
 
-  private void run(String page, Map<String, String> environment) throws Exception {
+  private void run(String page, String... environment) throws Exception {
     List<String> steps =
         BLOCK
             .matcher(Files.readString(ROOT.resolve(page)))
@@ -79,28 +77,27 @@ class DocumentedCommandsIT {
     Files.writeString(
         dir.resolve("page.sh"),
         Files.readString(Path.of("src/test/resources/page-runner.sh")) + script);
-    ProcessBuilder builder = shell(ISOLATED + "bash page.sh");
-    builder.environment().putAll(environment);
-    builder.environment().put("ROOT", ROOT.toString());
-    builder.environment().put("PATH", ROOT.resolve("bin") + ":" + System.getenv("PATH"));
-    Process process = builder.start();
-    try {
-      boolean passed = process.waitFor(4, TimeUnit.MINUTES) && process.exitValue() == 0;
-      assertThat(passed).as("%s:%n%s%s", page, read("transcript"), read("output")).isTrue();
-    } finally {
-      process.destroyForcibly().waitFor();
-    }
+    List<String> command = new ArrayList<>(List.of("env", "-C", dir.toString(), "ROOT=" + ROOT));
+    command.add("PATH=" + ROOT.resolve("bin") + ":" + System.getenv("PATH"));
+    command.addAll(List.of(environment));
+    command.addAll(List.of("sh", "-c", ISOLATED + "bash page.sh"));
+    Tool.Result result = Tool.attempt(LIMIT, command);
+    Path lastOutput = dir.resolve("output");
+    assertThat(result.exitCode())
+        .as(
+            "%s:%n%s%s",
+            page, result.output(), Files.exists(lastOutput) ? Files.readString(lastOutput) : "")
+        .isZero();
   }
 
   private void assumeRunnable(String script) throws Exception {
     assumeTrue(
-        System.getProperty("os.name").equals("Linux")
-            && shell(ISOLATED + "ip link set lo up").start().waitFor() == 0,
+        System.getProperty("os.name").equals("Linux") && succeeds(ISOLATED + "ip link set lo up"),
         "needs Linux namespaces and iproute2");
     for (String tool :
         List.of("curl", "python3", "openssl", "helm", "mosquitto", "mosquitto_sub")) {
       if (script.contains(tool + " ")) {
-        assumeTrue(shell("command -v " + tool).start().waitFor() == 0, "needs " + tool);
+        assumeTrue(succeeds("command -v " + tool), "needs " + tool);
       }
     }
   }
@@ -122,15 +119,7 @@ class DocumentedCommandsIT {
     return "'" + text.replace("'", "'\\''") + "'";
   }
 
-  private ProcessBuilder shell(String command) {
-    return new ProcessBuilder("sh", "-c", command)
-        .directory(dir.toFile())
-        .redirectErrorStream(true)
-        .redirectOutput(dir.resolve("transcript").toFile());
-  }
-
-  private String read(String name) throws IOException {
-    Path file = dir.resolve(name);
-    return Files.exists(file) ? Files.readString(file, UTF_8) : "";
+  private static boolean succeeds(String command) throws IOException, InterruptedException {
+    return Tool.attempt(LIMIT, List.of("sh", "-c", command)).exitCode() == 0;
   }
 }
