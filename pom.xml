@@ -87,6 +87,8 @@
     <jvm.opens>--add-modules java.se --add-exports java.base/jdk.internal.ref=ALL-UNNAMED --add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --add-opens java.management/sun.management=ALL-UNNAMED --add-opens jdk.management/com.sun.management.internal=ALL-UNNAMED --enable-native-access=ALL-UNNAMED</jvm.opens>
     <errorprone.arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:DefaultLocale:ERROR</errorprone.arg>
     <surefire.jvm/>
+    <!-- Tests use the compiler and collector that bin/phial uses. Modules whose tests mostly compute set level 4. -->
+    <surefire.jit.level>1</surefire.jit.level>
     <!-- Otherwise a second build shades the shaded jar, which keeps old classes of other modules. -->
     <maven.jar.forceCreation>true</maven.jar.forceCreation>
     <!-- Modules that use sockets or processes retry a failed test once and report it as flaky. The core never retries. -->
@@ -490,7 +492,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>${jvm.opens} -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 ${surefire.jvm}</argLine>
+            <argLine>${jvm.opens} -XX:TieredStopAtLevel=${surefire.jit.level} -XX:+UseSerialGC -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 ${surefire.jvm}</argLine>
             <!-- Some tests read the operating system's error messages. -->
             <environmentVariables>
               <LANGUAGE>C</LANGUAGE>

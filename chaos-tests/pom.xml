@@ -14,6 +14,7 @@
 
   <properties>
     <surefire.rerun>1</surefire.rerun>
+    <surefire.jit.level>4</surefire.jit.level>
     <main.class>io.phial.chaos.Main</main.class>
   </properties>
   <dependencies>

@@ -12,6 +12,10 @@
   <artifactId>phial-core</artifactId>
   <name>Phial core</name>
 
+  <properties>
+    <surefire.jit.level>4</surefire.jit.level>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
