@@ -6,5 +6,4 @@ clients:
 duration: 65
 faults:
   - {at: 0, for: 20, fault: partition, members: [m2, m5], suspectedWithin: 4, deadWithin: 10}
-# No limit on wrongClientDeaths: each side declares the clients that beat to the other side DEAD, marked as partial.
-expect: {wrongNodeSuspicions: 0, wrongNodeDeaths: 0, lostClients: 0, recoveredWithin: 30}
+expect: {wrongNodeSuspicions: 0, wrongNodeDeaths: 0, wrongClientDeaths: 0, lostClients: 0, recoveredWithin: 30}

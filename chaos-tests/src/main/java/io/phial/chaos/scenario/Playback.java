@@ -25,7 +25,8 @@ public final class Playback {
   private static final double START_LIMIT = 180;
   private static final double NEVER = Double.POSITIVE_INFINITY;
 
-  private record Verdict(double at, String observer, String subject, Event.Kind kind) {}
+  private record Verdict(
+      double at, String observer, String subject, Event.Kind kind, boolean isPartial) {}
 
   private record Pair(String observer, String subject) {}
 
@@ -57,8 +58,18 @@ public final class Playback {
   }
 
   /** Records that an observer now considers a node or client ALIVE, SUSPECT or DEAD. */
-  public synchronized void add(String observer, String subject, Event.Kind kind) {
-    Verdict verdict = new Verdict(backend.now(), observer, subject, kind);
+  public void add(String observer, String subject, Event.Kind kind) {
+    add(observer, subject, kind, false);
+  }
+
+  /** Records a DEAD verdict from a node that says an unreachable node may know better. */
+  void addPartialDeath(String observer, String subject) {
+    add(observer, subject, Event.Kind.DEAD, true);
+  }
+
+  private synchronized void add(
+      String observer, String subject, Event.Kind kind, boolean isPartial) {
+    Verdict verdict = new Verdict(backend.now(), observer, subject, kind, isPartial);
     if (!isOver && !observer.equals(subject)) {
       Verdict before = latest.get(new Pair(observer, subject));
       if (before == null || before.kind() != kind) {
@@ -271,6 +282,9 @@ public final class Playback {
   private boolean isWrong(Verdict verdict) {
     String subject = memberOf(verdict.subject());
     double at = verdict.at();
+    if (verdict.isPartial() && stepsAt(at).anyMatch(step -> step.fault().cutsLinks())) {
+      return false;
+    }
     List<Step> hits = stepsAt(at).filter(step -> step.members().contains(subject)).toList();
     boolean isHidden = stoppedAt(at).contains(subject) || isCutOff(subject, at);
     return switch (verdict.kind()) {

@@ -47,10 +47,16 @@ sealed interface Program {
       Matcher own = NODE_VERDICT.matcher(line);
       if (own.find()) {
         log.addState(observer, own.group(1), own.group(2));
+        return;
+      }
+      VerdictEvent event = VerdictEvent.parse(line).orElse(null);
+      if (event == null || !event.kind().equals(VerdictEvent.CLIENT)) {
+        return;
+      }
+      if (event.to().equals("DEAD") && line.contains("\"partial\":true")) {
+        log.addPartialDeath(observer, event.id());
       } else {
-        VerdictEvent.parse(line)
-            .filter(event -> event.kind().equals(VerdictEvent.CLIENT))
-            .ifPresent(event -> log.addState(observer, event.id(), event.to()));
+        log.addState(observer, event.id(), event.to());
       }
     }
 

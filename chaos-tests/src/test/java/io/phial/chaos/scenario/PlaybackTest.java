@@ -53,6 +53,13 @@ class PlaybackTest {
   }
 
   @Test
+  void shouldExcuseAPartialDeathOnlyWhileLinksAreCut() throws Exception {
+    String[] verdicts = {"15 m1 c-1 PARTIAL", "15 m1 c-2 DEAD", "50 m1 c-3 PARTIAL"};
+    assertThat(play("fault: partition", verdicts).wrongAboutClients(DEAD)).isEqualTo(2);
+    assertThat(play("fault: freeze", verdicts).wrongAboutClients(DEAD)).isEqualTo(3);
+  }
+
+  @Test
   void shouldExcuseNothingWhileOneLinkWorks() throws Exception {
     Playback run = play("fault: block, others: [m2]", "12 m2 m1 SUSPECT", "15 m2 m1 DEAD");
     assertThat(run.wrongAboutNodes(SUSPECT)).isOne();
@@ -103,7 +110,14 @@ class PlaybackTest {
 
     @Override
     public void start(Playback log) {
-      report = words -> log.add(words[1], words[2], Event.Kind.valueOf(words[3]));
+      report =
+          words -> {
+            if (words[3].equals("PARTIAL")) {
+              log.addPartialDeath(words[1], words[2]);
+            } else {
+              log.add(words[1], words[2], Event.Kind.valueOf(words[3]));
+            }
+          };
       List<String> nodes = Scenario.nodeNames(3);
       nodes.forEach(a -> nodes.forEach(b -> log.add(a, b, Event.Kind.ALIVE)));
     }
