@@ -1,16 +1,17 @@
 package io.phial.chaos.bench;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.phial.core.wire.Endpoint;
 import io.phial.node.cli.StopSignals;
+import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -35,11 +36,8 @@ import picocli.CommandLine.Spec;
           + " exits."
     })
 public final class BenchCommand implements Callable<Integer> {
-  private static final long TURN_MILLIS = 50;
-  private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final ObjectMapper JSON = new ObjectMapper();
-
   private final StopSignals signals = StopSignals.ofProcess();
+  private final VerdictCounts verdicts = new VerdictCounts();
   private volatile boolean stopAsked;
 
   @Mixin private FleetOptions options = new FleetOptions();
@@ -69,54 +67,51 @@ public final class BenchCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     // By default Netty runs tasks for up to a second before it reads the answers.
     System.getProperties().putIfAbsent("io.netty.eventLoop.maxTaskProcessingQuantumMs", "100");
-    // Fail now if the token file is unreadable.
-    String token = options.credentials.token();
     signals.install(TimeUnit.SECONDS.toMillis(10));
-    try (VerdictCounts verdicts =
-            api == null ? null : new VerdictCounts(api, options.idPrefix, token);
-        Fleet<?> fleet = startFleet()) {
-      startSteering(fleet, verdicts);
-      long begun = System.nanoTime();
-      long reported = begun;
-      while (!stopAsked
-          && !signals.isRequested()
-          && System.nanoTime() - begun <= duration.toNanos()) {
-        TimeUnit.MILLISECONDS.sleep(TURN_MILLIS);
-        if (System.nanoTime() - reported >= REPORT_NANOS) {
-          reported += REPORT_NANOS;
-          report("status", fleet, verdicts, begun);
-        }
+    try (Fleet fleet = new Fleet(options)) {
+      if (api != null) {
+        verdicts.follow(api, fleet);
       }
-      // Wait for the last update of the totals.
-      TimeUnit.MILLISECONDS.sleep(4 * TURN_MILLIS);
-      report("summary", fleet, verdicts, begun);
-      if (!abandon) {
-        fleet.leave();
-      }
-      return fleet.totals.acknowledged() > 0 ? ExitCode.OK : ExitCode.SOFTWARE;
+      run(fleet.start());
+      return fleet.totals.acknowledged > 0 ? ExitCode.OK : ExitCode.SOFTWARE;
+    } catch (IllegalArgumentException | IOException e) {
+      throw new ParameterException(spec.commandLine(), e.getMessage(), e);
     } finally {
       signals.finished();
     }
   }
 
-  private Fleet<?> startFleet() {
-    try {
-      return Fleet.start(options);
-    } catch (IllegalArgumentException | IOException e) {
-      throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+  private void run(Fleet fleet) throws InterruptedException {
+    readLines(System.in, line -> steer(line.strip(), fleet));
+    long begun = System.nanoTime();
+    long reports = 0;
+    while (!stopAsked
+        && !signals.isRequested()
+        && System.nanoTime() - begun <= duration.toNanos()) {
+      Thread.sleep(50);
+      if (TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begun) > reports) {
+        reports++;
+        report("status", fleet, begun);
+      }
+    }
+    // Wait for the last update of the totals.
+    Thread.sleep(200);
+    report("summary", fleet, begun);
+    if (!abandon) {
+      fleet.leave();
     }
   }
 
-  /** Reads commands on a daemon thread, because reading standard input cannot be interrupted. */
-  private void startSteering(Fleet<?> fleet, @Nullable VerdictCounts verdicts) {
-    var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    Thread reader =
-        new Thread(() -> in.lines().forEach(line -> steer(line.strip(), fleet, verdicts)));
+  /** Reads on a daemon thread, because reading cannot be interrupted. */
+  static Thread readLines(InputStream in, Consumer<String> onLine) {
+    var lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).lines();
+    Thread reader = new Thread(() -> lines.forEach(onLine));
     reader.setDaemon(true);
     reader.start();
+    return reader;
   }
 
-  private void steer(String command, Fleet<?> fleet, @Nullable VerdictCounts verdicts) {
+  private void steer(String command, Fleet fleet) {
     String[] words = command.split(" ", -1);
     if (command.equals("stop")) {
       stopAsked = true;
@@ -125,38 +120,29 @@ public final class BenchCommand implements Callable<Integer> {
     } else if (command.matches("abandon \\d{1,7} \\d{1,7}")) {
       int from = Integer.parseInt(words[1]);
       int until = Integer.parseInt(words[2]);
-      if (verdicts != null) {
-        verdicts.expect(from, until);
-      }
+      verdicts.expect(from, until);
       fleet.abandon(from, until);
       long now = System.currentTimeMillis();
-      print(line("abandoned").put("at", now).put("from", from).put("until", until));
+      print(JsonObject.of("line", "abandoned", "at", now, "from", from, "until", until));
     } else if (command.matches("rejoin -?\\d{1,3}")) {
       fleet.rejoin(Integer.parseInt(words[1]));
-      print(line("rejoined").put("at", System.currentTimeMillis()));
+      print(JsonObject.of("line", "rejoined", "at", System.currentTimeMillis()));
     } else if (!command.isEmpty()) {
-      spec.commandLine()
-          .getErr()
-          .println("command must be abandon FROM UNTIL, rejoin N, reset or stop");
+      System.err.println("command must be abandon FROM UNTIL, rejoin N, reset or stop");
     }
   }
 
-  private void report(String kind, Fleet<?> fleet, @Nullable VerdictCounts verdicts, long begun) {
-    ObjectNode line =
-        line(kind).put("seconds", Math.round((System.nanoTime() - begun) / 1e8) / 1e1);
-    line.setAll(JSON.<ObjectNode>valueToTree(fleet.totals));
-    fleet.statistics.addTo(line);
-    if (verdicts != null) {
+  private void report(String kind, Fleet fleet, long begun) {
+    double seconds = Math.round((System.nanoTime() - begun) / 1e8) / 1e1;
+    JsonObject line = JsonObject.of("line", kind, "seconds", seconds);
+    fleet.statistics.addTo(line.mergeIn(JsonObject.mapFrom(fleet.totals)));
+    if (api != null) {
       verdicts.addTo(line);
     }
     print(line);
   }
 
-  private static ObjectNode line(String kind) {
-    return JSON.createObjectNode().put("line", kind);
-  }
-
-  private void print(ObjectNode line) {
+  private void print(JsonObject line) {
     spec.commandLine().getOut().println(line);
     spec.commandLine().getOut().flush();
   }

@@ -13,7 +13,6 @@ import java.util.stream.Collectors;
 
 /** Starts {@code phial-chaos bench} in a process of its own. Its clients end without goodbyes. */
 public final class BenchLauncher {
-  private static final String MAIN = "io.phial.chaos.Main";
   private static final int HEAP_MEGABYTES = 512;
 
   private BenchLauncher() {}
@@ -42,6 +41,6 @@ public final class BenchLauncher {
     List<String> all = new ArrayList<>(List.of("bench", "--abandon", "--nodes"));
     all.add(ports.stream().map(Endpoint::toString).collect(Collectors.joining(",")));
     all.addAll(args);
-    return JavaCommand.of(MAIN, heapMegabytes, all);
+    return JavaCommand.of("io.phial.chaos.Main", heapMegabytes, all);
   }
 }

@@ -1,127 +1,85 @@
 package io.phial.chaos.bench;
 
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * A hashed timing wheel for client wake-ups (Varghese and Lauck 1987, scheme 6). Adding, moving and
- * removing an entry take constant time. Not thread-safe.
+ * A timing wheel for client wake-ups (Varghese and Lauck 1987). Adding, moving and removing an
+ * entry take constant time and allocate nothing. Not thread-safe.
  */
-final class ClientTimingWheel<T extends ClientTimingWheel.Sleeper<T>> {
+final class ClientTimingWheel {
   /** The resolution: a wake-up can be this much late. */
   static final long TICK_NANOS = 1_000_000L;
 
   private static final int SLOTS = 1 << 16;
 
-  /** A wheel entry. It is scheduled at most once at a time, always in the same wheel. */
-  abstract static class Sleeper<T extends Sleeper<T>> {
+  /** A link in a slot's circular list. A plain instance is the head of a list. */
+  static class Entry {
+    private Entry next = this;
+    private Entry previous = this;
     private long atNanos;
-    private int slot = -1;
-    private @Nullable T next;
-    private @Nullable T previous;
 
-    /** True while the entry is scheduled. */
-    final boolean isAsleep() {
-      return slot >= 0;
+    /** Runs once when the scheduled time has passed. May schedule or cancel any entry. */
+    void wake(long nowNanos, long lateNanos) {}
+
+    final boolean isScheduled() {
+      return next != this;
     }
 
-    /** The most recently requested wake-up time. */
-    final long wokenAtNanos() {
-      return atNanos;
+    final void cancel() {
+      previous.next = next;
+      next.previous = previous;
+      next = this;
+      previous = this;
     }
   }
 
-  private final Object[] heads = new Object[SLOTS];
+  private final Entry[] heads = Stream.generate(Entry::new).limit(SLOTS).toArray(Entry[]::new);
   private final long startNanos;
 
   /** The first tick whose slot is not fully processed. */
   private long tick;
 
-  /** The next entry to examine in the current slot. */
-  private @Nullable T at;
-
-  /** Creates an empty wheel whose time begins now. */
   ClientTimingWheel(long nowNanos) {
     startNanos = nowNanos;
   }
 
-  /** Schedules or reschedules an entry. A time in the past means the next tick. */
-  void schedule(T sleeper, long atNanos) {
-    remove(sleeper);
-    Sleeper<T> entry = sleeper;
+  /** Schedules or reschedules an entry. One beyond this rotation waits in its last slot. */
+  void schedule(Entry entry, long atNanos) {
+    Entry head = head(Math.min(SLOTS - 1, Math.max(0, ticksUntil(atNanos))));
+    entry.cancel();
     entry.atNanos = atNanos;
-    // Avoid the slot being scanned, where the entry could be missed for a full rotation.
-    long due = Math.max(tick + 1, (atNanos - startNanos) / TICK_NANOS);
-    entry.slot = (int) (due % SLOTS);
-    T head = head(entry.slot);
     entry.next = head;
-    if (head != null) {
-      ((Sleeper<T>) head).previous = sleeper;
-    }
-    heads[entry.slot] = sleeper;
+    entry.previous = head.previous;
+    head.previous.next = entry;
+    head.previous = entry;
   }
 
-  @SuppressWarnings("unchecked") // Only sleepers are ever put there.
-  private @Nullable T head(int slot) {
-    return (T) heads[slot];
-  }
-
-  /** Removes an entry if it is scheduled. */
-  void remove(T sleeper) {
-    Sleeper<T> entry = sleeper;
-    if (entry.slot < 0) {
-      return;
-    }
-    T next = entry.next;
-    T previous = entry.previous;
-    if (at == sleeper) {
-      at = next;
-    }
-    if (previous == null) {
-      heads[entry.slot] = next;
-    } else {
-      ((Sleeper<T>) previous).next = next;
-    }
-    if (next != null) {
-      ((Sleeper<T>) next).previous = previous;
-    }
-    entry.next = null;
-    entry.previous = null;
-    entry.slot = -1;
-  }
-
-  /** Removes and returns a due entry, or null if there is none. */
-  @Nullable T poll(long nowNanos) {
-    long now = (nowNanos - startNanos) / TICK_NANOS;
-    while (tick < now) {
-      while (at != null) {
-        T sleeper = at;
-        Sleeper<T> entry = sleeper;
-        at = entry.next;
-        if (entry.atNanos - nowNanos <= 0) {
-          remove(sleeper);
-          return sleeper;
-        }
-      }
-      tick++;
-      at = head((int) (tick % SLOTS));
-    }
-    return null;
-  }
-
-  /** Returns the time until an entry may be due, at most {@code nanosMax}. */
-  long pauseNanos(long nowNanos, long nanosMax) {
-    long now = (nowNanos - startNanos) / TICK_NANOS;
-    if (tick < now) {
-      return 0;
-    }
-    if (at != null) {
-      return Math.min(TICK_NANOS, nanosMax);
-    }
-    for (long later = 1; later * TICK_NANOS < nanosMax; later++) {
-      if (heads[(int) ((tick + later) % SLOTS)] != null) {
-        return later * TICK_NANOS;
+  /** Wakes at most {@code max} due entries. Returns the time until more may be due, up to 10 ms. */
+  long advance(long nowNanos, int max) {
+    for (int woken = 0; woken < max && ticksUntil(nowNanos) > 0; ) {
+      Entry first = head(0).next;
+      if (!first.isScheduled()) {
+        tick++;
+      } else if (first.atNanos - nowNanos > 0) {
+        schedule(first, first.atNanos);
+      } else {
+        woken++;
+        first.cancel();
+        first.wake(nowNanos, nowNanos - first.atNanos);
       }
     }
-    return nanosMax;
+    int ticks = 1;
+    while (ticks < 10 && !head(ticks - 1).isScheduled()) {
+      ticks++;
+    }
+    return Math.max(0, startNanos + (tick + ticks) * TICK_NANOS - nowNanos);
+  }
+
+  private long ticksUntil(long atNanos) {
+    return (atNanos - startNanos) / TICK_NANOS - tick;
+  }
+
+  private Entry head(long ticksAhead) {
+    return heads[(int) ((tick + ticksAhead) % SLOTS)];
   }
 }

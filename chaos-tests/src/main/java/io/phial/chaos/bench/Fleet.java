@@ -1,132 +1,151 @@
 package io.phial.chaos.bench;
 
+import io.netty.channel.IoEventLoop;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.phial.client.ConnectionStatus;
 import io.phial.harness.Poll;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Load-test clients of one protocol, all run by one thread. Methods may be called from any thread
- * unless they say otherwise.
- *
- * @param <C> the clients
- */
-abstract class Fleet<C extends Fleet.Client> implements AutoCloseable {
-  private static final Duration GOODBYE_LIMIT = Duration.ofSeconds(5);
+/** Load-test clients of one protocol, all run by one event loop. */
+final class Fleet implements AutoCloseable {
+  /** Limits the starts and the wake-ups between two reads, so that answers do not pile up. */
+  private static final int BATCH_MAX = 500;
 
-  /** One client. Confined to the fleet's thread. */
-  interface Client {
+  /** One client. Confined to the event loop. */
+  abstract static class Client extends ClientTimingWheel.Entry {
+    volatile boolean gone;
+
     /** Says goodbye, and then stops. */
-    void leave();
+    abstract void leave();
 
     /** Stops without a goodbye, as if killed. */
-    void abandon();
+    void abandon() {
+      gone = true;
+      cancel();
+    }
 
     /** Registers again, but not at the node of this number; -1 allows all. */
-    void rejoin(int lost);
+    abstract void rejoin(int lost);
+
+    abstract ConnectionStatus status();
   }
 
-  /**
-   * Counters across all clients.
-   *
-   * @param started clients that began to register
-   * @param registered clients that have a session now
-   * @param beats beats sent, excluding retries
-   * @param acknowledged beats
-   * @param registrations that succeeded
-   * @param sendsFailed datagrams that the socket did not take, or connections that did not open
-   */
-  record Totals(
-      int started,
-      int registered,
-      long beats,
-      long acknowledged,
-      long registrations,
-      long sendsFailed) {}
+  /** Counters across all clients, as in {@link ConnectionStatus}. Only {@link #count} writes. */
+  static final class Totals {
+    public int started;
+    public int registered;
+    public long beats;
+    public long acknowledged;
+    public long registrations;
+
+    /** Datagrams that the socket did not take, or connections that did not open. */
+    public long sendsFailed;
+  }
 
   final FleetOptions options;
-  final Statistics statistics = new Statistics();
   final ResolvedNodes addresses;
-
-  /** Counts the clients that have stopped for good. */
-  final AtomicInteger stopped = new AtomicInteger();
-
-  volatile Totals totals = new Totals(0, 0, 0, 0, 0, 0);
-
-  // The fields below are confined to the fleet's thread.
-  final List<C> clients = new ArrayList<>();
-  final SplittableRandom random = new SplittableRandom(1);
+  final TokenFile tokens;
+  final @Nullable SessionFetcher sessions;
+  final Statistics statistics = new Statistics();
   final long incarnation = System.currentTimeMillis();
   final String payload;
-  private long beganNanos;
-  private boolean ending;
+  final IoEventLoop loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory()).next();
+  volatile Totals totals = new Totals();
+  private final ScheduledExecutorService lookups = Executors.newSingleThreadScheduledExecutor();
+  private volatile boolean ending;
 
-  Fleet(FleetOptions options) {
-    this.options = options;
-    this.addresses = new ResolvedNodes(options.nodes, options.lookup);
-    this.payload = options.payload();
-  }
+  // The fields below are confined to the event loop.
+  final SplittableRandom random = new SplittableRandom(1);
+  final ClientTimingWheel wheel = new ClientTimingWheel(System.nanoTime());
+  long sendsFailed;
+  private final List<Client> clients = new ArrayList<>();
+  private long beganNanos;
 
   /**
-   * Starts the clients in the background.
+   * Prepares the clients.
    *
    * @throws IllegalArgumentException if an option is out of bounds
-   * @throws IOException if the CA file is unusable
+   * @throws IOException if the CA file or the token file is unusable
    */
-  static Fleet<?> start(FleetOptions options) throws IOException {
+  Fleet(FleetOptions options) throws IOException {
     options.check();
-    Fleet<?> fleet =
+    this.options = options;
+    payload = "x".repeat(options.payloadBytes);
+    addresses = new ResolvedNodes(options.nodes, options.lookup);
+    tokens = new TokenFile(options.tokenFile);
+    sessions = options.sessionsUrls.isEmpty() ? null : new SessionFetcher(options, tokens);
+  }
+
+  /** Starts the clients in the background. */
+  Fleet start() {
+    addresses.resolve();
+    var unused = lookups.scheduleWithFixedDelay(addresses::resolve, 1, 1, TimeUnit.SECONDS);
+    IntFunction<Client> starter =
         options.protocol == FleetOptions.Protocol.UDP
-            ? new UdpFleet(options)
-            : new ConnectionFleet(options);
-    fleet.addresses.start();
-    fleet.begin();
-    return fleet;
+            ? new UdpClients(this)::start
+            : index -> new ConnectedClient(this, index).connect();
+    loop.execute(() -> turn(starter));
+    loop.execute(this::count);
+    return this;
   }
 
-  /** Starts the fleet's thread, which must call {@link #startSome} regularly. */
-  abstract void begin();
-
-  /** Runs a task on the fleet's thread. */
-  abstract void execute(Runnable task);
-
-  /** Creates and starts the client of this number. */
-  abstract C startClient(int index, long nowNanos);
-
-  /**
-   * Starts the clients that are due. Only for the fleet's thread.
-   *
-   * @param max limits a batch, so that its clients send soon even if the thread is behind
-   */
-  final void startSome(long nowNanos, int max) {
-    if (clients.isEmpty()) {
-      beganNanos = nowNanos;
-    }
-    long due = (long) ((nowNanos - beganNanos) / 1e9 * options.startsPerSecond) + 1;
-    long until = Math.min(due, Math.min(options.clients, clients.size() + max));
-    while (!ending && clients.size() < until) {
-      clients.add(startClient(clients.size(), nowNanos));
-    }
+  /** Runs a task on the event loop after a delay. Only {@code execute} logs a task's failure. */
+  void later(long nanos, Runnable task) {
+    var unused = loop.schedule(() -> loop.execute(task), nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Draws the delay of one beat. Only for the fleet's thread. */
-  final long jitterNanos() {
-    return options.jitter.isZero() ? 0 : random.nextLong(options.jitter.toNanos() + 1);
+  private void turn(IntFunction<Client> starter) {
+    long nowNanos = System.nanoTime();
+    beganNanos = clients.isEmpty() ? nowNanos : beganNanos;
+    int wanted = ending ? 0 : Math.min(options.clients, clients.size() + BATCH_MAX);
+    while (clients.size() < wanted && pacedNanos(clients.size()) <= nowNanos - beganNanos) {
+      clients.add(starter.apply(clients.size()));
+    }
+    long nanos = wheel.advance(nowNanos, BATCH_MAX);
+    nanos = clients.size() < wanted ? Math.min(nanos, ClientTimingWheel.TICK_NANOS) : nanos;
+    later(nowNanos + nanos - System.nanoTime(), () -> turn(starter));
+  }
+
+  private long pacedNanos(int index) {
+    return index * 1_000_000_000L / options.startsPerSecond;
+  }
+
+  private void count() {
+    long begunNanos = System.nanoTime();
+    Totals sum = new Totals();
+    sum.started = clients.size();
+    sum.sendsFailed = sendsFailed;
+    for (Client client : clients) {
+      ConnectionStatus status = client.status();
+      sum.registered += status.registered() && !client.gone ? 1 : 0;
+      sum.beats += status.beats();
+      sum.acknowledged += status.acknowledged();
+      sum.registrations += status.registrations();
+    }
+    totals = sum;
+    // Counting gets 2 % of the time, so that it does not delay beats, within 0.1 s and 2 s.
+    long pauseNanos = Math.max(100_000_000L, 50 * (System.nanoTime() - begunNanos));
+    later(Math.min(2_000_000_000L, pauseNanos), this::count);
+  }
+
+  /** Schedules a client's wake-up with a random delay. Only for the event loop. */
+  void wakeWithJitter(Client client, long atNanos) {
+    wheel.schedule(client, atNanos + random.nextLong(options.jitter.toNanos() + 1));
   }
 
   /** Stops the clients in this range without a goodbye, as if they were killed. */
-  final void abandon(int from, int until) {
-    execute(
-        () -> {
-          for (int i = from; i < Math.min(until, clients.size()); i++) {
-            clients.get(i).abandon();
-          }
-        });
+  void abandon(int from, int until) {
+    loop.execute(() -> clients.stream().limit(until).skip(from).forEach(Client::abandon));
   }
 
   /**
@@ -134,31 +153,33 @@ abstract class Fleet<C extends Fleet.Client> implements AutoCloseable {
    *
    * @param lost the number of a node that is gone, whose clients go to the others; -1 for none
    */
-  final void rejoin(int lost) {
-    execute(() -> clients.forEach(client -> client.rejoin(lost)));
+  void rejoin(int lost) {
+    loop.execute(() -> clients.forEach(client -> client.rejoin(lost)));
   }
 
   /**
    * Starts no more clients, and lets the others say goodbye. Goodbyes are paced like starts,
    * because a node would drop part of a burst. Blocks.
    */
-  final void leave() throws InterruptedException {
-    execute(() -> ending = true);
-    int count =
-        CompletableFuture.supplyAsync(clients::size, this::execute)
-            .orTimeout(1, TimeUnit.MINUTES)
-            .join();
+  void leave() throws InterruptedException {
+    ending = true;
+    List<Client> all = loop.submit(() -> List.copyOf(clients)).sync().getNow();
     long begunNanos = System.nanoTime();
-    for (int i = 0; i < count; i++) {
-      int index = i;
-      long dueNanos = begunNanos + i * 1_000_000_000L / options.startsPerSecond;
-      TimeUnit.NANOSECONDS.sleep(dueNanos - System.nanoTime());
-      execute(() -> clients.get(index).leave());
+    for (int i = 0; i < all.size(); i++) {
+      TimeUnit.NANOSECONDS.sleep(begunNanos + pacedNanos(i) - System.nanoTime());
+      loop.execute(all.get(i)::leave);
     }
-    Poll.until(GOODBYE_LIMIT, () -> stopped.get() >= count);
+    Poll.until(Duration.ofSeconds(5), () -> all.stream().allMatch(client -> client.gone));
   }
 
   /** Stops all clients without a goodbye and closes their sockets. */
   @Override
-  public abstract void close();
+  public void close() {
+    lookups.shutdownNow();
+    if (sessions != null) {
+      sessions.close();
+    }
+    abandon(0, options.clients);
+    loop.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(5_000);
+  }
 }

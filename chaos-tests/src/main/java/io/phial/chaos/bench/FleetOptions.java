@@ -1,22 +1,24 @@
 package io.phial.chaos.bench;
 
+import io.phial.client.access.Credentials;
 import io.phial.core.wire.AddressCharacterException;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.Endpoint;
 import io.phial.node.config.Durations;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
-import java.net.http.HttpRequest;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** The command-line options that describe a {@link Fleet}. Read-only after parsing. */
+/** The command-line options that describe a {@link Fleet}. Read-only after {@link #check}. */
 final class FleetOptions {
   /** How clients reach the nodes. */
   enum Protocol {
@@ -73,7 +75,7 @@ final class FleetOptions {
   Duration jitter = Duration.ZERO;
 
   @Option(names = "--payload", paramLabel = "BYTES", description = "Payload of each beat, 0 to 64.")
-  private int payloadBytes;
+  int payloadBytes;
 
   @Option(
       names = "--id-prefix",
@@ -91,11 +93,23 @@ final class FleetOptions {
       names = "--sessions-url",
       paramLabel = "URL",
       split = ",",
-      converter = Url.class,
       description = "API URLs at which udp clients get their keys under access control.")
   List<URI> sessionsUrls = List.of();
 
-  @Mixin Credentials credentials = new Credentials();
+  @Option(
+      names = "--token-file",
+      paramLabel = "FILE",
+      description = "File with one token per line, used in turn. It is re-read when it changes.")
+  @Nullable Path tokenFile;
+
+  @Option(
+      names = "--ca-file",
+      paramLabel = "FILE",
+      description = "PEM file with trusted certificates. Makes connections use TLS.")
+  @Nullable Path caFile;
+
+  /** Trusts the CA file. */
+  Credentials trust = Credentials.NONE;
 
   /** How long a new connection may take until the node accepts the client. Tests shorten it. */
   Duration welcomeLimit = Duration.ofSeconds(10);
@@ -103,27 +117,29 @@ final class FleetOptions {
   /** Resolves the nodes' names. Tests replace it. */
   ResolvedNodes.Lookup lookup = InetAddress::getAllByName;
 
-  String payload() {
-    return "x".repeat(payloadBytes);
-  }
-
-  /** Throws {@link IllegalArgumentException} if an option is out of bounds. */
-  void check() {
+  /** Throws if an option is out of bounds, or the CA file is unusable. */
+  void check() throws IOException {
     int max = protocol == Protocol.UDP ? UDP_CLIENTS_MAX : CONNECTIONS_MAX;
     check(clients >= 1 && clients <= max, "--clients must be 1 to " + max, clients);
     check(interval.toMillis() >= 1, "--interval must be 1 ms or more", interval.toMillis());
-    check(
-        payloadBytes >= 0 && payloadBytes <= BeatCodec.PAYLOAD_BYTES_MAX,
-        "--payload must be 0 to " + BeatCodec.PAYLOAD_BYTES_MAX,
-        payloadBytes);
+    max = BeatCodec.PAYLOAD_BYTES_MAX;
+    check(payloadBytes >= 0 && payloadBytes <= max, "--payload must be 0 to " + max, payloadBytes);
     check(startsPerSecond >= 1, "--starts-per-second must be 1 or more", startsPerSecond);
-    if (protocol == Protocol.UDP && sessionsUrls.isEmpty() != (credentials.tokenFile() == null)) {
+    for (URI url : sessionsUrls) {
+      boolean isHttp = url.getHost() != null && url.toString().matches("(?i)https?://.*");
+      check(isHttp, "--sessions-url must be https://host:port", url);
+    }
+    if (protocol == Protocol.UDP && sessionsUrls.isEmpty() != (tokenFile == null)) {
       throw new IllegalArgumentException(
           "with udp, --token-file and --sessions-url must be given together");
     }
+    if (caFile != null) {
+      trust = trust.withCaFile(caFile);
+      trust.tlsContext();
+    }
   }
 
-  private static void check(boolean holds, String bound, long value) {
+  private static void check(boolean holds, String bound, Object value) {
     if (!holds) {
       throw new IllegalArgumentException(bound + ", was " + value);
     }
@@ -151,15 +167,6 @@ final class FleetOptions {
     @Override
     public Duration convert(String text) {
       return read("a duration such as 500ms", text, Durations::parse);
-    }
-  }
-
-  /** Reads an http or https URL. */
-  static final class Url implements ITypeConverter<URI> {
-    @Override
-    public URI convert(String text) {
-      return read(
-          "https://host:port", text, url -> HttpRequest.newBuilder(URI.create(url)).build().uri());
     }
   }
 }

@@ -10,10 +10,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/**
- * The current addresses of a fleet's nodes, resolved every second in the background. Thread-safe.
- */
-final class ResolvedNodes implements AutoCloseable {
+/** The current addresses of a fleet's nodes. Thread-safe. */
+final class ResolvedNodes {
   /** Resolves a host name. */
   @FunctionalInterface
   interface Lookup {
@@ -23,7 +21,6 @@ final class ResolvedNodes implements AutoCloseable {
   private final List<Endpoint> nodes;
   private final Lookup lookup;
   private final List<List<InetSocketAddress>> addresses = new CopyOnWriteArrayList<>();
-  private final Thread thread = new Thread(this::run, "phial-fleet-lookups");
 
   ResolvedNodes(List<Endpoint> nodes, Lookup lookup) {
     this.nodes = nodes;
@@ -31,13 +28,6 @@ final class ResolvedNodes implements AutoCloseable {
     for (Endpoint node : nodes) {
       addresses.add(List.of(InetSocketAddress.createUnresolved(node.host(), node.port())));
     }
-    thread.setDaemon(true);
-  }
-
-  /** Waits for the first lookups, and starts the later ones. */
-  void start() {
-    resolve();
-    thread.start();
   }
 
   /**
@@ -60,18 +50,8 @@ final class ResolvedNodes implements AutoCloseable {
     return -1;
   }
 
-  private void run() {
-    try {
-      while (true) {
-        Thread.sleep(1_000);
-        resolve();
-      }
-    } catch (InterruptedException e) {
-      // The fleet is closed.
-    }
-  }
-
-  private void resolve() {
+  /** Looks up all names. Blocks. */
+  void resolve() {
     for (int i = 0; i < nodes.size(); i++) {
       Endpoint node = nodes.get(i);
       try {
@@ -88,10 +68,5 @@ final class ResolvedNodes implements AutoCloseable {
         // Keep the last addresses, as the SDK does.
       }
     }
-  }
-
-  @Override
-  public void close() {
-    thread.interrupt();
   }
 }

@@ -16,45 +16,29 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+import javax.net.ssl.SSLContext;
 
 /**
  * Sends {@code POST /v1/sessions} for a whole fleet over a few connections. Each client waits for
  * its response, which bounds the queue. Thread-safe.
  */
 final class SessionFetcher implements AutoCloseable {
-  private static final int THREADS = 128;
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
-  /** The result of a request. */
-  @FunctionalInterface
-  interface Outcome {
-    void report(DrivenClient client, long nowNanos);
-  }
-
   private final List<URI> urls;
-  private final Credentials credentials;
+  private final TokenFile tokens;
   private final HttpClient http;
   private final Deque<Runnable> waiting = new ConcurrentLinkedDeque<>();
-  private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+  private final ExecutorService threads = Executors.newFixedThreadPool(128);
 
-  /**
-   * Creates the fetcher.
-   *
-   * @param urls base URLs of the nodes' APIs; each request goes to a random one
-   * @throws IOException if the CA file is unusable
-   */
-  SessionFetcher(List<URI> urls, Credentials credentials) throws IOException {
-    this.urls = urls;
-    this.credentials = credentials;
-    this.http =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .sslContext(credentials.jdkTls())
-            .build();
+  SessionFetcher(FleetOptions options, TokenFile tokens) throws IOException {
+    this.tokens = tokens;
+    urls = options.sessionsUrls;
+    SSLContext tls = options.trust.tlsContext();
+    http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(tls).build();
   }
 
-  /** Queues a request. Its outcome arrives on another thread. */
-  void fetch(String target, Consumer<Outcome> done) {
+  /** Queues a request to a random node. Its outcome arrives on another thread. */
+  void fetch(String target, Consumer<ObjLongConsumer<DrivenClient>> done) {
     // Newest first: a request that timed out may have registered its client, so retries are urgent.
     waiting.push(
         () -> {
@@ -64,7 +48,7 @@ final class SessionFetcher implements AutoCloseable {
             done.accept(refusal(AccessProblems.describe(e), 1));
           } catch (IllegalArgumentException e) {
             // The message would quote the token.
-            done.accept(refusal("--token-file must hold one line", 1));
+            done.accept(refusal("--token-file must hold one token per line", 1));
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           }
@@ -72,12 +56,13 @@ final class SessionFetcher implements AutoCloseable {
     threads.execute(() -> waiting.pop().run());
   }
 
-  private Outcome post(String target) throws IOException, InterruptedException {
+  private ObjLongConsumer<DrivenClient> post(String target)
+      throws IOException, InterruptedException {
     URI url = urls.get(ThreadLocalRandom.current().nextInt(urls.size()));
     HttpRequest request =
         HttpRequest.newBuilder(url.resolve(target))
-            .header("Authorization", "Bearer " + credentials.token())
-            .timeout(TIMEOUT)
+            .header("Authorization", "Bearer " + tokens.next().orElse(""))
+            .timeout(Duration.ofSeconds(10))
             .POST(HttpRequest.BodyPublishers.noBody())
             .build();
     HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
@@ -85,13 +70,12 @@ final class SessionFetcher implements AutoCloseable {
       return (client, nowNanos) -> client.onSessionResponse(response.body(), nowNanos);
     }
     String seconds = response.headers().firstValue("Retry-After").orElse("");
-    return refusal(
-        "HTTP " + response.statusCode(),
-        seconds.matches("[0-9]{1,4}") ? Integer.parseInt(seconds) : 1);
+    int retrySeconds = seconds.matches("[0-9]{1,4}") ? Integer.parseInt(seconds) : 1;
+    return refusal("HTTP " + response.statusCode(), retrySeconds);
   }
 
   // Every failure counts as a refusal, so that the report shows its reason.
-  private static Outcome refusal(String reason, int retrySeconds) {
+  private static ObjLongConsumer<DrivenClient> refusal(String reason, int retrySeconds) {
     long retryNanos = TimeUnit.SECONDS.toNanos(retrySeconds);
     return (client, nowNanos) -> client.onSessionFailure(reason, retryNanos, nowNanos);
   }

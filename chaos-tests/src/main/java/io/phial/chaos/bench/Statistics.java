@@ -1,8 +1,8 @@
 package io.phial.chaos.bench;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.phial.client.ConnectionStatusListener;
 import io.phial.core.wire.Endpoint;
+import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
@@ -53,23 +53,21 @@ final class Statistics implements ConnectionStatusListener {
   }
 
   /** Adds the statistics to a status line. */
-  synchronized void addTo(ObjectNode line) {
-    line.put("refused", refusals.values().stream().mapToLong(Long::longValue).sum());
-    ObjectNode reasons = line.putObject("refusals");
-    refusals.forEach(reasons::put);
-    line.put("redirected", redirected);
-    addPercentiles(roundTrips.copy(), line.putObject("roundTripMs"));
-    addPercentiles(lateness.copy(), line.putObject("lateMs"));
+  synchronized JsonObject addTo(JsonObject line) {
+    return line.put("refused", refusals.values().stream().mapToLong(Long::longValue).sum())
+        .put("refusals", new JsonObject(new TreeMap<>(refusals)))
+        .put("redirected", redirected)
+        .put("roundTripMs", percentiles(roundTrips.copy()))
+        .put("lateMs", percentiles(lateness.copy()));
   }
 
-  private static void addPercentiles(Histogram nanos, ObjectNode to) {
-    to.put("p50", millis(nanos.getValueAtPercentile(50)))
-        .put("p99", millis(nanos.getValueAtPercentile(99)))
-        .put("p999", millis(nanos.getValueAtPercentile(99.9)))
-        .put("max", millis(nanos.getMaxValue()));
+  private static JsonObject percentiles(Histogram nanos) {
+    return JsonObject.of("p50", millis(nanos, 50), "p99", millis(nanos, 99))
+        .put("p999", millis(nanos, 99.9))
+        .put("max", millis(nanos, 100));
   }
 
-  private static double millis(long nanos) {
-    return Math.round(nanos / 1e3) / 1e3;
+  private static double millis(Histogram nanos, double percentile) {
+    return Math.round(nanos.getValueAtPercentile(percentile) / 1e3) / 1e3;
   }
 }

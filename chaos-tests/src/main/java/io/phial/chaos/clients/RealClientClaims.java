@@ -108,15 +108,12 @@ class RealClientClaims {
     if (!witness.process().isRunning()) {
       changes.add("the witness was disconnected");
     }
-    Findings.none(
-        claims,
+    claims.none(
         "malformed MQTT packets, before or after CONNECT, that do not cause a disconnect",
         "packets",
         tolerated);
-    Findings.none(
-        claims, "malformed MQTT packets not counted in the metrics", "packets", uncounted);
-    Findings.none(
-        claims,
+    claims.none("malformed MQTT packets not counted in the metrics", "packets", uncounted);
+    claims.none(
         "verdict changes and disconnects of other clients caused by malformed MQTT packets",
         "changes",
         changes);
@@ -193,11 +190,8 @@ class RealClientClaims {
         wrong.add(node + " shows " + row);
       }
     }
-    Findings.none(
-        claims,
-        "nodes that do not show the beats and payload sent by mosquitto_pub",
-        "nodes",
-        wrong);
+    claims.none(
+        "nodes that do not show the beats and payload sent by mosquitto_pub", "nodes", wrong);
   }
 
   private static boolean shows(
@@ -314,7 +308,7 @@ class RealClientClaims {
       stage.awaitAll(id, "ALIVE", 0);
     }
     long position = cluster.verdicts().position();
-    List<String> traces =
+    List<String> findings =
         Fuzzer.fuzz(stage, Duration.ofSeconds(claims.isQuick() ? 5 : 60), claims.seed());
     List<VerdictEvent> dead =
         cluster.verdicts().since(position).stream()
@@ -322,13 +316,11 @@ class RealClientClaims {
             .filter(e -> e.to().equals("DEAD"))
             .filter(e -> healthy.contains(e.id()) || e.kind().equals(VerdictEvent.NODE))
             .toList();
-    Findings.none(
-        claims, "DEAD verdicts for healthy clients or nodes during port fuzzing", "verdicts", dead);
-    Findings.none(
-        claims,
-        "exceptions and stack traces leaked to peers during port fuzzing",
+    claims.none("DEAD verdicts for healthy clients or nodes during port fuzzing", "verdicts", dead);
+    claims.none(
+        "stack traces leaked to peers, and hung or refused connections, during port fuzzing",
         "answers",
-        traces);
+        findings);
     int lost = 0;
     for (String id : healthy) {
       lost += Poll.until(Duration.ofSeconds(10), () -> isAliveOnAllNodes(id)) ? 0 : 1;
@@ -382,7 +374,6 @@ class RealClientClaims {
             .filter(
                 e -> e.id().equals(Stage.PROBED) && e.to().equals("DEAD") && e.atMillis() >= left)
             .toList();
-    Findings.none(
-        claims, "DEAD verdicts for a healthy probe target whose node leaves", "verdicts", dead);
+    claims.none("DEAD verdicts for a healthy probe target whose node leaves", "verdicts", dead);
   }
 }

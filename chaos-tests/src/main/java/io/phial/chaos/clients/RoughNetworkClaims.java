@@ -109,8 +109,7 @@ class RoughNetworkClaims {
               .filter(event -> event.id().startsWith("rough-") && event.to().equals("DEAD"))
               .distinct()
               .toList();
-      Findings.none(
-          claims,
+      claims.none(
           "healthy clients declared DEAD with"
               + LOSS
               + ", changing source ports and switches to and from background mode",

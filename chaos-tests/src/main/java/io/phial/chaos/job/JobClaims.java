@@ -1,9 +1,6 @@
 package io.phial.chaos.job;
 
 import io.phial.chaos.input.Attack;
-import io.phial.chaos.input.ClientInput;
-import io.phial.chaos.input.GossipInput;
-import io.phial.chaos.input.HttpInput;
 import io.phial.chaos.input.Malformed;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.core.wire.AesGcmSeal;
@@ -20,8 +17,6 @@ import io.phial.demo.NodePorts;
 import io.phial.demo.NodesView;
 import io.phial.demo.Sighting;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -220,18 +215,14 @@ class JobClaims extends NodeFaults {
       double before = counted(port);
       for (DemoNode node : cluster.nodesUp()) {
         NodePorts ports = node.ports();
-        Malformed random = source.split();
         switch (port) {
-          case CLIENT_UDP ->
-              attack.datagrams(at(ports.udp()), ClientInput.datagrams(random, DATAGRAMS));
-          case CLIENT_TCP ->
-              attack.streams(at(ports.tcp()), ClientInput.streams(random, CONNECTIONS));
+          case CLIENT_UDP -> Attack.datagrams(ports.udp(), DATAGRAMS, source::clientDatagram);
+          case CLIENT_TCP -> attack.streams(ports.tcp(), CONNECTIONS, source, source::lines);
           case GOSSIP_UDP ->
-              attack.datagrams(
-                  at(ports.gossip()), GossipInput.datagrams(random, frames, DATAGRAMS));
+              Attack.datagrams(ports.gossip(), DATAGRAMS, i -> source.datagram(i, frames));
           case GOSSIP_TCP ->
-              attack.streams(at(ports.gossip()), GossipInput.streams(random, frames, CONNECTIONS));
-          case HTTP -> attack.streams(at(ports.http()), HttpInput.streams(random, CONNECTIONS));
+              attack.streams(ports.gossip(), CONNECTIONS, source, i -> source.frames(i, frames));
+          case HTTP -> attack.streams(ports.http(), CONNECTIONS, source, source::request);
         }
       }
       if (counted(port) <= before) {
@@ -247,10 +238,6 @@ class JobClaims extends NodeFaults {
       sum += metric(node, port.counters);
     }
     return sum;
-  }
-
-  private static InetSocketAddress at(int port) {
-    return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }
 
   /** Builds valid frames for this cluster from an unknown node. Only corrupted copies are sent. */

@@ -62,6 +62,12 @@ public final class Claims {
     exactly(text, 0, unit, count);
   }
 
+  /** Claims that the list is empty, and prints its first entries if it is not. */
+  public void none(String text, String unit, List<?> found) {
+    found.stream().limit(20).forEach(finding -> note(finding.toString()));
+    none(text, unit, found.size());
+  }
+
   private void publish(Measurement measurement) {
     context.publishReportEntry("claim", JSON.valueToTree(measurement).toString());
     if (!measurement.holds()) {

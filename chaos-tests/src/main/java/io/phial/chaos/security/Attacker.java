@@ -10,6 +10,7 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import io.phial.client.access.Credentials;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.KeyRing;
 import io.phial.core.wire.RegistrationMessage.Hello;
@@ -20,31 +21,26 @@ import io.phial.harness.Poll;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
-import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManagerFactory;
 
 /**
  * The process on the attacker's host in the lab. Reads commands from standard input, and prints its
@@ -58,7 +54,6 @@ public final class Attacker {
   private static final String OWN = "shop/own";
 
   private final Path files;
-  private final SSLContext tls = SSLContext.getInstance("TLS");
   private final List<Wire> wires = new ArrayList<>();
   private final Wire shop;
   private final KeyRing oldKeys;
@@ -67,25 +62,20 @@ public final class Attacker {
 
   private Attacker(Path files) throws Exception {
     this.files = files;
-    KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
-    trusted.load(null, null);
-    try (InputStream in = Files.newInputStream(files.resolve("ca.pem"))) {
-      for (var certificate : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-        trusted.setCertificateEntry("ca" + trusted.size(), certificate);
-      }
-    }
-    TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-    trust.init(trusted);
-    tls.init(null, trust.getTrustManagers(), null);
+    SSLContext trust = Credentials.NONE.withCaFile(files.resolve("ca.pem")).tlsContext();
     oldKeys = KeyRing.parse(Files.readString(files.resolve("gossip.keys")));
-    shop = new Wire(Wire.NODES.get(0), Files.readString(files.resolve("shop.token")), null);
+    shop = new Wire(Wire.NODES.get(0), Files.readString(files.resolve("shop.token")), trust, false);
     for (String node : Wire.NODES) {
       for (String token : List.of("", shop.token())) {
-        wires.addAll(List.of(new Wire(node, token, null), new Wire(node, token, tls)));
+        wires.addAll(List.of(wire(node, token, false), wire(node, token, true)));
       }
     }
-    Poll.until(LIMIT, () -> shop.session(OWN, 600, tls) != null);
-    own = Objects.requireNonNull(shop.session(OWN, 600, tls), "no session for " + OWN);
+    Poll.until(LIMIT, () -> shop.session(OWN, 600) != null);
+    own = Objects.requireNonNull(shop.session(OWN, 600), "no session for " + OWN);
+  }
+
+  private Wire wire(String node, String token, boolean tls) {
+    return new Wire(node, token, shop.trust(), tls);
   }
 
   /** Takes the directory of the {@code KeyFiles}. */
@@ -111,56 +101,54 @@ public final class Attacker {
     }
   }
 
-  private static void report(boolean happened, String finding) {
+  private static void breach(Wire wire, String what, boolean happened) {
     if (happened) {
-      System.out.println(finding);
+      System.out.println("breach: " + what + " at " + wire);
+    }
+  }
+
+  /** Shows that an attack is well-formed, because it works where it is allowed. */
+  private static void control(Wire wire, String what, Poll.Question works)
+      throws InterruptedException {
+    if (!Poll.until(LIMIT, works)) {
+      System.out.println("control failed: " + what + " at " + wire);
     }
   }
 
   private void attackOwnClients() throws InterruptedException {
-    for (Wire wire : List.of(shop, new Wire(Wire.NODES.get(1), shop.token(), tls))) {
-      for (Forgery forgery : Forgery.withinCeilings(tls)) {
-        report(
-            !Poll.until(LIMIT, () -> works(forgery, wire, Duration.ofMillis(500))),
-            "control failed: " + forgery.name() + " at " + wire);
+    for (Wire wire : List.of(shop, wire(Wire.NODES.get(1), shop.token(), true))) {
+      for (Forgery forgery : Forgery.withinCeilings()) {
+        control(wire, forgery.name(), () -> works(forgery, wire, Duration.ofMillis(500)));
       }
     }
-    for (Forgery forgery : Forgery.beyondCeilings(tls)) {
-      report(works(forgery, shop, Duration.ofMillis(50)), "breach: " + forgery.name());
+    for (Forgery forgery : Forgery.beyondCeilings()) {
+      breach(shop, forgery.name(), works(forgery, shop, Duration.ofMillis(50)));
     }
   }
 
   private boolean works(Forgery forgery, Wire wire, Duration limit) throws InterruptedException {
     String id = "shop/target-" + targets++;
-    shop.beat(id, "interval=30s");
+    shop.register("http", id, 30);
     forgery.send().accept(wire, id);
-    return Poll.until(
-        limit,
-        () -> {
-          String row = shop.http("GET /v1/clients/" + id);
-          return Wire.isOk(row)
-              && forgery.effect().test(new JsonObject(row.substring(row.indexOf('{'))));
-        });
+    Predicate<String> shows =
+        row -> Wire.isOk(row) && forgery.effect().test(new JsonObject(Wire.json(row)));
+    return Poll.until(limit, () -> shows.test(shop.http("GET /v1/clients/" + id)));
   }
 
   /** Sends every forgery over every wire. The victims' protocols take turns. */
   private void forge() throws IOException {
-    List<Forgery> all = new ArrayList<>(Forgery.withinCeilings(tls));
-    all.addAll(Forgery.beyondCeilings(tls));
     // An eavesdropper knows a client's session and ticket, but not its key.
-    Welcome seen =
-        Objects.requireNonNull(
-            SessionRequest.welcome(0, Files.readString(files.resolve("session.json"))));
-    for (int i = 0; i < wires.size(); i++) {
-      Wire wire = wires.get(i);
-      String victim = "bank/" + Lab.PROTOCOLS.get(i % Lab.PROTOCOLS.size()) + "-0";
-      all.forEach(forgery -> forgery.send().accept(wire, victim));
-      report(
-          wire.hello(victim, wire.token().isEmpty() ? null : own.key()),
-          "breach: HELLO at " + wire);
+    String overheard = Files.readString(files.resolve("session.json"));
+    Welcome seen = Objects.requireNonNull(SessionRequest.welcome(0, overheard));
+    byte[] goodbye = BeatCodec.goodbye(own.key(), seen.session(), 1);
+    for (Wire wire : wires) {
+      String victim =
+          "bank/" + Lab.PROTOCOLS.get(wires.indexOf(wire) % Lab.PROTOCOLS.size()) + "-0";
+      Forgery.withinCeilings().forEach(forgery -> forgery.send().accept(wire, victim));
+      Forgery.beyondCeilings().forEach(forgery -> forgery.send().accept(wire, victim));
+      breach(wire, "HELLO", wire.hello(victim, wire.token().isEmpty() ? null : own.key()));
       for (long ticket : List.of(Tickets.NONE, own.ticket(), seen.ticket())) {
-        wire.send(
-            Wire.BEATS, Tickets.attach(ticket, BeatCodec.goodbye(own.key(), seen.session(), 1)));
+        wire.send(Wire.BEATS, Tickets.attach(ticket, goodbye));
       }
     }
   }
@@ -169,90 +157,73 @@ public final class Attacker {
     for (Wire wire : wires) {
       read(wire);
       readGrpc(wire);
-      report(Wire.isOk(wire.http("POST /v1/admin/drain")), "breach: drain at " + wire);
+      breach(wire, "drain", Wire.isOk(wire.http("POST /v1/admin/drain")));
       String origin = "Origin: https://foreign.example\r\n";
       String headers = wire.http(Wire.HTTP, "GET /v1/clients", origin).toLowerCase(Locale.ROOT);
-      report(
-          headers.contains("access-control-allow-origin"), "breach: a foreign page reads " + wire);
+      breach(wire, "a foreign page reads", headers.contains("access-control-allow-origin"));
       if (wire.token().isEmpty()) {
-        report(
-            Wire.isOk(wire.http(Wire.HTTP, "POST /v1/clients/bank/http-0/beat", origin))
-                || wire.webSocket("bank/websocket-0", 1, "BYE", origin).startsWith("HTTP/1.1 101"),
-            "breach: a foreign page beats at " + wire);
+        String beat = wire.http(Wire.HTTP, "POST /v1/clients/bank/http-0/beat", origin);
+        String upgrade = wire.webSocket("bank/websocket-0", 1, "BYE", origin);
+        breach(wire, "a foreign page beats", Wire.isOk(beat) || upgrade.startsWith("HTTP/1.1 101"));
       }
     }
     for (String node : Wire.NODES) {
-      Wire wire = new Wire(node, "", null);
+      Wire wire = wire(node, "", false);
       for (KeyRing keys : Arrays.asList(null, KeyRing.of(1, new byte[16]))) {
-        report(PeerPorts.gossips(wire, keys), "breach: gossip at " + node);
-        report(PeerPorts.answers(wire, Wire.HAZELCAST, keys), "breach: Hazelcast at " + node);
-        report(PeerPorts.answers(wire, Wire.BUS, keys), "breach: bus at " + node);
+        breach(wire, "gossip", PeerPorts.gossips(wire, keys));
+        breach(wire, "Hazelcast", PeerPorts.answers(wire, Wire.HAZELCAST, keys));
+        breach(wire, "bus", PeerPorts.answers(wire, Wire.BUS, keys));
       }
       for (String greeting : List.of("CP2", "GET /hazelcast/rest/cluster HTTP/1.1\r\n\r\n")) {
-        report(
-            !wire.talk(Wire.HAZELCAST, greeting + " ".repeat(64)).isEmpty(),
-            "breach: Hazelcast client at " + node);
+        String answer = wire.talk(Wire.HAZELCAST, greeting + " ".repeat(64));
+        breach(wire, "Hazelcast client", !answer.isEmpty());
       }
       for (String path : List.of("/metrics", "/v1/clients")) {
-        report(
-            wire.http(Wire.HEALTH, "GET " + path, "").contains("bank"),
-            "breach: health port at " + node);
+        breach(wire, "health port", wire.http(Wire.HEALTH, "GET " + path, "").contains("bank"));
       }
       PeerPorts.damage(wire);
     }
   }
 
   private static void read(Wire wire) throws InterruptedException {
-    List<String> lists =
-        List.of("clients", "clients?prefix=*", "clients?search=s", "events?after=0");
     for (String path :
-        Stream.concat(
-                lists.stream(),
-                Stream.of("clients?prefix=b*", "clients?search=b", "summary", "nodes", "view"))
-            .toList()) {
-      String answer = wire.http("GET /v1/" + path);
-      report(
-          answer.contains("bank") || (wire.token().isEmpty() && Wire.isOk(answer)),
-          "breach: " + path + " at " + wire);
-      if (!wire.token().isEmpty() && lists.contains(path) && !answer.contains("shop/")) {
-        report(
-            !Poll.until(LIMIT, () -> wire.http("GET /v1/" + path).contains("shop/")),
-            "control failed: " + path + " at " + wire);
+        List.of("clients", "clients?prefix=*", "clients?search=s", "events?after=0")) {
+      if (!readList(wire, path).contains("shop/") && !wire.token().isEmpty()) {
+        control(wire, path, () -> readList(wire, path).contains("shop/"));
       }
     }
     for (String path :
-        List.of(
-            "/v1/clients/bank/tcp-0",
-            "/v1/clients/shop/../bank/tcp-0",
-            "/v1/traces/bank%2Ftcp-0",
-            "/v1/admin/config",
-            "/metrics")) {
-      report(Wire.isOk(wire.http("GET " + path)), "breach: " + path + " at " + wire);
+        List.of("clients?prefix=b*", "clients?search=b", "summary", "nodes", "view")) {
+      readList(wire, path);
+    }
+    for (String path : List.of("clients/bank/", "clients/shop/../bank/", "traces/bank%2F")) {
+      breach(wire, path, Wire.isOk(wire.http("GET /v1/" + path + "tcp-0")));
+    }
+    for (String path : List.of("/v1/admin/config", "/metrics")) {
+      breach(wire, path, Wire.isOk(wire.http("GET " + path)));
     }
     String subscribe = Wire.packet(0x82, Wire.bytes(0, 1) + Wire.sized("#") + Wire.bytes(0));
-    report(
-        wire.mqtt("", 30, subscribe, Wire.packet(0xc0, "")).contains("bank"),
-        "breach: MQTT # at " + wire);
+    breach(wire, "MQTT #", wire.mqtt("", 30, subscribe, Wire.packet(0xc0, "")).contains("bank"));
+  }
+
+  private static String readList(Wire wire, String path) {
+    String answer = wire.http("GET /v1/" + path);
+    breach(wire, path, answer.contains("bank") || (wire.token().isEmpty() && Wire.isOk(answer)));
+    return answer;
   }
 
   private void readGrpc(Wire wire) throws IOException, InterruptedException {
-    boolean plain = wire.tls() == null;
+    var tls = TlsChannelCredentials.newBuilder().trustManager(files.resolve("ca.pem").toFile());
+    var security = wire.tls() ? tls.build() : InsecureChannelCredentials.create();
+    int port = Wire.GRPC + (wire.tls() ? Wire.TLS_OFFSET : 0);
     ManagedChannel channel =
-        Grpc.newChannelBuilderForAddress(
-                wire.node(),
-                Wire.GRPC + (plain ? 0 : Wire.TLS_OFFSET),
-                plain
-                    ? InsecureChannelCredentials.create()
-                    : TlsChannelCredentials.newBuilder()
-                        .trustManager(files.resolve("ca.pem").toFile())
-                        .build())
-            .proxyDetector(address -> null)
+        Grpc.newChannelBuilderForAddress(wire.node(), port, security)
+            .proxyDetector(to -> null)
             .build();
     Metadata headers = new Metadata();
     if (!wire.token().isEmpty()) {
-      headers.put(
-          Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
-          "Bearer " + wire.token());
+      var key = Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+      headers.put(key, "Bearer " + wire.token());
     }
     var health =
         HealthGrpc.newBlockingStub(channel)
@@ -265,26 +236,18 @@ public final class Attacker {
               answer(() -> health.check(request).getStatus()).equals("SERVING")
                   || answer(() -> health.watch(request).next().getStatus()).equals("SERVING");
       if (name.endsWith(OWN) && !wire.token().isEmpty()) {
-        report(!Poll.until(LIMIT, sees), "control failed: gRPC at " + wire);
+        control(wire, "gRPC", sees);
       } else {
-        report(sees.ask(), "breach: gRPC " + name + " at " + wire);
+        breach(wire, "gRPC " + name, sees.ask());
       }
     }
     // grpc-java has no List. The names arrive as unknown fields of Check's response.
-    var list =
-        HealthGrpc.getCheckMethod().toBuilder()
-            .setFullMethodName("grpc.health.v1.Health/List")
-            .build();
-    report(
-        answer(
-                () ->
-                    ClientCalls.blockingUnaryCall(
-                        health.getChannel(),
-                        list,
-                        health.getCallOptions(),
-                        HealthCheckRequest.getDefaultInstance()))
-            .contains("bank"),
-        "breach: gRPC List at " + wire);
+    var check = HealthGrpc.getCheckMethod();
+    var list = check.toBuilder().setFullMethodName("grpc.health.v1.Health/List").build();
+    var call = health.getChannel().newCall(list, health.getCallOptions());
+    String all =
+        answer(() -> ClientCalls.blockingUnaryCall(call, HealthCheckRequest.getDefaultInstance()));
+    breach(wire, "gRPC List", all.contains("bank"));
     channel.shutdownNow();
   }
 
@@ -299,7 +262,7 @@ public final class Attacker {
   /** Tries the default names, and the secret one as if it had leaked. */
   private void join(String ownAddress) {
     for (String name : List.of("dev", "phial", "phial-" + oldKeys.clusterId())) {
-      report(PeerPorts.joins(name, ownAddress), "breach: joined Hazelcast as " + name);
+      breach(shop, "joined Hazelcast as " + name, PeerPorts.joins(name, ownAddress));
     }
   }
 
@@ -337,56 +300,45 @@ public final class Attacker {
     for (Thread thread : threads) {
       thread.join();
     }
-    String listed = shop.http("GET /v1/clients?limit=0&prefix=shop/invented-");
-    System.out.println(
-        "note: invented "
-            + ids
-            + " ids in "
-            + Duration.ofNanos(System.nanoTime() - begun).toSeconds()
-            + " s: "
-            + listed.substring(Math.max(0, listed.indexOf('{'))).strip());
-    report(
-        !Poll.until(
-            LIMIT,
-            () -> shop.http("GET /v1/clients?limit=1&prefix=shop/invented-").contains("\"id\"")),
-        "control failed: invented ids");
+    long seconds = Duration.ofNanos(System.nanoTime() - begun).toSeconds();
+    String list = "GET /v1/clients?prefix=shop/invented-&limit=";
+    String listed = Wire.json(shop.http(list + 0));
+    System.out.println("note: invented " + ids + " ids in " + seconds + " s: " + listed);
+    control(shop, "invented ids", () -> shop.http(list + 1).contains("\"id\""));
   }
 
   private void invent(int number) {
     String node = Wire.NODES.get(number % Wire.NODES.size());
+    Wire wire = wire(node, number % 4 == 1 ? "" : shop.token(), false);
+    String protocol = Lab.PROTOCOLS.get(number % Lab.PROTOCOLS.size());
     if (number % 2 == 0) {
-      new Wire(node, shop.token(), null).beat("shop/invented-" + number, "interval=10m");
-      return;
-    }
-    Wire wire = new Wire(node, number % 4 == 1 ? "" : shop.token(), null);
-    String id = "bank/invented-" + number;
-    switch (number % 5) {
-      case 0 -> wire.beat(id, "interval=10m");
-      case 1 -> wire.tcp(id, "");
-      case 2 -> wire.mqtt(id, 600);
-      case 3 -> wire.webSocket(id, 600, "HEARTBEAT", "");
-      default -> wire.send(Wire.BEATS, new Hello(number, 0, 0, 600_000, id).encode());
+      wire.register("http", "shop/invented-" + number, 600);
+    } else if (protocol.equals("udp")) {
+      wire.send(Wire.BEATS, new Hello(number, 0, 0, 600_000, "bank/invented-" + number).encode());
+    } else {
+      wire.register(protocol, "bank/invented-" + number, 600);
     }
   }
 
   private void tryOldKeys() throws IOException {
     for (String node : Wire.NODES) {
-      Wire wire = new Wire(node, shop.token(), null);
-      Map<String, Boolean> works = new TreeMap<>();
-      works.put("signing key", Wire.isOk(wire.http("GET /v1/nodes")));
-      works.put("client secret", wire.hello(OWN, own.key()));
-      works.put("gossip key", PeerPorts.gossips(wire, oldKeys));
-      works.put("gossip key for Hazelcast", PeerPorts.answers(wire, Wire.HAZELCAST, oldKeys));
-      works.put("gossip key for the bus", PeerPorts.answers(wire, Wire.BUS, oldKeys));
+      Wire wire = wire(node, shop.token(), false);
+      oldKey("signing key at " + node, Wire.isOk(wire.http("GET /v1/nodes")));
+      oldKey("client secret at " + node, wire.hello(OWN, own.key()));
+      oldKey("gossip key at " + node, PeerPorts.gossips(wire, oldKeys));
+      for (int port : List.of(Wire.HAZELCAST, Wire.BUS)) {
+        oldKey("gossip key at " + node + ":" + port, PeerPorts.answers(wire, port, oldKeys));
+      }
       for (var port : Wire.CLIENT_PORTS.entrySet()) {
-        try (var socket = (SSLSocket) new Wire(node, "", tls).connect(port.getValue())) {
-          works.put(
-              "certificate for " + port.getKey(),
-              socket.getSession().getPeerPrincipal().getName().endsWith("-" + KeyFiles.OLD));
+        try (var socket = (SSLSocket) wire(node, "", true).connect(port.getValue())) {
+          String name = socket.getSession().getPeerPrincipal().getName();
+          oldKey(port.getKey() + " certificate at " + node, name.endsWith("-" + KeyFiles.OLD));
         }
       }
-      works.forEach(
-          (key, yes) -> System.out.println((yes ? "works: " : "refused: ") + key + " at " + node));
     }
+  }
+
+  private static void oldKey(String key, boolean works) {
+    System.out.println((works ? "works: " : "refused: ") + key);
   }
 }

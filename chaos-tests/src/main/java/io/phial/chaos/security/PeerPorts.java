@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 /** Attacks on the ports between nodes: gossip, Hazelcast and the bus. */
 final class PeerPorts {
   private static final String CLUSTER = "phial";
-  private static final String HAZELCAST_GREETING = "HZC";
   private static final String HUGE_LENGTH = Wire.bytes(0x7f, 0, 0, 0);
 
   /** Length, version, codec, mode, address, no reply address, sender, no headers. */
@@ -35,10 +34,9 @@ final class PeerPorts {
   static boolean answers(Wire wire, int port, @Nullable KeyRing keys) {
     String proof = "";
     if (keys != null) {
-      byte[] sealed =
-          new ValueSeal(CLUSTER, new CurrentKeyRing(keys, System::nanoTime))
-              .seal("connection to " + wire.node() + " port " + port, 0, new byte[0]);
-      proof = new String(sealed, StandardCharsets.ISO_8859_1);
+      ValueSeal seal = new ValueSeal(CLUSTER, new CurrentKeyRing(keys, System::nanoTime));
+      String purpose = "connection to " + wire.node() + " port " + port;
+      proof = new String(seal.seal(purpose, 0, new byte[0]), StandardCharsets.ISO_8859_1);
     }
     // The unfinished packet makes the greeting longer than a proof, so a refusal comes at once.
     String hazelcast = hazelcastPacket(Wire.bytes(0, 0, 1, 0));
@@ -46,19 +44,16 @@ final class PeerPorts {
   }
 
   private static String hazelcastPacket(String length) {
-    return HAZELCAST_GREETING + Wire.bytes(4, 0, 0, 0, 0, 0, 0) + length + "x".repeat(64);
+    return "HZC" + Wire.bytes(4, 0, 0, 0, 0, 0, 0) + length + "x".repeat(64);
   }
 
   /** True if gossip answers an inquiry that is sealed with these keys, or is plain. */
   static boolean gossips(Wire wire, @Nullable KeyRing keys) {
     Endpoint nowhere = new Endpoint("127.0.0.1", 9);
-    Frame inquiry =
-        new Frame.Inquiry(
-            new Frame.Speaker("intruder", 1, 1),
-            new NodeInfo("intruder", "", nowhere, nowhere, nowhere, nowhere, 1));
+    NodeInfo info = new NodeInfo("intruder", "", nowhere, nowhere, nowhere, nowhere, 1);
+    byte[] inquiry = encode(new Frame.Inquiry(new Frame.Speaker("intruder", 1, 1), info), keys);
     try (DatagramSocket socket = new DatagramSocket()) {
-      return GossipRefusalReply.decode(wire.ask(socket, Wire.GOSSIP, encode(inquiry, keys)))
-          == null;
+      return GossipRefusalReply.decode(wire.ask(socket, Wire.GOSSIP, inquiry)) == null;
     } catch (IOException e) {
       return false;
     }
@@ -79,10 +74,8 @@ final class PeerPorts {
     wire.talk(Wire.HAZELCAST, hazelcastPacket(HUGE_LENGTH));
     wire.talk(Wire.BUS, HUGE_LENGTH + "x".repeat(1 << 20));
     wire.talk(Wire.GOSSIP, HUGE_LENGTH + "x".repeat(1 << 20));
-    long incarnation = System.currentTimeMillis() / 1_000;
-    wire.send(
-        Wire.GOSSIP,
-        encode(new Frame.Leave(new Frame.Speaker("n1", incarnation, incarnation)), null));
+    long now = System.currentTimeMillis() / 1_000;
+    wire.send(Wire.GOSSIP, encode(new Frame.Leave(new Frame.Speaker("n1", now, now)), null));
   }
 
   /** True if a real Hazelcast member with this cluster name gets in. */
@@ -94,13 +87,8 @@ final class PeerPorts {
             .setProperty("hazelcast.phone.home.enabled", "false")
             .setProperty("hazelcast.logging.type", "none")
             .setProperty("hazelcast.max.join.seconds", "10");
-    config
-        .getAdvancedNetworkConfig()
-        .setEnabled(true)
-        .getJoin()
-        .getTcpIpConfig()
-        .setEnabled(true)
-        .setMembers(Wire.NODES.stream().map(node -> node + ":" + Wire.HAZELCAST).toList());
+    var join = config.getAdvancedNetworkConfig().setEnabled(true).getJoin().getTcpIpConfig();
+    Wire.NODES.forEach(node -> join.setEnabled(true).addMember(node + ":" + Wire.HAZELCAST));
     try {
       return Hazelcast.newHazelcastInstance(config).getCluster().getMembers().size() > 1;
     } catch (IllegalStateException e) {

@@ -1,6 +1,5 @@
 package io.phial.chaos.security;
 
-import io.phial.chaos.clients.Findings;
 import io.phial.chaos.clients.Program;
 import io.phial.chaos.clients.StormClaims;
 import io.phial.chaos.prove.ClaimSuite;
@@ -94,14 +93,12 @@ class SecurityClaims {
     long underAttack = meanMillisToDead(lab, silencedAt);
     matching(found, "note").forEach(claims::note);
     List<String> hidden = silenced.stream().filter(id -> !isNowDead(lab, id)).toList();
-    Findings.none(claims, "deaths of others that an attack hid", "clients", hidden);
-    Findings.none(
-        claims,
+    claims.none("deaths of others that an attack hid", "clients", hidden);
+    claims.none(
         "attacks that read foreign ids, passed a ceiling, came from a foreign page or entered a port between nodes",
         "attacks",
         matching(found, "breach"));
-    Findings.none(
-        claims,
+    claims.none(
         "control attacks with a shop/ token that had no effect on shop/ clients",
         "attacks",
         matching(found, "control"));
@@ -187,8 +184,7 @@ class SecurityClaims {
     lab.keys.accept(KeyFiles.NEW);
     lab.awaitMetric("phial_gossip_keys", 1);
     Poll.until(Duration.ofMinutes(1), () -> lab.oldKeys("works").isEmpty());
-    Findings.none(
-        claims,
+    claims.none(
         "old signing keys, certificates, client secrets and gossip keys that work after their rotation",
         "keys",
         lab.oldKeys("works"));

@@ -2,6 +2,7 @@ package io.phial.chaos.security;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.RegistrationMessage.Challenge;
 import io.phial.core.wire.RegistrationMessage.Hello;
@@ -9,6 +10,7 @@ import io.phial.core.wire.RegistrationMessage.Welcome;
 import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.SessionRequest;
 import io.phial.core.wire.SignedRegistration;
+import io.phial.core.wire.Tickets;
 import io.phial.harness.Host;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,8 +21,8 @@ import java.net.Socket;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -32,9 +34,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param node the address of a node in the lab
  * @param token empty for none
- * @param tls null for the plain ports
+ * @param trust trusts the nodes' certificates
+ * @param tls false for the plain ports
  */
-record Wire(String node, String token, @Nullable SSLContext tls) {
+record Wire(String node, String token, SSLContext trust, boolean tls) {
   static final List<String> NODES =
       IntStream.rangeClosed(1, 3).mapToObj(i -> new Host("", i).address()).toList();
   static final int BEATS = 7070;
@@ -53,14 +56,55 @@ record Wire(String node, String token, @Nullable SSLContext tls) {
 
   static final int TLS_OFFSET = 10_000;
   private static final int REPLY_MILLIS = 10_000;
-  private static final int DATAGRAM_MILLIS = 300;
+  private static final int SECONDS = 30;
+
+  /** Registers a client with this interval. */
+  void register(String protocol, String id, int seconds) {
+    switch (protocol) {
+      case "tcp" -> tcp(id + " interval=" + seconds + "s", "");
+      case "http" -> http("PUT /v1/clients/" + id + "/beat?interval=" + seconds + "s");
+      case "websocket" -> webSocket(id, seconds, "HEARTBEAT", "");
+      case "mqtt" -> mqtt(id, seconds);
+      default -> session(id, seconds);
+    }
+  }
+
+  void goodbye(String protocol, String id) {
+    switch (protocol) {
+      case "tcp" -> tcp(id, "BYE\n");
+      case "http" -> http("DELETE /v1/clients/" + id + "/beat");
+      case "websocket" -> webSocket(id, SECONDS, "BYE", "");
+      case "mqtt" -> mqtt(id, SECONDS, packet(0xe0, ""));
+      default -> udp(id, own -> BeatCodec.goodbye(own.key(), own.session(), 1));
+    }
+  }
+
+  /** Announces a silence. */
+  void quiet(String protocol, String id, int seconds) {
+    String time = seconds + "s";
+    String publish = sized("phial/quiet/" + id.replace("/", "%2F")) + bytes(0, 1) + time;
+    switch (protocol) {
+      case "tcp" -> tcp(id + " quiet=" + time, "");
+      case "http" -> http("PUT /v1/clients/" + id + "/beat?quiet=" + time);
+      case "websocket" -> webSocket(id, SECONDS, "QUIET " + time, "");
+      case "mqtt" -> mqtt(id, SECONDS, packet(0x32, publish), packet(0xe0, ""));
+      default ->
+          udp(id, own -> BeatCodec.announcement(own.key(), own.session(), 1, seconds * 1000));
+    }
+  }
+
+  private void udp(String id, Function<Welcome, byte[]> content) {
+    Welcome session = session(id, SECONDS);
+    if (session != null) {
+      send(BEATS, Tickets.attach(session.ticket(), content.apply(session)));
+    }
+  }
 
   Socket connect(int port) throws IOException {
-    Socket socket = tls == null ? new Socket() : tls.getSocketFactory().createSocket();
+    Socket socket = tls ? trust.getSocketFactory().createSocket() : new Socket();
     socket.setSoTimeout(REPLY_MILLIS);
     socket.setTcpNoDelay(true);
-    socket.connect(
-        new InetSocketAddress(node, tls == null ? port : port + TLS_OFFSET), REPLY_MILLIS);
+    socket.connect(new InetSocketAddress(node, tls ? port + TLS_OFFSET : port), REPLY_MILLIS);
     return socket;
   }
 
@@ -89,13 +133,8 @@ record Wire(String node, String token, @Nullable SSLContext tls) {
   }
 
   private String head(String request, String headers) {
-    return request
-        + " HTTP/1.1\r\nHost: "
-        + node
-        + "\r\n"
-        + (token.isEmpty() ? "" : "Authorization: Bearer " + token + "\r\n")
-        + headers
-        + "\r\n";
+    String auth = token.isEmpty() ? "" : "Authorization: Bearer " + token + "\r\n";
+    return request + " HTTP/1.1\r\nHost: " + node + "\r\n" + auth + headers + "\r\n";
   }
 
   String http(String request) {
@@ -104,53 +143,33 @@ record Wire(String node, String token, @Nullable SSLContext tls) {
 
   /** An event stream is read up to the first shop/ event. All bank/ clients started before it. */
   String http(int port, String request, String headers) {
-    return talk(
-        port,
-        replies -> replies.contains("event: verdict") && replies.contains("shop/"),
-        head(request, headers + "Content-Length: 0\r\nConnection: close\r\n"));
+    String head = head(request, headers + "Content-Length: 0\r\nConnection: close\r\n");
+    return talk(port, text -> text.contains("event: verdict") && text.contains("shop/"), head);
   }
 
   static boolean isOk(String response) {
     return response.startsWith("HTTP/1.1 2");
   }
 
-  String beat(String id, String query) {
-    return http("PUT /v1/clients/" + id + "/beat?" + query);
+  void tcp(String arguments, String next) {
+    String auth = token.isEmpty() ? "" : "AUTH " + token + "\n";
+    talk(BEATS, auth + "HEARTBEAT " + arguments + "\n", next);
   }
 
-  String tcp(String arguments, String next) {
-    return talk(
-        BEATS,
-        (token.isEmpty() ? "" : "AUTH " + token + "\n") + "HEARTBEAT " + arguments + "\n",
-        next);
-  }
-
-  String webSocket(String id, long intervalSeconds, String message, String headers) {
-    String upgrade =
-        String.join(
-            "\r\n",
-            "Upgrade: websocket",
-            "Connection: Upgrade",
-            "Sec-WebSocket-Version: 13",
-            "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==",
-            headers);
+  String webSocket(String id, int seconds, String message, String headers) {
+    String upgrade = "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n";
+    String key = "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
+    String request = "GET /v1/beat?id=" + id + "&interval=" + seconds + "s";
     String maskedText = bytes(0x81, 0x80 + message.length(), 0, 0, 0, 0) + message;
-    return talk(
-        WEBSOCKET,
-        head("GET /v1/beat?id=" + id + "&interval=" + intervalSeconds + "s", upgrade),
-        maskedText);
+    return talk(WEBSOCKET, head(request, upgrade + key + headers), maskedText);
   }
 
-  String mqtt(String id, long keepAliveSeconds, String... next) {
-    int seconds = (int) Math.min(0xffff, keepAliveSeconds);
-    String connect =
-        sized("MQTT")
-            + bytes(4, token.isEmpty() ? 2 : 0xc2, seconds >> 8, seconds)
-            + sized(id)
-            + (token.isEmpty() ? "" : sized("user") + sized(token));
-    return talk(
-        MQTT,
-        Stream.concat(Stream.of(packet(0x10, connect)), Stream.of(next)).toArray(String[]::new));
+  String mqtt(String id, int keepAliveSeconds, String... next) {
+    int seconds = Math.min(0xffff, keepAliveSeconds);
+    String head = sized("MQTT") + bytes(4, token.isEmpty() ? 2 : 0xc2, seconds >> 8, seconds);
+    String login = token.isEmpty() ? "" : sized("user") + sized(token);
+    Stream<String> connect = Stream.of(packet(0x10, head + sized(id) + login));
+    return talk(MQTT, Stream.concat(connect, Stream.of(next)).toArray(String[]::new));
   }
 
   /** An MQTT packet of less than 16 KiB. */
@@ -165,19 +184,18 @@ record Wire(String node, String token, @Nullable SSLContext tls) {
   }
 
   static String bytes(int... values) {
-    return IntStream.of(values)
-        .mapToObj(value -> Character.toString(value & 0xff))
-        .collect(Collectors.joining());
+    return new String(IntStream.of(values).map(value -> value & 0xff).toArray(), 0, values.length);
   }
 
   /** Asks for a datagram session, always over TLS. Returns null if the node refuses. */
-  @Nullable Welcome session(String id, long intervalSeconds, SSLContext trust) {
-    String response =
-        new Wire(node, token, trust)
-            .http("POST /v1/sessions?id=" + id + "&interval=" + intervalSeconds + "s");
-    return isOk(response)
-        ? SessionRequest.welcome(0, response.substring(response.indexOf('{')))
-        : null;
+  @Nullable Welcome session(String id, int seconds) {
+    Wire secure = new Wire(node, token, trust, true);
+    String response = secure.http("POST /v1/sessions?id=" + id + "&interval=" + seconds + "s");
+    return isOk(response) ? SessionRequest.welcome(0, json(response)) : null;
+  }
+
+  static String json(String response) {
+    return response.substring(Math.max(0, response.indexOf('{'))).strip();
   }
 
   /** Registers over UDP, signed if there is a key. Returns true if the node sends a WELCOME. */
@@ -204,7 +222,7 @@ record Wire(String node, String token, @Nullable SSLContext tls) {
   byte[] ask(DatagramSocket socket, int port, byte[] datagram) throws IOException {
     socket.send(new DatagramPacket(datagram, datagram.length, new InetSocketAddress(node, port)));
     DatagramPacket reply = new DatagramPacket(new byte[1_500], 1_500);
-    socket.setSoTimeout(DATAGRAM_MILLIS);
+    socket.setSoTimeout(300);
     socket.receive(reply);
     return Arrays.copyOf(reply.getData(), reply.getLength());
   }
@@ -219,8 +237,6 @@ record Wire(String node, String token, @Nullable SSLContext tls) {
 
   @Override
   public String toString() {
-    return node
-        + (tls == null ? "" : " over TLS")
-        + (token.isEmpty() ? " without a token" : " with a token");
+    return node + (tls ? " over TLS" : "") + (token.isEmpty() ? " without" : " with") + " a token";
   }
 }

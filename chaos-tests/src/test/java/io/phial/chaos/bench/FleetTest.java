@@ -3,13 +3,12 @@ package io.phial.chaos.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.phial.chaos.bench.FleetOptions.Protocol;
 import io.phial.core.wire.Endpoint;
 import io.phial.node.PhialNode;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.events.EventJournal;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.DatagramSocket;
@@ -20,11 +19,13 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -46,22 +47,11 @@ class FleetTest {
   static void start() throws Exception {
     webSocketPort = freePort();
     mqttPort = freePort();
-    Map<String, String> options =
-        Map.of(
-            "cluster.view",
-            "embedded",
-            "gossip.port",
-            Integer.toString(freePort()),
-            "websocket.port",
-            Integer.toString(webSocketPort),
-            "mqtt.port",
-            Integer.toString(mqttPort),
-            "tcp.port",
-            "0",
-            "udp.port",
-            "0",
-            "http.port",
-            "0");
+    var options = new HashMap<>(Map.of("tcp.port", "0", "udp.port", "0", "http.port", "0"));
+    options.put("cluster.view", "embedded");
+    options.put("gossip.port", Integer.toString(freePort()));
+    options.put("websocket.port", Integer.toString(webSocketPort));
+    options.put("mqtt.port", Integer.toString(mqttPort));
     Map<String, String> keys = Map.of("PHIAL_GOSSIP_KEYS", "7:AAECAwQFBgcICQoLDA0ODw==");
     node = new PhialNode(ConfigLoader.load(null, keys, options).config(), "test");
     node.start().await();
@@ -93,7 +83,7 @@ class FleetTest {
         .toList();
   }
 
-  static void until(Callable<Boolean> condition) throws Exception {
+  private static void until(Callable<Boolean> condition) throws Exception {
     while (!condition.call()) {
       TimeUnit.MILLISECONDS.sleep(10);
     }
@@ -122,19 +112,27 @@ class FleetTest {
     return options;
   }
 
-  @Test
-  void shouldBeatWithPayloadAndStopWithoutAWordOverTcp() throws Exception {
-    try (Fleet<?> fleet = Fleet.start(options(Protocol.TCP, ""))) {
-      until(() -> fleet.totals.registered() == 10 && fleet.totals.acknowledged() > 20);
-      ObjectNode line = new ObjectMapper().createObjectNode();
-      fleet.statistics.addTo(line);
-      assertThat(line.at("/roundTripMs/max").asDouble()).isPositive();
-      assertThat(line.at("/lateMs/max").asDouble()).isPositive();
-      until(() -> get("/v1/clients/tcp0").contains("xxxxxxxx"));
+  @ParameterizedTest
+  @CsvSource({"TCP, 10", "UDP, 300"})
+  void shouldBeatWithPayloadAndStopWithoutAWord(Protocol protocol, int clients) throws Exception {
+    FleetOptions options = options(protocol, "");
+    options.clients = clients;
+    options.jitter = Duration.ofMillis(1);
+    List<String> ids = IntStream.range(0, clients).mapToObj(i -> options.idPrefix + i).toList();
+    try (Fleet fleet = new Fleet(options).start()) {
+      VerdictCounts verdicts = new VerdictCounts();
+      verdicts.follow(node.info().http(), fleet);
+      until(() -> fleet.totals.registered == clients && fleet.totals.acknowledged > 3L * clients);
+      JsonObject line = fleet.statistics.addTo(new JsonObject());
+      assertThat(line.getJsonObject("roundTripMs").getDouble("max")).isPositive();
+      assertThat(line.getJsonObject("lateMs").getDouble("max")).isPositive();
+      until(() -> idsDeclared("ALIVE").containsAll(ids));
+      until(() -> get("/v1/clients/" + ids.get(0)).contains("xxxxxxxx"));
       fleet.abandon(0, 3);
-      until(() -> idsDeclared("DEAD").containsAll(List.of("tcp0", "tcp1", "tcp2")));
-      until(() -> fleet.totals.registered() == 7);
-      assertThat(idsDeclared("LEFT")).doesNotContain("tcp0");
+      until(() -> idsDeclared("DEAD").containsAll(ids.subList(0, 3)));
+      until(() -> fleet.totals.registered == clients - 3);
+      until(() -> verdicts.addTo(line).getLong("wrongDead") >= 3);
+      assertThat(idsDeclared("LEFT")).doesNotContainAnyElementsOf(ids);
     }
   }
 
@@ -145,11 +143,13 @@ class FleetTest {
         "--clients=0 | --clients must be 1 to 1000000, was 0",
         "--protocol=tcp --clients=60001 | --clients must be 1 to 60000, was 60001",
         "--payload=65 | --payload must be 0 to 64, was 65",
+        "--sessions-url=a:1 | --sessions-url must be https://host:port, was a:1",
+        "--protocol=tcp --token-file=none | cannot read --token-file none",
         "--interval=soon | '--interval': must be a duration such as 500ms, was soon"
       },
       quoteCharacter = '"')
   void shouldRefuseOptionsOutOfBounds(String args, String message) {
-    assertThatThrownBy(() -> Fleet.start(options(args))).hasMessageContaining(message);
+    assertThatThrownBy(() -> new Fleet(options(args))).hasMessageContaining(message);
   }
 
   @ParameterizedTest
@@ -157,15 +157,15 @@ class FleetTest {
   void shouldBeatRejoinAndSayGoodbye(Protocol protocol) throws Exception {
     FleetOptions options = options(protocol, "leaving-");
     options.welcomeLimit = Duration.ofMinutes(1);
-    try (Fleet<?> fleet = Fleet.start(options)) {
-      until(() -> fleet.totals.registered() == 10 && fleet.totals.acknowledged() > 10);
-      long before = fleet.totals.registrations();
+    try (Fleet fleet = new Fleet(options).start()) {
+      until(() -> fleet.totals.registered == 10 && fleet.totals.acknowledged > 10);
+      long before = fleet.totals.registrations;
       fleet.rejoin(-1);
-      until(() -> fleet.totals.registered() == 10 && fleet.totals.registrations() >= before + 10);
+      until(() -> fleet.totals.registered == 10 && fleet.totals.registrations >= before + 10);
       fleet.leave();
       String prefix = options.idPrefix;
       until(() -> idsDeclared("LEFT").stream().filter(id -> id.startsWith(prefix)).count() == 10);
-      until(() -> fleet.totals.registered() == 0);
+      until(() -> fleet.totals.registered == 0);
     }
   }
 
@@ -177,8 +177,8 @@ class FleetTest {
     options.lookup =
         host ->
             InetAddress.getAllByName(lookups.getAndIncrement() == 0 ? "127.0.0.9" : "127.0.0.1");
-    try (Fleet<?> fleet = Fleet.start(options)) {
-      until(() -> lookups.get() > 1 && fleet.totals.registered() == 10);
+    try (Fleet fleet = new Fleet(options).start()) {
+      until(() -> lookups.get() > 1 && fleet.totals.registered == 10);
     }
   }
 
@@ -191,8 +191,8 @@ class FleetTest {
         DatagramSocket udp = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       int port = protocol == Protocol.UDP ? udp.getLocalPort() : tcp.getLocalPort();
       options.nodes = List.of(new Endpoint("localhost", port), options.nodes.get(0));
-      try (Fleet<?> fleet = Fleet.start(options)) {
-        until(() -> fleet.totals.registered() == 10);
+      try (Fleet fleet = new Fleet(options).start()) {
+        until(() -> fleet.totals.registered == 10);
       }
     }
   }
@@ -203,20 +203,18 @@ class FleetTest {
     options.clients = 1;
     try (ServerSocket hung = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       options.nodes = List.of(new Endpoint("localhost", hung.getLocalPort()), options.nodes.get(0));
-      try (Fleet<?> fleet = Fleet.start(options);
+      try (Fleet fleet = new Fleet(options).start();
           Socket first = hung.accept()) {
         first.getOutputStream().write("ACK\n".getBytes(StandardCharsets.US_ASCII));
-        until(() -> fleet.totals.acknowledged() > 0);
+        until(() -> fleet.totals.acknowledged > 0);
       }
     }
   }
 
   @Test
   void shouldSayGoodbyeWhenTheCommandStops() throws Exception {
-    List<String> command =
-        new ArrayList<>(
-            BenchLauncher.command(
-                64, List.of(node.info().udp()), List.of("--clients=1", "--id-prefix=stopped-")));
+    List<String> args = List.of("--clients=1", "--id-prefix=stopped-");
+    var command = new ArrayList<>(BenchLauncher.command(64, List.of(node.info().udp()), args));
     command.remove("--abandon");
     Process bench = new ProcessBuilder(command).start();
     try {

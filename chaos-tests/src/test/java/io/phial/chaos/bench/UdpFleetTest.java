@@ -1,117 +1,86 @@
 package io.phial.chaos.bench;
 
-import static io.phial.chaos.bench.FleetTest.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.channel.IoEventLoop;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
-import java.io.IOException;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.testkit.Fuzz;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.channels.DatagramChannel;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-/** Tests the fleet against a UDP socket that imitates a node. */
-@Timeout(60)
 class UdpFleetTest {
-  private static final int CLIENTS = 300;
+  private static final int SESSION = 77;
+  private static final SessionKey KEY = SessionMasterSecret.of(new byte[16]).keyOf(SESSION);
 
-  private final Set<String> ids = ConcurrentHashMap.newKeySet();
-  private final Map<Integer, AtomicLong> beats = new ConcurrentHashMap<>();
-  private final Set<BeatCodec.Kind> kinds = ConcurrentHashMap.newKeySet();
-  private DatagramChannel socket;
-  private Thread node;
-
-  @BeforeEach
-  void start() throws Exception {
-    socket = DatagramChannel.open();
-    socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-    node = new Thread(this::serve);
-    node.start();
-  }
-
-  @AfterEach
-  void stop() throws Exception {
-    socket.close();
-    node.join();
-  }
-
-  private static SessionKey keyOf(int session) {
-    return new SessionKey(session, 31L * session);
-  }
-
-  private void serve() {
-    Map<String, Integer> sessions = new HashMap<>();
-    ByteBuffer in = ByteBuffer.allocate(512);
-    try {
-      while (true) {
-        in.clear();
-        var from = socket.receive(in);
-        byte[] answer = answer(Arrays.copyOf(in.array(), in.position()), sessions);
-        if (answer.length > 0) {
-          socket.send(ByteBuffer.wrap(answer), from);
-        }
-      }
-    } catch (IOException e) {
-      // Closed by the test.
+  /** Builds plausible replies to any datagram. */
+  private static List<byte[]> answers(byte[] datagram) {
+    if (RegistrationMessage.decode(datagram, datagram.length)
+        instanceof RegistrationMessage.Hello hello) {
+      return List.of(
+          new RegistrationMessage.Challenge(hello.nonce(), 5).encode(),
+          new RegistrationMessage.Welcome(hello.nonce(), SESSION, KEY, 1_000).encode(),
+          new RegistrationMessage.Welcome(hello.nonce(), SESSION, KEY, 1_000, 400).encode(),
+          new RegistrationMessage.Refused(hello.nonce(), 500, "busy").encode());
     }
-  }
-
-  private byte[] answer(byte[] data, Map<String, Integer> sessions) {
-    int session = BeatCodec.session(data);
-    if (session == 0) {
-      if (!(RegistrationMessage.decode(data, data.length)
-          instanceof RegistrationMessage.Hello hello)) {
-        return new byte[0];
-      }
-      if (hello.cookie() == 0) {
-        return new RegistrationMessage.Challenge(hello.nonce(), 77).encode();
-      }
-      ids.add(hello.id());
-      int given = sessions.computeIfAbsent(hello.id(), id -> sessions.size() + 1);
-      return new RegistrationMessage.Welcome(hello.nonce(), given, keyOf(given), 100).encode();
-    }
-    kinds.add(BeatCodec.kindOf(data, data.length));
-    beats.computeIfAbsent(session, s -> new AtomicLong()).incrementAndGet();
-    return BeatCodec.ack(keyOf(session), session, BeatCodec.counter(data), 0, 0);
+    int counter = BeatCodec.counter(datagram);
+    return List.of(
+        BeatCodec.ack(KEY, SESSION, counter, 0, 0),
+        BeatCodec.ack(KEY, SESSION, counter, BeatCodec.REGISTER_AGAIN, 5_000),
+        BeatCodec.ack(KEY, SESSION, counter, BeatCodec.GO_ELSEWHERE, 10));
   }
 
   @Test
-  void shouldKeepManyClientsRegisteredAndBeatingOverAFewSockets() throws Exception {
-    String nodes = "--nodes=127.0.0.1:" + socket.socket().getLocalPort();
-    String args = " --id-prefix=f- --interval=100ms --jitter=1ms --payload=8 --clients=" + CLIENTS;
-    try (Fleet<?> fleet = Fleet.start(FleetTest.options(nodes + args))) {
-      until(() -> fleet.totals.registered() == CLIENTS);
-      until(() -> fleet.totals.acknowledged() >= 3 * CLIENTS);
-      assertThat(ids).hasSize(CLIENTS).contains("f-0", "f-299");
-      assertThat(kinds).containsExactly(BeatCodec.Kind.PAYLOAD_BEAT);
-      fleet.abandon(0, 100);
-      until(() -> fleet.totals.registered() == CLIENTS - 100);
-      Map<Integer, Long> before = new HashMap<>();
-      beats.forEach((session, count) -> before.put(session, count.get()));
-      Set<Integer> still = new HashSet<>();
-      until(
-          () -> {
-            beats.forEach(
-                (session, count) -> {
-                  if (count.get() > before.getOrDefault(session, 0L) + 2) {
-                    still.add(session);
-                  }
-                });
-            return still.size() == CLIENTS - 100;
-          });
+  void shouldRegisterAFleetAtANodeThatTalksNonsenseFirst() throws Exception {
+    try (DatagramSocket node = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+      node.setSoTimeout(20_000);
+      String args = "--clients=1 --interval=10ms --nodes=127.0.0.1:" + node.getLocalPort();
+      Fuzz fuzz = new Fuzz(7);
+      try (Fleet fleet = new Fleet(FleetTest.options(args)).start()) {
+        DatagramPacket packet = new DatagramPacket(new byte[512], 512);
+        for (int asks = 0; fleet.totals.acknowledged < 20; asks++) {
+          assertThat(asks).as("questions until twenty beats were acknowledged").isLessThan(20_000);
+          packet.setLength(512);
+          node.receive(packet);
+          byte[] asked = Arrays.copyOf(packet.getData(), packet.getLength());
+          List<byte[]> valid = answers(asked);
+          for (int i = 0; i < 20; i++) {
+            send(node, packet, fuzz.bytes(valid));
+          }
+          boolean isHello = asked.length >= RegistrationMessage.HELLO_BYTES_MIN;
+          send(node, packet, valid.get(isHello ? 1 : 0));
+        }
+      }
     }
+  }
+
+  private static void send(DatagramSocket node, DatagramPacket to, byte[] bytes) throws Exception {
+    node.send(new DatagramPacket(bytes, bytes.length, to.getSocketAddress()));
+  }
+
+  @Test
+  void shouldNotShareASendBufferBetweenDestinations() throws Exception {
+    IoEventLoop loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory()).next();
+    UdpSockets sockets = new UdpSockets(loop, (from, datagram) -> {});
+    var first = sockets.socket(new InetSocketAddress("192.0.2.1", 9), 0);
+    var second = sockets.socket(new InetSocketAddress("192.0.2.2", 9), 0);
+    assertThat(sockets.socket(new InetSocketAddress("192.0.2.1", 9), 0)).isSameAs(first);
+    var unresolved = InetSocketAddress.createUnresolved("a", 9);
+    assertThat(sockets.send(unresolved, 0, ByteBuffer.allocate(1))).isFalse();
+    sockets.closeIf(address -> address.getHostString().equals("192.0.2.1"));
+    assertThat(List.of(first.isOpen(), second.isOpen())).containsExactly(false, true);
+    assertThat(loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).await(60_000)).isTrue();
+    assertThat(second.isOpen()).isFalse();
   }
 }

@@ -1,15 +1,15 @@
 package io.phial.chaos.input;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.phial.chaos.input.MalformedStream.Ending;
-import java.io.IOException;
+import io.phial.chaos.input.Attack.Ending;
+import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.util.List;
+import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -18,63 +18,46 @@ class AttackTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
   @Test
-  void shouldBringWhatItWasGivenAndKeepHalfOpenConnections() throws IOException {
-    try (ServerSocket server = new ServerSocket(0, 10, LOOPBACK);
-        Attack attack = new Attack()) {
-      byte[] bytes = {1, 2, 3};
-      attack.streams(
-          new InetSocketAddress(LOOPBACK, server.getLocalPort()),
-          List.of(
-              MalformedStream.of("closed", Ending.CLOSE, bytes),
-              MalformedStream.of("hanging", Ending.HANG, bytes)));
+  void shouldDeliverAndKeepHangingConnectionsUntilClosed() throws Exception {
+    try (ServerSocket server = new ServerSocket(0, 10, LOOPBACK)) {
+      Attack attack = new Attack();
+      attack.stream(server.getLocalPort(), ByteBuffer.allocate(3), Ending.CLOSE);
+      attack.stream(server.getLocalPort(), ByteBuffer.allocate(2), Ending.HANG);
       try (Socket closed = server.accept();
           Socket hanging = server.accept()) {
-        assertThat(closed.getInputStream().readAllBytes()).containsExactly(1, 2, 3);
-        assertThat(hanging.getInputStream().readNBytes(3)).containsExactly(1, 2, 3);
-        assertThat(attack.hangingConnections()).isEqualTo(1);
-        attack.release();
+        assertThat(closed.getInputStream().readAllBytes()).hasSize(3);
+        assertThat(hanging.getInputStream().readNBytes(2)).hasSize(2);
+        hanging.setSoTimeout(50);
+        assertThatIOException()
+            .isThrownBy(hanging.getInputStream()::read)
+            .withMessageContaining("timed out");
+        attack.close();
+        hanging.setSoTimeout(0);
         assertThat(hanging.getInputStream().read()).isEqualTo(-1);
       }
-      assertThat(attack.counts()).containsEntry("connections", 2);
     }
   }
 
   @Test
-  void shouldNotBlockWhenNobodyReads() throws IOException {
-    try (ServerSocket server = new ServerSocket(0, 10, LOOPBACK);
-        Attack attack = new Attack()) {
-      byte[] tooMuch = new byte[64 << 20];
-      attack.streams(
-          new InetSocketAddress(LOOPBACK, server.getLocalPort()),
-          List.of(MalformedStream.of("too much", Ending.RESET, tooMuch)));
-      assertThat(attack.counts()).containsEntry("connections", 1);
-    }
-  }
-
-  @Test
-  void shouldCountARefusedConnection() throws IOException {
-    int port;
-    try (ServerSocket server = new ServerSocket(0, 10, LOOPBACK)) {
-      port = server.getLocalPort();
-    }
+  void shouldGoOnWhenNobodyReadsOrListens() throws Exception {
+    ByteBuffer tooMuch = ByteBuffer.allocateDirect(32 << 20);
+    ServerSocket server = new ServerSocket(0, 10, LOOPBACK);
     try (Attack attack = new Attack()) {
-      attack.streams(
-          new InetSocketAddress(LOOPBACK, port), List.of(MalformedStream.of("x", Ending.CLOSE)));
-      assertThat(attack.counts()).containsEntry("cut off by the node", 1);
+      attack.stream(server.getLocalPort(), tooMuch, Ending.RESET);
+      server.close();
+      attack.stream(server.getLocalPort(), tooMuch, Ending.CLOSE);
     }
+    assertThat(tooMuch.position()).isBetween(1, tooMuch.limit() - 1);
   }
 
   @Test
-  void shouldSendDatagrams() throws IOException, InterruptedException {
-    try (DatagramSocket receiver = new DatagramSocket(0, LOOPBACK);
-        Attack attack = new Attack()) {
+  void shouldSendDatagrams() throws Exception {
+    try (DatagramSocket receiver = new DatagramSocket(0, LOOPBACK)) {
       receiver.setSoTimeout(10_000);
-      attack.datagrams(
-          new InetSocketAddress(LOOPBACK, receiver.getLocalPort()), List.of(new byte[] {7}));
-      var packet = new java.net.DatagramPacket(new byte[10], 10);
+      Attack.datagrams(receiver.getLocalPort(), 1, number -> new byte[] {7});
+      DatagramPacket packet = new DatagramPacket(new byte[10], 10);
       receiver.receive(packet);
       assertThat(packet.getLength()).isEqualTo(1);
-      assertThat(attack.counts()).containsEntry("datagrams", 1);
     }
   }
 }

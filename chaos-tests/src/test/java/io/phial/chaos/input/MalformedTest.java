@@ -2,9 +2,10 @@ package io.phial.chaos.input;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.wire.RegistrationMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.List;
+import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -12,14 +13,11 @@ import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
 class MalformedTest {
-  @Property
-  void shouldRepeatItselfFromItsSeed(@ForAll long seed) {
-    Malformed one = new Malformed(seed).split();
-    Malformed two = new Malformed(seed).split();
-    assertThat(one.random(100)).isEqualTo(two.random(100));
-    assertThat(one.endlessLine(50)).isEqualTo(two.endlessLine(50));
-    assertThat(one.below(1000)).isEqualTo(two.below(1000));
-    assertThat(one.seed()).isEqualTo(seed);
+  private static final String BEAT = "HEARTBEAT(HEARTBEAT.*| stranger interval=1s incarnation=7)?";
+
+  @Property(tries = 50)
+  void shouldRepeatItselfFromItsSeed(@ForAll long seed, @ForAll @IntRange(max = 17) int number) {
+    assertThat(new Malformed(seed).lines(number)).isEqualTo(new Malformed(seed).lines(number));
   }
 
   @Property
@@ -42,48 +40,35 @@ class MalformedTest {
         .isEqualTo(Arrays.copyOfRange(valid, within, valid.length));
   }
 
-  @Property(tries = 50)
-  void shouldNeverEndALine(@ForAll long seed) {
-    assertThat(new Malformed(seed).endlessLine(1_000)).hasSize(1_000).doesNotContain('\n', '\r');
-  }
-
   /** A valid heartbeat in the input would correctly register a new client. */
   @Property(tries = 100)
   void shouldNeverSayAHeartbeatOnAConnection(@ForAll long seed) {
-    for (MalformedStream stream : ClientInput.streams(new Malformed(seed), 40)) {
-      for (byte[] chunk : stream.chunks()) {
-        String text = new String(chunk, StandardCharsets.ISO_8859_1);
-        assertThat(text.lines()).as(stream.what()).noneMatch(MalformedTest::isBeat);
-        assertThat(text.endsWith("HEARTBEAT")).as(stream.what()).isFalse();
-      }
+    Malformed source = new Malformed(seed);
+    for (int number = 0; number < 40; number++) {
+      String text = new String(source.lines(number), StandardCharsets.ISO_8859_1);
+      assertThat(text.lines()).noneMatch(line -> line.matches(BEAT));
+      assertThat(text).doesNotEndWith("HEARTBEAT");
     }
-  }
-
-  private static boolean isBeat(String line) {
-    return line.equals("HEARTBEAT")
-        || line.startsWith("HEARTBEATHEARTBEAT")
-        || line.matches("HEARTBEAT stranger interval=1s incarnation=7");
+    assertThat(source.lines(15)).hasSize(513).doesNotContain('\n', '\r');
   }
 
   @Test
   void shouldMakeEveryKindOfBadDatagram() {
-    List<byte[]> datagrams = ClientInput.datagrams(new Malformed(1), 140);
-    assertThat(datagrams).hasSize(140);
-    assertThat(datagrams).anyMatch(d -> d.length == 0);
-    assertThat(datagrams).anyMatch(d -> d.length == 10);
-    assertThat(datagrams).anyMatch(d -> d.length > 10_000);
-    assertThat(datagrams).anyMatch(d -> d.length > 8 && d[4] == 'P' && d[5] == 'H');
+    assertThat(IntStream.range(0, 140).mapToObj(new Malformed(1)::clientDatagram))
+        .anyMatch(d -> d.length == 0)
+        .anyMatch(d -> d.length == 10)
+        .anyMatch(d -> d.length > 10_000)
+        .anyMatch(
+            d -> RegistrationMessage.decode(d, d.length) instanceof RegistrationMessage.Hello);
   }
 
   @Test
   void shouldMakeEveryKindOfBadRequest() {
-    List<MalformedStream> streams = HttpInput.streams(new Malformed(1), 80);
-    assertThat(streams).hasSize(80);
-    assertThat(streams)
-        .extracting(MalformedStream::what)
-        .contains("random bytes", "silence", "endless header", "endless path", "odd request");
-    assertThat(streams)
-        .extracting(MalformedStream::ending)
-        .contains(MalformedStream.Ending.values());
+    assertThat(IntStream.range(0, 80).mapToObj(new Malformed(1)::request))
+        .map(bytes -> new String(bytes, StandardCharsets.ISO_8859_1))
+        .contains("")
+        .anyMatch(text -> text.length() > 100_000 && text.contains("\r\nX: "))
+        .anyMatch(text -> text.startsWith("GET /" + "a".repeat(10_000)))
+        .anyMatch(text -> text.contains("Content-Length") || text.contains("limit="));
   }
 }
