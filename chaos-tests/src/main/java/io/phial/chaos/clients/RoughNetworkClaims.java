@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
-import io.phial.chaos.sim.ClientTrials;
-import io.phial.chaos.sim.ClientTrials.Outcome;
+import io.phial.chaos.sim.ClientRun;
+import io.phial.chaos.sim.ClientRun.Outcome;
 import io.phial.client.Phial;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.wire.Endpoint;
@@ -22,7 +22,6 @@ import io.phial.node.config.ConfigLoader;
 import io.phial.node.config.CoreOptionsMapper;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -42,21 +41,18 @@ class RoughNetworkClaims {
   void shouldJudgeSimulatedClients(Claims claims) throws Exception {
     ShardOptions options =
         CoreOptionsMapper.shard(ConfigLoader.load(null, Map.of(), Map.of()).config().clients());
-    LongFunction<Outcome> trial = seed -> ClientTrials.play(seed, 200, 600, options);
+    LongFunction<Outcome> trial = seed -> ClientRun.play(seed, 200, 600, options);
     LongStream seeds = LongStream.range(claims.seed(), claims.seed() + (claims.isQuick() ? 4 : 40));
     List<Outcome> all = seeds.parallel().mapToObj(trial).toList();
-    for (int i = 0; i < all.size(); i++) {
-      for (ClientTrials.Mistake mistake : all.get(i).mistakes()) {
-        claims.note("seed " + (claims.seed() + i) + ": " + mistake);
-      }
-    }
-    long game = all.stream().mapToLong(one -> one.mistakesAbout("game-")).sum();
+    List<String> mistakes = all.stream().flatMap(one -> one.mistakes().stream()).toList();
+    mistakes.forEach(claims::note);
+    long game = mistakes.stream().filter(mistake -> mistake.startsWith("game-")).count();
     claims.none(
         "simulated: healthy registered clients (except the game profile) declared DEAD with"
             + LOSS
             + ", reordering, duplicates, changing source ports, pauses and background mode",
         "clients",
-        all.stream().mapToLong(one -> one.mistakes().size()).sum() - game);
+        mistakes.size() - game);
     // The game profile waits for only three beats, so an underestimated loss rate shows here first.
     // A quick run has too few beats to measure a rate per million.
     if (!claims.isQuick()) {
@@ -65,14 +61,13 @@ class RoughNetworkClaims {
               + LOSS,
           1,
           "clients",
-          1e6 * game / all.stream().mapToLong(one -> one.beatsOf("game-")).sum());
+          1e6 * game / all.stream().mapToLong(Outcome::gameBeats).sum());
     }
     double suspect = 100 * all.stream().mapToDouble(Outcome::suspectShare).average().orElseThrow();
     claims.atMost(
         "simulated: share of time that healthy clients are SUSPECT at" + LOSS, 0.1, "%", suspect);
     assertEquals(0, all.stream().mapToLong(Outcome::unnoticed).sum(), "crashed clients not DEAD");
-    long millis =
-        all.stream().flatMapToLong(one -> Arrays.stream(one.detectionMillis())).max().orElseThrow();
+    long millis = all.stream().mapToLong(one -> one.detectionMillis().getMax()).max().orElseThrow();
     claims.atMost(
         "simulated: longest time to declare a crashed client DEAD at" + LOSS, 10_000, "ms", millis);
     boolean isSame = trial.apply(claims.seed()).fingerprint() == all.get(0).fingerprint();

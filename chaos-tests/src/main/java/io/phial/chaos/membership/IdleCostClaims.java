@@ -75,8 +75,8 @@ class IdleCostClaims {
 
   /** Returns the median of the nodes, which come first, minus that of the bare members. */
   private static double extra(double[] used) {
-    return SimClaims.median(Arrays.stream(used).limit(NODES))
-        - SimClaims.median(Arrays.stream(used).skip(NODES));
+    return Claims.median(Arrays.stream(used).limit(NODES))
+        - Claims.median(Arrays.stream(used).skip(NODES));
   }
 
   /** Returns the mean of received and sent bytes, so that a cluster counts each byte once. */

@@ -5,6 +5,7 @@ import io.phial.harness.Event;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
@@ -66,6 +67,12 @@ public final class Claims {
   public void none(String text, String unit, List<?> found) {
     found.stream().limit(20).forEach(finding -> note(finding.toString()));
     none(text, unit, found.size());
+  }
+
+  /** Returns the lower median, or NaN if there are no values. */
+  public static double median(DoubleStream values) {
+    double[] sorted = values.sorted().toArray();
+    return sorted.length == 0 ? Double.NaN : sorted[(sorted.length - 1) / 2];
   }
 
   private void publish(Measurement measurement) {

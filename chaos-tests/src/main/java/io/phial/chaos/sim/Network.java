@@ -1,139 +1,174 @@
 package io.phial.chaos.sim;
 
+import static io.phial.chaos.sim.Scheduler.MILLI;
+
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.random.RandomGenerator;
 
-/** Delay, loss, bursts, duplication, bandwidth and cuts between the nodes of one world. */
+/** Delays, drops and duplicates packets between hosts. */
 final class Network {
-  private static final long BURST_SLOT_NANOS = 200_000_000;
-  private static final double BURST_LOSS = 0.8;
-  private static final long BACKLOG_NANOS_MAX = 200_000_000;
-  private static final long RETRANSMIT_NANOS = 200_000_000;
-  private static final int RETRANSMITS_MAX = 15;
-
-  /** A packet or connection that does not get through. */
+  /** The delay of a packet or connection that does not get through. */
   static final long LOST = -1;
 
-  private final Climate climate;
+  private static final long BURST_SLOT_NANOS = 200 * MILLI;
+  private static final double BURST_LOSS = 0.8;
+  private static final long BACKLOG_NANOS_MAX = 200 * MILLI;
+  private static final long RETRANSMIT_NANOS = 200 * MILLI;
+  private static final int RETRANSMITS_MAX = 15;
+
+  /** A sender and receiver of packets. */
+  static class Host {
+    final int index;
+    private long sendingUntilNanos;
+
+    Host(int index) {
+      this.index = index;
+    }
+  }
+
+  /**
+   * The conditions without injected faults.
+   *
+   * @param jitterMillis the mean of an exponential delay that is added to the minimum
+   * @param tailShare share of packets with ten times the jitter, which reorders them
+   * @param burstShare share of a link's 200 ms slots in which four of five packets are lost
+   * @param bytesPerSecond what a host can send; a backlog of more than 200 ms is dropped
+   */
+  record Profile(
+      String name,
+      double delayMillisMin,
+      double jitterMillis,
+      double tailShare,
+      double loss,
+      double burstShare,
+      double duplicateShare,
+      double bytesPerSecond) {
+    static final Profile LAN = lan(0);
+
+    static Profile lan(double loss) {
+      return new Profile("lan", 0.1, 0.15, 0.001, loss, 0, 0, 1e8);
+    }
+  }
+
+  /**
+   * A fault of some links.
+   *
+   * @param links selects them by sender and receiver
+   * @param rejects true if connections are refused, as by a firewall with REJECT
+   */
+  record Rule(BiPredicate<Host, Host> links, double loss, long delayNanos, boolean rejects) {
+    static Rule loss(double share, BiPredicate<Host, Host> links) {
+      return new Rule(links, share, 0, false);
+    }
+
+    static Rule cut(BiPredicate<Host, Host> links) {
+      return loss(1, links);
+    }
+
+    Rule rejecting() {
+      return new Rule(links, loss, delayNanos, true);
+    }
+  }
+
+  /** The active faults. */
+  final List<Rule> rules = new ArrayList<>();
+
+  private final Profile profile;
+  private final Scheduler time;
   private final RandomGenerator random;
   private final long burstSeed;
-  private final List<LinkRule> rules = new ArrayList<>();
-  private long[] sentUntilNanos = new long[64];
 
-  Network(Climate climate, RandomGenerator random) {
-    this.climate = climate;
+  Network(Profile profile, Scheduler time, RandomGenerator random) {
+    this.profile = profile;
+    this.time = time;
     this.random = random;
     this.burstSeed = random.nextLong();
   }
 
-  Climate climate() {
-    return climate;
+  /** Returns a rule that cuts and restores links in turn, each time for this long. */
+  Rule flipFlop(double seconds, BiPredicate<Host, Host> links) {
+    return Rule.cut(links.and((from, to) -> time.now() / Scheduler.nanos(seconds) % 2 == 0));
   }
 
-  void add(LinkRule rule) {
-    rules.add(rule);
-  }
-
-  void remove(LinkRule rule) {
-    rules.remove(rule);
-  }
-
-  /** Nanoseconds until a datagram arrives, or {@link #LOST}. */
-  long datagramNanos(int from, int to, int bytes, long nowNanos) {
-    long queued = queuedNanos(from, bytes, nowNanos);
-    if (queued > BACKLOG_NANOS_MAX || isLost(from, to, nowNanos)) {
-      return LOST;
+  /** Sends one copy of a datagram. */
+  void datagram(Host from, Host to, int bytes, Runnable arrival) {
+    long queued = queuedNanos(from, bytes);
+    if (queued <= BACKLOG_NANOS_MAX && !isLost(from, to)) {
+      time.later(queued + delayNanos(from, to), arrival);
     }
-    return queued + delayNanos(from, to);
   }
 
+  /** Draws whether a datagram is sent twice. */
   boolean isDuplicated() {
-    return climate.duplicates() > 0 && random.nextDouble() < climate.duplicates();
+    return profile.duplicateShare > 0 && random.nextDouble() < profile.duplicateShare;
   }
 
-  /** Nanoseconds until a frame sent over a connection arrives, or {@link #LOST} when cut. */
-  long streamNanos(int from, int to, int bytes, long nowNanos) {
-    if (isCut(from, to, nowNanos) || isCut(to, from, nowNanos)) {
-      return LOST;
+  /** Connects and sends a frame. Lost segments are retransmitted. */
+  void stream(Host from, Host to, int bytes, Runnable arrival) {
+    if (isCut(from, to) || isCut(to, from)) {
+      return;
     }
-    // Connect, then send. Lost segments are retransmitted after a delay.
-    long nanos = queuedNanos(from, bytes, nowNanos) + 3 * delayNanos(from, to);
-    int retransmits = 0;
-    while (isLost(from, to, nowNanos) || isLost(to, from, nowNanos)) {
-      nanos += RETRANSMIT_NANOS << Math.min(retransmits, 3);
-      if (++retransmits > RETRANSMITS_MAX) {
-        return LOST;
+    long nanos = queuedNanos(from, bytes) + 3 * delayNanos(from, to);
+    for (int retransmits = 0; retransmits <= RETRANSMITS_MAX; retransmits++) {
+      if (!isLost(from, to) && !isLost(to, from)) {
+        time.later(nanos, arrival);
+        return;
       }
+      nanos += RETRANSMIT_NANOS << Math.min(retransmits, 3);
     }
-    return nanos;
   }
 
-  /** Nanoseconds of a connection attempt's round trip, or {@link #LOST}. */
-  long connectNanos(int from, int to, long nowNanos) {
-    boolean lost = isLost(from, to, nowNanos) || isLost(to, from, nowNanos);
+  /** Returns the time of a round trip, or {@link #LOST}. */
+  long roundTripNanos(Host from, Host to) {
+    boolean lost = isLost(from, to) || isLost(to, from);
     return lost ? LOST : delayNanos(from, to) + delayNanos(to, from);
   }
 
-  /** True when a firewall refuses connections of this one to that one. */
-  boolean isRejected(int from, int to, long nowNanos) {
-    for (int i = 0; i < rules.size(); i++) {
-      if (rules.get(i).rejects() && rules.get(i).loss(from, to, nowNanos) >= 1) {
-        return true;
-      }
-    }
-    return false;
+  boolean isRejected(Host from, Host to) {
+    return rules.stream().anyMatch(rule -> rule.rejects && rule.links.test(from, to));
   }
 
-  boolean isCut(int from, int to, long nowNanos) {
-    for (int i = 0; i < rules.size(); i++) {
-      if (rules.get(i).loss(from, to, nowNanos) >= 1) {
-        return true;
-      }
-    }
-    return false;
+  boolean isCut(Host from, Host to) {
+    return rules.stream().anyMatch(rule -> rule.loss >= 1 && rule.links.test(from, to));
   }
 
-  private long queuedNanos(int from, int bytes, long nowNanos) {
-    while (from >= sentUntilNanos.length) {
-      sentUntilNanos = java.util.Arrays.copyOf(sentUntilNanos, 2 * sentUntilNanos.length);
+  private long queuedNanos(Host from, int bytes) {
+    long backlog = Math.max(0, from.sendingUntilNanos - time.now());
+    if (backlog <= BACKLOG_NANOS_MAX) {
+      backlog += Scheduler.nanos(bytes / profile.bytesPerSecond);
+      from.sendingUntilNanos = time.now() + backlog;
     }
-    long start = Math.max(nowNanos, sentUntilNanos[from]);
-    if (start - nowNanos > BACKLOG_NANOS_MAX) {
-      return start - nowNanos;
-    }
-    sentUntilNanos[from] = start + (long) (bytes / climate.bytesPerSecond() * 1e9);
-    return sentUntilNanos[from] - nowNanos;
+    return backlog;
   }
 
-  private boolean isLost(int from, int to, long nowNanos) {
-    double passes = 1 - climate.loss();
-    if (climate.burstShare() > 0 && isBurst(from, to, nowNanos)) {
+  private boolean isLost(Host from, Host to) {
+    double passes = 1 - profile.loss;
+    if (profile.burstShare > 0 && isBurst(from.index, to.index)) {
       passes *= 1 - BURST_LOSS;
     }
-    for (int i = 0; i < rules.size(); i++) {
-      passes *= 1 - rules.get(i).loss(from, to, nowNanos);
+    for (Rule rule : rules) {
+      passes *= rule.links.test(from, to) ? 1 - rule.loss : 1;
     }
     return passes < 1 && random.nextDouble() >= passes;
   }
 
-  /** Whether this link is in a burst of loss: a hash of link and time, so it needs no state. */
-  private boolean isBurst(int from, int to, long nowNanos) {
-    long slot = nowNanos / BURST_SLOT_NANOS;
-    long mixed = burstSeed ^ (slot * 0x9E3779B97F4A7C15L) ^ ((long) from << 40) ^ ((long) to << 20);
-    mixed = (mixed ^ (mixed >>> 30)) * 0xBF58476D1CE4E5B9L;
-    mixed = (mixed ^ (mixed >>> 27)) * 0x94D049BB133111EBL;
-    mixed ^= mixed >>> 31;
-    return (mixed >>> 11) * 0x1.0p-53 < climate.burstShare();
+  /** Hashes the link and the time, so that bursts need no state. */
+  private boolean isBurst(long from, long to) {
+    long slot = time.now() / BURST_SLOT_NANOS;
+    long hash = burstSeed ^ (slot * 0x9E3779B97F4A7C15L) ^ (from << 40) ^ (to << 20);
+    hash = (hash ^ (hash >>> 30)) * 0xBF58476D1CE4E5B9L;
+    hash = (hash ^ (hash >>> 27)) * 0x94D049BB133111EBL;
+    return ((hash ^ (hash >>> 31)) >>> 11) * 0x1.0p-53 < profile.burstShare;
   }
 
-  private long delayNanos(int from, int to) {
-    long added = 0;
-    for (int i = 0; i < rules.size(); i++) {
-      added += rules.get(i).delayNanos(from, to);
+  private long delayNanos(Host from, Host to) {
+    long nanos = (long) (profile.delayMillisMin * MILLI);
+    for (Rule rule : rules) {
+      nanos += rule.delayNanos > 0 && rule.links.test(from, to) ? rule.delayNanos : 0;
     }
-    double extra = -Math.log(1 - random.nextDouble()) * climate.delayNanosMean();
-    double times = random.nextDouble() < climate.tailShare() ? 10 : 1;
-    return added + climate.delayNanosMin() + (long) (times * extra);
+    double jitter = -Math.log(1 - random.nextDouble()) * (profile.jitterMillis * MILLI);
+    return nanos + (long) (random.nextDouble() < profile.tailShare ? 10 * jitter : jitter);
   }
 }

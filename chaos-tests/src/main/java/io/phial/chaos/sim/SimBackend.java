@@ -1,22 +1,29 @@
 package io.phial.chaos.sim;
 
+import static io.phial.chaos.sim.Scheduler.MILLI;
+import static io.phial.chaos.sim.Scheduler.SECOND;
+import static io.phial.chaos.sim.Scheduler.nanos;
+
 import io.phial.chaos.scenario.Backend;
 import io.phial.chaos.scenario.Playback;
 import io.phial.chaos.scenario.Scenario;
 import io.phial.chaos.scenario.Scenario.Clients;
 import io.phial.chaos.scenario.Scenario.Step;
+import io.phial.chaos.sim.Network.Host;
+import io.phial.chaos.sim.Network.Rule;
 import io.phial.client.Phial;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.Verdict;
+import io.phial.core.registry.VerdictSink;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
-import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,12 +32,17 @@ import org.jspecify.annotations.Nullable;
  * all clients, and shares the faults of that node.
  */
 public final class SimBackend implements Backend {
-  private static final long QUOTA_PERIOD_NANOS = 100 * World.MILLI;
+  private static final long QUOTA_PERIOD_NANOS = 100 * MILLI;
 
   private final Scenario scenario;
   private final Consumer<String> notes;
-  private final World world;
+  private final SimCluster cluster;
+  private final Scheduler time;
   private final Map<String, List<SimClient>> groups = new HashMap<>();
+
+  /** Clients have no network faults of their own, so they share a host. */
+  private final Host clientHost = new Host(-1);
+
   private @Nullable SimIngress ingress;
   private @Nullable Playback log;
 
@@ -39,42 +51,33 @@ public final class SimBackend implements Backend {
     this.scenario = scenario;
     this.notes = notes;
     int zones = scenario.cluster().zones();
-    world = new World(seed, MemberOptions.defaults(), Climate.LAN, zones, Narrator.silent());
+    cluster = new SimCluster(seed, MemberOptions.defaults(), Network.Profile.LAN, zones);
+    time = cluster.time;
   }
 
   @Override
   public void start(Playback log) {
     this.log = log;
-    world.listen((observer, e) -> log.addState(observer.id, e.node().id(), e.to().name()));
-    scenario.nodes().forEach(world::create);
-    for (SimNode node : world.nodes()) {
-      world.later(world.random().nextLong(World.SECOND), () -> boot(node));
-    }
+    cluster.listeners.add(
+        v -> log.addState(v.observer().id, v.subject().id, v.event().to().name()));
+    scenario.nodes().forEach(cluster::add);
+    cluster.nodes.forEach(node -> time.later(cluster.random.nextLong(SECOND), () -> boot(node)));
     scenario.clients().forEach(this::startClients);
   }
 
-  /** True for m1 and for the node that has taken its address. */
-  private boolean hasShard(SimNode node) {
-    return node.info.gossip().equals(world.seeds().get(0));
-  }
-
+  /** Returns m1, or the node that has taken its address. */
   private SimNode owner() {
-    return world.nodes().stream().filter(this::hasShard).reduce((a, b) -> b).orElseThrow();
+    return cluster.at(cluster.seeds.get(0));
   }
 
   private void boot(SimNode node) {
-    node.boot(world.wallSeconds());
+    node.start();
     Playback verdicts = log;
-    if (hasShard(node) && verdicts != null) {
-      int life = node.life;
-      SimIngress started =
-          new SimIngress(
-              world.time(),
-              world.random().split(),
-              ShardOptions.defaults(),
-              (row, change) -> verdicts.addState(node.id, change.id(), change.to().name()));
-      started.runWhile(() -> node.life == life && !node.isPaused());
-      ingress = started;
+    if (node == owner() && verdicts != null) {
+      int process = node.generation;
+      VerdictSink sink = (row, v) -> verdicts.addState(node.id, v.id(), v.to().name());
+      ingress = new SimIngress(time, cluster.random.split(), ShardOptions.defaults(), sink);
+      ingress.isRunning = () -> node.generation == process && !node.isPaused();
     }
   }
 
@@ -84,51 +87,43 @@ public final class SimBackend implements Backend {
       Phial.Builder options =
           Phial.builder()
               .interval(Duration.ofNanos(nanos(group.interval())))
-              .incarnation(1 + world.now() / World.MILLI)
-              .random(world.random().split());
-      // Clients have no faults of their own in the network, so they share the last index.
-      SimClient client =
-          new SimClient(2 * scenario.nodes().size(), id, options, world.time(), this::send);
-      world.later(world.random().nextLong(World.SECOND), client::start);
+              .incarnation(1 + time.now() / MILLI)
+              .random(cluster.random.split());
+      SimClient client = new SimClient(clientHost, id, options, time, this::send);
+      time.later(cluster.random.nextLong(SECOND), client::start);
       clients.add(client);
     }
     groups.put(group.name(), clients);
   }
 
-  private void send(SimClient client, int port, int address, byte[] beat) {
+  private void send(SimClient.Datagram beat) {
     SimNode owner = owner();
+    Network network = cluster.network;
     Consumer<byte[]> answer =
-        data -> travel(owner.index, client.index, data, () -> client.receive(port, address, data));
+        data -> network.datagram(owner, clientHost, data.length, () -> beat.reply().accept(data));
     Runnable arrival =
         () -> {
           SimIngress current = ingress;
           if (owner.up && current != null) {
-            owner.input(() -> current.onDatagram(0, beat, client.id, answer));
+            owner.input(() -> current.onDatagram(0, beat.data(), beat.sender(), answer));
           }
         };
-    travel(client.index, owner.index, beat, arrival);
-  }
-
-  private void travel(int from, int to, byte[] data, Runnable arrival) {
-    long nanos = world.network().datagramNanos(from, to, data.length, world.now());
-    if (nanos != Network.LOST) {
-      world.later(nanos, arrival);
-    }
+    network.datagram(clientHost, owner, beat.data().length, arrival);
   }
 
   @Override
   public double now() {
-    return world.now() / 1e9;
+    return time.now() / 1e9;
   }
 
   @Override
-  public void runUntil(double time) {
-    world.run(Math.max(0, time - now()));
+  public void runUntil(double seconds) {
+    time.run(Math.max(0, seconds - now()));
   }
 
   @Override
   public void inject(Step step) {
-    for (SimNode node : List.copyOf(world.nodes())) {
+    for (SimNode node : List.copyOf(cluster.nodes)) {
       if (step.members().contains(node.id)) {
         inject(step, node, nanos(step.lasts()));
       }
@@ -138,41 +133,36 @@ public final class SimBackend implements Backend {
       if (step.members().contains(group.name()) && step.fault() == Scenario.Kind.FREEZE) {
         clients.forEach(client -> client.pause(nanos(step.lasts())));
       } else if (step.members().contains(group.name())) {
-        clients.forEach(SimClient::die);
-        world.later(nanos(step.lasts()), () -> startClients(group));
+        clients.forEach(SimClient::kill);
+        time.later(nanos(step.lasts()), () -> startClients(group));
       }
     }
   }
 
   private void inject(Step step, SimNode node, long nanos) {
-    int self = node.index;
     // Links are cut by address, so the cut also applies to the successor of a replaced node.
     List<String> others =
         step.others().stream().flatMap(id -> Stream.of(id, Scenario.successor(id))).toList();
-    IntPredicate isOther =
-        i -> i < world.nodes().size() && others.contains(world.nodes().get(i).id);
+    BiPredicate<Host, Host> outbound =
+        (from, to) -> from == node && to instanceof SimNode other && others.contains(other.id);
     switch (step.fault()) {
       case KILL -> during(nanos, node::kill, () -> boot(node));
       case RESTART -> during(nanos, node::leave, () -> boot(node));
-      case REPLACE ->
-          during(
-              nanos,
-              node::kill,
-              () -> boot(world.create(Scenario.successor(node.id), node.info.gossip())));
+      case REPLACE -> {
+        String id = Scenario.successor(node.id);
+        during(nanos, node::kill, () -> boot(cluster.add(id, node.info.gossip())));
+      }
       case FREEZE -> pause(node, nanos);
-      case PARTITION ->
-          apply(
-              nanos,
-              (a, b, now) ->
-                  (a == self && isOther.test(b)) || (b == self && isOther.test(a)) ? 1 : 0);
-      case BLOCK -> apply(nanos, (from, to, now) -> from == self && isOther.test(to) ? 1 : 0);
-      case LOSS -> apply(nanos, (from, to, now) -> to == self ? step.amount() : 0);
-      case DELAY -> apply(nanos, LinkRule.delay(self, nanos(step.amount())));
+      case PARTITION -> apply(nanos, Rule.cut(outbound.or((from, to) -> outbound.test(to, from))));
+      case BLOCK -> apply(nanos, Rule.cut(outbound));
+      case LOSS -> apply(nanos, Rule.loss(step.amount(), (from, to) -> to == node));
+      case DELAY ->
+          apply(nanos, new Rule((a, b) -> a == node || b == node, 0, nanos(step.amount()), false));
       case THROTTLE -> {
         // Simulated work takes no time, so assume that the node uses up its quota in each period.
         long waitNanos = (long) (QUOTA_PERIOD_NANOS * Math.max(0, 1 - step.amount()));
         for (long at = 0; at < nanos; at += QUOTA_PERIOD_NANOS) {
-          world.later(at, () -> pause(node, waitNanos));
+          time.later(at, () -> pause(node, waitNanos));
         }
       }
       case CLOCK_JUMP, HANG_HAZELCAST ->
@@ -181,28 +171,26 @@ public final class SimBackend implements Backend {
   }
 
   private void pause(SimNode node, long nanos) {
-    int life = node.life;
-    during(
+    int process = node.generation;
+    time.later(
         nanos,
-        node::pause,
         () -> {
-          if (node.life == life) {
-            if (hasShard(node) && ingress != null) {
-              // The worse order: the timer fires before the queued beats are read.
-              ingress.shard().onTick(world.now());
-            }
-            node.resume();
+          if (node.generation == process && node == owner() && ingress != null) {
+            // The worse order: the timer fires before the queued beats are read.
+            ingress.shard.onTick(time.now());
           }
         });
+    node.pause(nanos);
   }
 
-  private void apply(long nanos, LinkRule rule) {
-    during(nanos, () -> world.network().add(rule), () -> world.network().remove(rule));
+  private void apply(long nanos, Rule rule) {
+    List<Rule> rules = cluster.network.rules;
+    during(nanos, () -> rules.add(rule), () -> rules.remove(rule));
   }
 
   private void during(long nanos, Runnable begin, Runnable end) {
     begin.run();
-    world.later(nanos, end);
+    time.later(nanos, end);
   }
 
   @Override
@@ -210,14 +198,10 @@ public final class SimBackend implements Backend {
     if (ingress == null || !owner().up) {
       return 0;
     }
-    Shard shard = ingress.shard();
+    Shard shard = ingress.shard;
     return group.ids().stream()
         .mapToInt(shard::rowOf)
         .filter(row -> row != Shard.NONE && shard.verdict(row) == Verdict.ALIVE)
         .count();
-  }
-
-  private static long nanos(double seconds) {
-    return (long) (seconds * World.SECOND);
   }
 }

@@ -1,5 +1,6 @@
 package io.phial.chaos.sim;
 
+import io.phial.chaos.sim.Network.Host;
 import io.phial.client.DrivenClient;
 import io.phial.client.Phial;
 import io.phial.core.wire.Endpoint;
@@ -7,54 +8,47 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** A simulated SDK client with a bad network and occasional pauses. */
+/** The process, socket and timer around one real SDK client. */
 final class SimClient {
   private static final List<Endpoint> NODES =
       IntStream.range(0, SimIngress.NODES)
           .mapToObj(node -> new Endpoint("10.0.0." + (node + 1), 7070))
           .toList();
 
-  /** Carries the client's datagrams, along with their source port. */
-  @FunctionalInterface
-  interface Path {
-    void send(SimClient from, int port, int node, byte[] datagram);
-  }
-
-  /** The network index. Nodes have the lowest indexes. */
-  final int index;
+  /**
+   * A datagram to a node.
+   *
+   * @param sender stands for the source address and port
+   * @param reply delivers a datagram to that address
+   */
+  record Datagram(Host from, String sender, int node, byte[] data, Consumer<byte[]> reply) {}
 
   final String id;
-  private final Timeline time;
-  private final DrivenClient sdk;
+  final DrivenClient sdk;
+  private final Scheduler time;
   private int port = 1;
   private boolean dead;
   private long pausedUntilNanos;
   private long timerNanos = -1;
 
-  SimClient(int index, String id, Phial.Builder options, Timeline time, Path path) {
-    this.index = index;
+  SimClient(Host host, String id, Phial.Builder options, Scheduler time, Consumer<Datagram> out) {
     this.id = id;
     this.time = time;
-    this.sdk =
-        options.id(id).nodes(NODES).driven((node, data) -> path.send(this, port, node, data));
+    sdk =
+        options.id(id).nodes(NODES).driven((node, data) -> out.accept(datagram(host, node, data)));
+  }
+
+  private Datagram datagram(Host host, int node, byte[] data) {
+    int source = port;
+    return new Datagram(host, id + " " + source, node, data, reply -> receive(source, node, reply));
   }
 
   void start() {
-    input(client -> client.start(time.now()));
-  }
-
-  /** Beats sent so far. */
-  long beats() {
-    return sdk.status().beats();
-  }
-
-  /** Returns whether the client has received a welcome. */
-  boolean isWelcomed() {
-    return sdk.status().registrations() > 0;
+    input(() -> sdk.start(time.now()));
   }
 
   /** Stops the client permanently. */
-  void die() {
+  void kill() {
     dead = true;
   }
 
@@ -64,7 +58,7 @@ final class SimClient {
   }
 
   void background(boolean value) {
-    input(client -> client.background(value, time.now()));
+    input(() -> sdk.background(value, time.now()));
   }
 
   /** Pauses the client. It reads queued input afterwards. */
@@ -73,25 +67,21 @@ final class SimClient {
   }
 
   /** Delivers a datagram unless it targets an old port. */
-  void receive(int toPort, int node, byte[] data) {
+  private void receive(int toPort, int node, byte[] data) {
     if (toPort == port) {
-      input(client -> client.receive(node, data, data.length, time.now()));
+      input(() -> sdk.receive(node, data, data.length, time.now()));
     }
   }
 
-  private void input(Consumer<DrivenClient> what) {
+  private void input(Runnable action) {
     if (dead) {
       return;
     }
     if (pausedUntilNanos > time.now()) {
-      time.later(pausedUntilNanos - time.now(), () -> input(what));
+      time.later(pausedUntilNanos - time.now(), () -> input(action));
       return;
     }
-    what.accept(sdk);
-    arm();
-  }
-
-  private void arm() {
+    action.run();
     long at = Math.max(time.now() + 1, sdk.wakeAtNanos());
     if (at != timerNanos) {
       timerNanos = at;
@@ -103,7 +93,7 @@ final class SimClient {
     // Ignore timers that have been superseded.
     if (at == timerNanos) {
       timerNanos = -1;
-      input(client -> client.wake(time.now()));
+      input(() -> sdk.wake(time.now()));
     }
   }
 }

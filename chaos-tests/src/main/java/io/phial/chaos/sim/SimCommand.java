@@ -1,9 +1,19 @@
 package io.phial.chaos.sim;
 
-import io.phial.core.member.MemberOptions;
+import io.phial.chaos.prove.Claims;
+import io.phial.chaos.sim.RandomRun.Result;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -38,7 +48,6 @@ public final class SimCommand implements Callable<Integer> {
   @Option(
       names = "--nodes",
       paramLabel = "A..B",
-      defaultValue = "5..50",
       description = "How many nodes, 3 to 500 (default ${DEFAULT-VALUE}).")
   private String nodes = "5..50";
 
@@ -52,72 +61,87 @@ public final class SimCommand implements Callable<Integer> {
       names = "--threads",
       paramLabel = "N",
       description = "Seeds to run in parallel (default: number of cores).")
-  private @Nullable Integer threads;
+  private int threads = Runtime.getRuntime().availableProcessors();
+
+  private final List<Result> results = new ArrayList<>();
 
   @Override
-  public Integer call() throws InterruptedException {
-    int[] range = range();
+  public Integer call() throws InterruptedException, ExecutionException {
+    check(nodes.matches("\\d{1,9}(\\.\\.\\d{1,9})?"), "--nodes must be A..B, was " + nodes);
+    String[] range = nodes.split("\\.\\.", -1);
+    int min = Integer.parseInt(range[0]);
+    int max = Integer.parseInt(range[range.length - 1]);
     int count = seeds != null ? seeds : seed != null ? 1 : 100;
-    long first = seed == null ? 1 : seed;
-    int parallel = threads == null ? Runtime.getRuntime().availableProcessors() : threads;
+    check(
+        min >= 3 && max >= min && max <= NODES_LIMIT,
+        "--nodes must be A..B with 3 <= A <= B <= " + NODES_LIMIT + ", was " + nodes);
     check(count >= 1, "--seeds must be 1 or more, was " + count);
-    check(parallel >= 1, "--threads must be 1 or more, was " + parallel);
+    check(threads >= 1, "--threads must be 1 or more, was " + threads);
     check(!narrate || count == 1, "--narrate requires exactly one seed, got " + count);
-    PrintWriter out = specOrThrow().commandLine().getOut();
-    MemberOptions options = MemberOptions.defaults();
-    List<SeedResult> results;
-    if (narrate) {
-      Narrator narrator = Narrator.to(out::println);
-      results = List.of(new SeedRun(first, range[0], range[1], options, narrator).play());
-    } else {
-      results =
-          SeedSweep.play(
-              first, count, range[0], range[1], options, parallel, result -> tell(out, result));
-    }
-    out.println(
-        json
-            ? SweepReport.json(results, range[0], range[1])
-            : SweepReport.text(results, range[0], range[1]));
-    out.flush();
-    return SweepReport.violations(results) == 0 ? 0 : 1;
-  }
-
-  private void tell(PrintWriter out, SeedResult result) {
-    if (result.violations().isEmpty()) {
-      return;
-    }
-    out.println("seed " + result.seed() + " broke an invariant:");
-    result.violations().forEach(line -> out.println("  " + line));
-    out.println(
-        "  replay: phial-chaos sim --seed " + result.seed() + " --nodes " + nodes + " --narrate");
-    out.flush();
-  }
-
-  private int[] range() {
-    String[] parts = nodes.split("\\.\\.", -1);
+    PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
+    Consumer<String> log = narrate ? out::println : null;
+    ExecutorService pool = Executors.newFixedThreadPool(threads);
     try {
-      int min = Integer.parseInt(parts[0]);
-      int max = parts.length == 1 ? min : Integer.parseInt(parts[1]);
-      check(
-          parts.length <= 2 && min >= 3 && max >= min && max <= NODES_LIMIT,
-          "--nodes must be A..B with 3 <= A <= B <= " + NODES_LIMIT + ", was " + nodes);
-      return new int[] {min, max};
-    } catch (NumberFormatException e) {
-      throw new ParameterException(
-          specOrThrow().commandLine(), "--nodes must be A..B, was " + nodes, e);
+      List<Future<Result>> pending = new ArrayList<>();
+      for (int i = 0; i < count; i++) {
+        long next = (seed == null ? 1 : seed) + i;
+        pending.add(pool.submit(() -> new RandomRun(next, min, max, log).play()));
+      }
+      for (Future<Result> future : pending) {
+        add(future.get(), out);
+      }
+    } finally {
+      pool.shutdownNow();
     }
+    out.println(summary(min, max));
+    out.flush();
+    return results.stream().allMatch(result -> result.violations().isEmpty()) ? 0 : 1;
   }
 
   private void check(boolean holds, String message) {
     if (!holds) {
-      throw new ParameterException(specOrThrow().commandLine(), message);
+      throw new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
     }
   }
 
-  private CommandSpec specOrThrow() {
-    if (spec == null) {
-      throw new IllegalStateException("picocli has not set the command's model");
+  private void add(Result result, PrintWriter out) {
+    results.add(result);
+    if (!result.violations().isEmpty()) {
+      out.println("seed " + result.seed() + " broke an invariant:");
+      result.violations().forEach(line -> out.println("  " + line));
+      out.println(
+          "  replay: phial-chaos sim --seed " + result.seed() + " --nodes " + nodes + " --narrate");
+      out.flush();
     }
-    return spec;
+  }
+
+  private String summary(int min, int max) {
+    String format =
+        json
+            ? "{\"seeds\":%1$d,\"nodes\":\"%2$d..%3$d\",\"violations\":%5$d,"
+                + "\"unreachableMedianMs\":%7$s,\"deadMedianMs\":%8$s,\"falseDead\":%6$d,"
+                + "\"bytesPerNodePerSecond\":%9$s}"
+            : "%d seeds, %d to %d nodes, %d events: %d violations, %d wrong DEAD%n"
+                + "hang: UNREACHABLE at all others after %s ms, DEAD after %s ms (medians)%n"
+                + "calm: %s bytes per node and second (median); worst ten seconds of any node: %d"
+                + " bytes per second";
+    return String.format(
+        Locale.ROOT,
+        format,
+        results.size(),
+        min,
+        max,
+        results.stream().mapToLong(Result::events).sum(),
+        results.stream().mapToInt(result -> result.violations().size()).sum(),
+        results.stream().mapToInt(Result::falseDeaths).sum(),
+        median(Result::unreachableMillis),
+        median(Result::deadMillis),
+        median(Result::bytesPerSecond),
+        results.stream().mapToLong(Result::bytesPerSecondMax).max().orElse(0));
+  }
+
+  private String median(ToDoubleFunction<Result> value) {
+    double median = Claims.median(results.stream().mapToDouble(value).filter(Double::isFinite));
+    return Double.isNaN(median) ? "null" : String.format(Locale.ROOT, "%.1f", median);
   }
 }

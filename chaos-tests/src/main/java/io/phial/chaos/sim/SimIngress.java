@@ -1,5 +1,8 @@
 package io.phial.chaos.sim;
 
+import static io.phial.chaos.sim.Scheduler.MILLI;
+
+import io.phial.chaos.sim.Network.Host;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.IntervalRule;
@@ -20,13 +23,13 @@ import io.phial.core.wire.RegistrationMessage.Welcome;
 import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.clients.PendingIntervals;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /**
  * Simulates the UDP ingress of a few nodes. The first node owns all slots and runs a real shard.
@@ -35,33 +38,37 @@ import java.util.random.RandomGenerator;
 final class SimIngress {
   static final int NODES = 3;
 
-  private static final long MILLI = World.MILLI;
   private static final SessionMasterSecret SECRET =
       SessionMasterSecret.of(new byte[SessionMasterSecret.BYTES]);
 
-  private final Timeline time;
+  /**
+   * The ingress of one node.
+   *
+   * @param unknown the sessions that must register again
+   */
+  private record Node(Host host, PendingIntervals intervals, Set<Integer> unknown) {}
+
+  final Shard shard;
+
+  /** The shard gets no ticks while this is false. */
+  BooleanSupplier isRunning = () -> true;
+
+  private final Scheduler time;
   private final Network lan;
   private final SessionAllocator sessions;
   private final Profiles profiles;
-  private final Shard shard;
   private final PhaseSpreader phases = new PhaseSpreader();
-  private final List<PendingIntervals> told = new ArrayList<>();
+  private final List<Node> nodes =
+      IntStream.range(0, NODES)
+          .mapToObj(i -> new Node(new Host(i), new PendingIntervals(), new HashSet<>()))
+          .toList();
 
-  /** Per node, the sessions that must register again. */
-  private final List<Set<Integer>> strangers = new ArrayList<>();
-
-  private BooleanSupplier isRunning = () -> true;
-
-  SimIngress(Timeline time, RandomGenerator random, ShardOptions options, VerdictSink sink) {
+  SimIngress(Scheduler time, RandomGenerator random, ShardOptions options, VerdictSink sink) {
     this.time = time;
-    this.lan = new Network(Climate.LAN, random);
-    this.sessions = new SessionAllocator(random);
-    this.profiles = options.allProfiles();
-    this.shard = new Shard(options, sink, time.now());
-    for (int i = 0; i < NODES; i++) {
-      told.add(new PendingIntervals());
-      strangers.add(new HashSet<>());
-    }
+    lan = new Network(Network.Profile.LAN, time, random);
+    sessions = new SessionAllocator(random);
+    profiles = options.allProfiles();
+    shard = new Shard(options, sink, time.now());
     tick(options.tickNanos());
   }
 
@@ -76,15 +83,6 @@ final class SimIngress {
         });
   }
 
-  /** Skips the ticks while the condition is false. */
-  void runWhile(BooleanSupplier condition) {
-    isRunning = condition;
-  }
-
-  Shard shard() {
-    return shard;
-  }
-
   /**
    * A datagram of a client arrived at a node.
    *
@@ -94,30 +92,28 @@ final class SimIngress {
   void onDatagram(int node, byte[] data, String sender, Consumer<byte[]> answer) {
     BeatCodec.Kind kind = BeatCodec.kindOf(data, data.length);
     if (kind == BeatCodec.Kind.BEAT) {
-      onBeat(node, data, answer);
+      onBeat(nodes.get(node), data, answer);
     } else if (RegistrationMessage.decode(data, data.length) instanceof Hello hello) {
-      onHello(node, hello, sender, answer);
+      onHello(nodes.get(node), hello, sender, answer);
     } else {
       throw new IllegalStateException("clients here only register and beat, kind=" + kind);
     }
   }
 
-  private void onHello(int node, Hello hello, String sender, Consumer<byte[]> answer) {
+  private void onHello(Node node, Hello hello, String sender, Consumer<byte[]> answer) {
     long wallMillis = time.now() / MILLI;
     if (!SECRET.isCookie(hello.cookie(), sender, hello.id(), wallMillis)) {
       long cookie = SECRET.cookie(sender, hello.id(), wallMillis);
       answer.accept(new Challenge(hello.nonce(), cookie).encode());
       return;
     }
-    between(
+    hop(
         node,
         () -> {
           ClientSpec spec = shard.pacing().underLoad(spec(hello));
           SessionAllocator.Given given = sessions.give(shard, spec);
           shard.register(spec.withSession(given.current(), spec.intervalNanos()), time.now());
-          between(
-              node,
-              () -> answer.accept(welcome(node, hello, given.session(), spec.intervalNanos())));
+          hop(node, () -> answer.accept(welcome(node, hello, given.session(), spec)));
         });
   }
 
@@ -137,19 +133,16 @@ final class SimIngress {
         .withTerms(terms);
   }
 
-  private byte[] welcome(int node, Hello hello, int session, long intervalNanos) {
-    told.get(node).remove(session);
-    strangers.get(node).remove(session);
-    int first =
-        hello.usage().isSaid()
-            ? (int) (phases.firstBeatNanos(intervalNanos, time.now()) / MILLI)
-            : -1;
+  private byte[] welcome(Node node, Hello hello, int session, ClientSpec spec) {
+    node.intervals.remove(session);
+    node.unknown.remove(session);
+    long nanos = spec.intervalNanos();
+    long first = hello.usage().isSaid() ? phases.firstBeatNanos(nanos, time.now()) / MILLI : -1;
     SessionKey key = SECRET.keyOf(session);
-    int millis = (int) (intervalNanos / MILLI);
-    return new Welcome(hello.nonce(), session, key, millis, first).encode();
+    return new Welcome(hello.nonce(), session, key, (int) (nanos / MILLI), (int) first).encode();
   }
 
-  private void onBeat(int node, byte[] data, Consumer<byte[]> answer) {
+  private void onBeat(Node node, byte[] data, Consumer<byte[]> answer) {
     int session = BeatCodec.session(data);
     int counter = BeatCodec.counter(data);
     SessionKey key = SECRET.keyOf(session);
@@ -157,12 +150,12 @@ final class SimIngress {
     if (!asks && !BeatCodec.isQuietBeat(key, data)) {
       throw new IllegalStateException("beat must be authentic, session=" + session);
     }
-    int flags = strangers.get(node).contains(session) ? BeatCodec.REGISTER_AGAIN : 0;
-    int toldMillis = told.get(node).take(session, counter);
+    int flags = node.unknown.contains(session) ? BeatCodec.REGISTER_AGAIN : 0;
+    int toldMillis = node.intervals.take(session, counter);
     if (asks || flags != 0 || toldMillis != 0) {
       answer.accept(BeatCodec.ack(key, session, counter, flags, toldMillis));
     }
-    between(
+    hop(
         node,
         () -> {
           int row = SessionAllocator.rowOf(shard, session);
@@ -172,22 +165,22 @@ final class SimIngress {
           if (row == Shard.NONE
               || SessionAllocator.isToRenew(session, counter)
               || shard.isLost(row, counter)) {
-            between(node, () -> strangers.get(node).add(session));
+            hop(node, () -> node.unknown.add(session));
             return;
           }
           int millis = shard.pacing().toTellMillis(row);
           if (millis > 0) {
-            between(node, () -> told.get(node).put(session, counter, millis, time.now()));
+            hop(node, () -> node.intervals.put(session, counter, millis, time.now()));
           }
         });
   }
 
   /** Simulates the hop between a node and the owner. */
-  private void between(int node, Runnable what) {
-    if (node == 0) {
+  private void hop(Node node, Runnable what) {
+    if (node.host.index == 0) {
       what.run();
     } else {
-      time.later(lan.datagramNanos(node, 0, BeatCodec.BEAT_BYTES, time.now()), what);
+      lan.datagram(node.host, nodes.get(0).host, BeatCodec.BEAT_BYTES, what);
     }
   }
 }

@@ -1,5 +1,8 @@
 package io.phial.chaos.sim;
 
+import static io.phial.chaos.sim.Scheduler.MILLI;
+import static io.phial.chaos.sim.Scheduler.SECOND;
+
 import io.phial.core.member.FrameSizes;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.Membership;
@@ -11,18 +14,17 @@ import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.NodeInfo;
 import java.util.ArrayDeque;
 import java.util.Map;
-import java.util.Set;
+import java.util.Queue;
 import java.util.SplittableRandom;
 
-/** A simulated node: its process, sockets, clock and actual health. */
-final class SimNode implements MembershipActions {
+/** The process, sockets and clock around one real {@link Membership}. */
+final class SimNode extends Network.Host implements MembershipActions {
   /** A socket buffer of the usual 212,992 bytes holds about this many small datagrams. */
-  private static final int WAITING_MAX = 300;
+  private static final int QUEUED_MAX = 300;
 
-  private static final long CONNECT_TIMEOUT_NANOS = 500_000_000;
+  private static final long CONNECT_TIMEOUT_NANOS = 500 * MILLI;
+  private static final long LONG_AGO_NANOS = Long.MIN_VALUE / 2;
 
-  private final World world;
-  final int index;
   final String id;
   final NodeInfo info;
   Membership membership;
@@ -30,144 +32,141 @@ final class SimNode implements MembershipActions {
   /** The process exists, though it may be paused. */
   boolean up;
 
-  /** The host is down, so connection attempts time out. */
+  /** Connection attempts time out instead of being refused. */
   boolean hostDown;
 
+  /** The node no longer counts towards the majority. */
   boolean left;
 
-  /** Grows with every start and every death of the process. */
-  int life;
+  /** Changes with every start and end of the process, which makes its timers stale. */
+  int generation;
 
-  /** When the process started. */
-  long startedNanos;
-
-  /** The incarnation with which its process started. */
+  /** The incarnation with which the process started. */
   long birth;
 
-  private int pauses;
-  private long clockOffsetNanos;
-  private final double drift;
-  private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
-  private Map<String, Endpoint> subjects = Map.of();
+  /** The nodes that this one observes, by id. */
+  Map<String, Endpoint> subjects = Map.of();
 
-  /** The number of active faults that justify a DEAD verdict. */
-  private int impairments;
-
-  /** When the last impairment ended. Meaningless during an impairment. */
-  private long wellSinceNanos;
-
-  /** When it last woke from a pause; far in the past when never. */
-  long wokeNanos = Long.MIN_VALUE / 2;
-
-  /** How late a tick can be. Raise it to simulate a busy machine. */
+  long startedNanos;
+  long resumedNanos = LONG_AGO_NANOS;
+  long clockOffsetNanos;
   long tickJitterNanos;
-
   long sentBytes;
-  long sentDatagrams;
 
-  SimNode(World world, int index, NodeInfo info, SplittableRandom random) {
-    this.world = world;
-    this.index = index;
-    this.id = info.id();
+  private final SimCluster cluster;
+  private final Scheduler time;
+  private final Network network;
+  private final double drift;
+  private final Queue<Runnable> queued = new ArrayDeque<>();
+  private int pauses;
+  private int impairments;
+  private long repairedNanos;
+
+  SimNode(SimCluster cluster, int index, NodeInfo info) {
+    super(index);
+    this.cluster = cluster;
     this.info = info;
-    this.drift = (random.nextDouble() - 0.5) * 1e-3;
+    id = info.id();
+    time = cluster.time;
+    network = cluster.network;
+    SplittableRandom random = cluster.random.split();
+    drift = (random.nextDouble() - 0.5) * 1e-3;
     // Some clocks overflow early, to test that instants are compared only by subtraction.
-    this.clockOffsetNanos =
-        random.nextInt(4) == 0 ? Long.MAX_VALUE - 40_000_000_000L : random.nextLong() >> 8;
-    this.tickJitterNanos = world.options().tickNanos() / 10;
-    this.membership = create(0);
+    clockOffsetNanos =
+        random.nextInt(4) == 0 ? Long.MAX_VALUE - 40 * SECOND : random.nextLong() >> 8;
+    tickJitterNanos = cluster.options.tickNanos() / 10;
+    membership = newMembership();
   }
 
-  private Membership create(long incarnation) {
-    return new Membership(
-        world.options(), info, incarnation, new SplittableRandom(world.random().nextLong()), this);
+  private Membership newMembership() {
+    SplittableRandom random = new SplittableRandom(cluster.random.nextLong());
+    return new Membership(cluster.options, info, birth, random, this);
   }
 
   /** Returns the node's monotonic time, with its own offset and drift. */
   long clock() {
-    return clockOffsetNanos + world.now() + (long) (drift * world.now());
+    return clockOffsetNanos + time.now() + (long) (drift * time.now());
   }
 
-  /** Advances the clock, as after a VM suspension. */
-  void jump(long nanos) {
-    clockOffsetNanos += nanos;
+  /** Starts a process, which takes the wall clock as its incarnation. */
+  void start() {
+    start(cluster.wallSeconds());
   }
 
-  /** Starts a process with an incarnation; the host is there again. */
-  void boot(long incarnation) {
+  void start(long incarnation) {
+    generation++;
     up = true;
     hostDown = false;
     left = false;
-    pauses = 0;
-    life++;
-    startedNanos = world.now();
     birth = incarnation;
-    waiting.clear();
     subjects = Map.of();
-    wokeNanos = Long.MIN_VALUE / 2;
-    membership = create(incarnation);
-    world.onBoot(this);
-    membership.start(world.seeds(), clock());
-    int mine = life;
-    world.later(world.random().nextLong(world.options().tickNanos()), () -> tick(mine));
+    startedNanos = time.now();
+    resumedNanos = LONG_AGO_NANOS;
+    queued.clear();
+    pauses = 0;
+    membership = newMembership();
+    cluster.log(id + " starts with incarnation " + birth);
+    input(() -> membership.start(cluster.seeds, clock()));
+    tickLater(generation, cluster.random.nextLong(cluster.options.tickNanos()));
   }
 
-  private void tick(int mine) {
-    if (mine != life || !up) {
-      return;
-    }
-    if (pauses == 0) {
+  private void tickLater(int process, long nanos) {
+    time.later(
+        nanos,
+        () -> {
+          if (generation == process) {
+            tick();
+            long jitter = cluster.random.nextLong(tickJitterNanos);
+            tickLater(process, cluster.options.tickNanos() + jitter);
+          }
+        });
+  }
+
+  private void tick() {
+    if (!isPaused()) {
       membership.onTick(clock());
-      world.after(this);
+      cluster.afterInput.accept(this);
     }
-    long jitter = world.random().nextLong(tickJitterNanos);
-    world.later(world.options().tickNanos() + jitter, () -> tick(mine));
   }
 
   /** Handles input now, or after the pause. */
-  void input(Runnable what) {
-    if (pauses == 0) {
-      what.run();
-      world.after(this);
-    } else if (waiting.size() < WAITING_MAX) {
-      waiting.add(what);
+  void input(Runnable action) {
+    if (!isPaused()) {
+      action.run();
+      cluster.afterInput.accept(this);
+    } else if (queued.size() < QUEUED_MAX) {
+      queued.add(action);
     }
   }
 
-  /** Returns the ids of the nodes that this one observes. */
-  Set<String> subjects() {
-    return subjects.keySet();
+  /** Drops the input if the process that it is meant for has ended. */
+  private void input(int process, Runnable action) {
+    if (up && generation == process) {
+      input(action);
+    }
   }
 
-  boolean isPaused() {
-    return pauses > 0;
-  }
-
-  /** True while it runs, is not stopped and nothing is wrong with its links. */
-  boolean isWell() {
-    return up && !left && pauses == 0 && impairments == 0;
-  }
-
-  /** Returns the time since the last impairment, or -1 during one. */
-  long wellNanos() {
-    return isWell() || impairments == 0 ? world.now() - wellSinceNanos : -1;
-  }
-
+  /** Marks the start of a fault that justifies a DEAD verdict about this node. */
   void impair() {
     impairments++;
   }
 
   void repair() {
     impairments--;
-    wellSinceNanos = world.now();
+    repairedNanos = time.now();
   }
 
-  void wellFromNow() {
-    wellSinceNanos = world.now();
+  /** Returns the time since the last impairment, or -1 during one. */
+  long unimpairedNanos() {
+    return impairments == 0 ? time.now() - repairedNanos : -1;
   }
 
-  boolean isImpaired() {
-    return impairments > 0;
+  boolean isHealthy() {
+    return up && !isPaused() && impairments == 0;
+  }
+
+  boolean isPaused() {
+    return pauses > 0;
   }
 
   /** Like SIGSTOP: input is queued. */
@@ -175,143 +174,132 @@ final class SimNode implements MembershipActions {
     pauses++;
   }
 
-  /** Like SIGCONT: processes queued input before or after the first tick. */
+  void pause(long nanos) {
+    int process = generation;
+    pause();
+    time.later(nanos, () -> resume(process));
+  }
+
+  /** Like SIGCONT: the first tick comes before or after the queued input. */
   void resume() {
-    if (--pauses > 0 || !up) {
-      return;
-    }
-    wokeNanos = world.now();
-    if (world.random().nextBoolean()) {
-      membership.onTick(clock());
-      world.after(this);
-    }
-    while (!waiting.isEmpty() && pauses == 0) {
-      waiting.remove().run();
-      world.after(this);
+    if (--pauses == 0 && up) {
+      resumedNanos = time.now();
+      if (cluster.random.nextBoolean()) {
+        tick();
+      }
+      while (!queued.isEmpty()) {
+        input(queued.remove());
+      }
     }
   }
 
-  /** Like SIGKILL: the sockets close, the host lives. */
+  /** Resumes unless the process of this generation has ended. */
+  void resume(int process) {
+    if (generation == process) {
+      resume();
+    }
+  }
+
+  /** Lets the process run only in short slices with long gaps. */
+  void starve(SplittableRandom random, long untilNanos) {
+    int process = generation;
+    long gap = random.nextLong(100 * MILLI, 1_500 * MILLI);
+    pause(gap);
+    time.later(
+        gap + random.nextLong(20 * MILLI, 200 * MILLI),
+        () -> {
+          if (generation == process && time.now() < untilNanos) {
+            starve(random, untilNanos);
+          }
+        });
+  }
+
+  /** Like SIGKILL: the host closes the connections of the observers. */
   void kill() {
-    end();
-    for (SimNode other : world.nodes()) {
-      boolean lifeline = other.up && other.subjects.containsKey(id);
-      if (lifeline && !world.network().isCut(index, other.index, world.now())) {
-        int theirs = other.life;
-        long nanos = world.network().connectNanos(index, other.index, world.now());
+    stop();
+    for (SimNode other : cluster.nodes) {
+      if (other.up && other.subjects.containsKey(id) && !network.isCut(this, other)) {
+        int process = other.generation;
+        Runnable closed = () -> other.membership.onConnectionLost(id, true, other.clock());
+        long nanos = network.roundTripNanos(this, other);
         if (nanos != Network.LOST) {
-          world.later(nanos, () -> other.lifelineEnds(theirs, id));
+          time.later(nanos, () -> other.input(process, closed));
         }
       }
     }
   }
 
-  private void lifelineEnds(int mine, String subject) {
-    if (up && mine == life) {
-      input(() -> membership.onConnectionLost(subject, true, clock()));
-    }
+  /** Ends the process without notice to its observers. */
+  void stop() {
+    up = false;
+    generation++;
   }
 
-  /** Like a power failure: the host stops responding. */
-  void vanish() {
-    end();
+  void powerOff() {
+    stop();
     hostDown = true;
   }
 
-  private void end() {
-    up = false;
-    life++;
-    waiting.clear();
-  }
-
+  /** Like SIGTERM: says goodbye and stops. */
   void leave() {
     membership.leave(clock());
+    cluster.afterInput.accept(this);
     left = true;
-    up = false;
-    life++;
+    stop();
   }
 
   @Override
   public void datagram(Endpoint to, Frame frame) {
-    byte[] encoded = world.encode(frame);
+    byte[] encoded = cluster.encode(frame);
     if (encoded.length + FrameSizes.SEALING > FrameCodec.DATAGRAM_BYTES_MAX) {
       throw new IllegalStateException("bytes=" + encoded.length + " frame=" + frame);
     }
     int bytes = encoded.length + FrameSizes.AROUND_DATAGRAM;
     sentBytes += bytes;
-    sentDatagrams++;
-    world.onSent(this, bytes);
-    SimNode target = world.at(to);
-    if (target == null) {
-      return;
+    SimNode target = cluster.at(to);
+    network.datagram(this, target, bytes, target.arrival(this, encoded));
+    if (network.isDuplicated()) {
+      network.datagram(this, target, bytes, target.arrival(this, encoded));
     }
-    send(target, encoded, bytes);
-    if (world.network().isDuplicated()) {
-      send(target, encoded, bytes);
-    }
-  }
-
-  private void send(SimNode target, byte[] encoded, int bytes) {
-    arrive(target, encoded, world.network().datagramNanos(index, target.index, bytes, world.now()));
   }
 
   @Override
   public void stream(Endpoint to, Frame frame) {
-    byte[] encoded = world.encode(frame);
+    byte[] encoded = cluster.encode(frame);
     int bytes = encoded.length + FrameSizes.AROUND_STREAM;
     sentBytes += bytes;
-    world.onSent(this, bytes);
-    SimNode target = world.at(to);
-    if (target != null && target.up) {
-      arrive(target, encoded, world.network().streamNanos(index, target.index, bytes, world.now()));
+    SimNode target = cluster.at(to);
+    if (target.up) {
+      network.stream(this, target, bytes, target.arrival(this, encoded));
     }
   }
 
-  private void arrive(SimNode target, byte[] encoded, long nanos) {
-    if (nanos == Network.LOST) {
-      return;
-    }
-    int theirs = target.life;
-    world.later(
-        nanos,
-        () -> {
-          if (target.up && target.life == theirs) {
-            target.input(
-                () ->
-                    target.membership.onFrame(
-                        info.gossip(), world.decode(encoded), target.clock()));
-          }
-        });
+  private Runnable arrival(SimNode from, byte[] encoded) {
+    int process = generation;
+    Runnable read = () -> membership.onFrame(from.info.gossip(), cluster.decode(encoded), clock());
+    return () -> input(process, read);
   }
 
   @Override
   public void probe(String nodeId, Endpoint to) {
-    SimNode target = world.at(to);
-    int mine = life;
-    if (target != null && world.network().isRejected(index, target.index, world.now())) {
-      world.later(World.MILLI, () -> onProbe(mine, nodeId, ProbeResult.REFUSED));
+    SimNode target = cluster.at(to);
+    int process = generation;
+    if (network.isRejected(this, target)) {
+      time.later(MILLI, () -> onProbe(process, nodeId, ProbeResult.REFUSED));
       return;
     }
-    boolean answers = target != null && (target.up || !target.hostDown);
-    long nanos =
-        target == null || !answers
-            ? Network.LOST
-            : world.network().connectNanos(index, target.index, world.now());
-    world.later(
-        nanos == Network.LOST ? CONNECT_TIMEOUT_NANOS : nanos,
-        () ->
-            onProbe(
-                mine,
-                nodeId,
-                nanos == Network.LOST || target == null
-                    ? ProbeResult.NO_ANSWER
-                    : target.up ? ProbeResult.ACCEPTED : ProbeResult.REFUSED));
+    long nanos = target.hostDown ? Network.LOST : network.roundTripNanos(this, target);
+    if (nanos == Network.LOST) {
+      time.later(CONNECT_TIMEOUT_NANOS, () -> onProbe(process, nodeId, ProbeResult.NO_ANSWER));
+    } else {
+      time.later(
+          nanos,
+          () -> onProbe(process, nodeId, target.up ? ProbeResult.ACCEPTED : ProbeResult.REFUSED));
+    }
   }
 
-  private void onProbe(int mine, String nodeId, ProbeResult result) {
-    if (up && mine == life) {
-      input(() -> membership.onProbe(nodeId, result, clock()));
-    }
+  private void onProbe(int process, String nodeId, ProbeResult result) {
+    input(process, () -> membership.onProbe(nodeId, result, clock()));
   }
 
   @Override
@@ -321,7 +309,7 @@ final class SimNode implements MembershipActions {
 
   @Override
   public void event(MemberEvent event) {
-    world.onEvent(this, event);
+    cluster.onEvent(this, event);
   }
 
   @Override

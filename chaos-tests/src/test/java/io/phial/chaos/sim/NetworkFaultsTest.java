@@ -1,11 +1,16 @@
 package io.phial.chaos.sim;
 
+import static io.phial.chaos.sim.Network.Rule.cut;
+import static io.phial.chaos.sim.Network.Rule.loss;
+import static io.phial.chaos.sim.Scheduler.SECOND;
 import static io.phial.core.member.MemberState.ALIVE;
 import static io.phial.core.member.MemberState.DEAD;
 import static io.phial.core.member.MemberState.SUSPECT;
 import static io.phial.core.member.MemberState.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.chaos.sim.Network.Profile;
+import io.phial.chaos.sim.Network.Rule;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.member.MemberState;
 import java.util.List;
@@ -22,10 +27,10 @@ class NetworkFaultsTest extends ScriptedCluster {
     warm(seed, 3);
     network(cut((from, to) -> from == n(1) && to == n(2)));
     run(30);
-    assertEvents(UNREACHABLE, DEAD).isEmpty();
+    assertVerdicts(UNREACHABLE, DEAD).isEmpty();
     assertState(List.of(n(2)), List.of(n(1)), ALIVE);
     // The node is accused only once or twice before other nodes vouch for it.
-    assertEvents(SUSPECT).hasSizeLessThan(6);
+    assertVerdicts(SUSPECT).hasSizeLessThan(6);
   }
 
   @Example
@@ -52,9 +57,9 @@ class NetworkFaultsTest extends ScriptedCluster {
   void shouldKeepEveryoneAtThirtyPercentLoss(
       @ForAll long seed, @ForAll @IntRange(min = 3, max = 5) int size) {
     warm(seed, size);
-    network((from, to, now) -> 0.3);
+    network(loss(0.3, (from, to) -> true));
     run(60);
-    assertEvents(DEAD).isEmpty();
+    assertVerdicts(DEAD).isEmpty();
     assertAllAliveAfterHealing(5);
   }
 
@@ -71,7 +76,7 @@ class NetworkFaultsTest extends ScriptedCluster {
     network(loss(0.8, (from, to) -> from == n(1) || to == n(1)));
     run(60);
     assertState(allBut(n(1)), List.of(n(1)), UNREACHABLE);
-    assertEvents(DEAD).allMatch(s -> s.subject() == n(1) && s.observer() != n(1));
+    assertVerdicts(DEAD).allMatch(v -> v.subject() == n(1) && v.observer() != n(1));
     assertAllAliveAfterHealing(30);
   }
 
@@ -81,14 +86,14 @@ class NetworkFaultsTest extends ScriptedCluster {
     warm(seed, size);
     network(loss(0.8, (from, to) -> to == n(1)));
     run(60);
-    assertEvents(DEAD).isEmpty();
+    assertVerdicts(DEAD).isEmpty();
     assertImpaired(n(1), true);
-    assertEvents(UNREACHABLE).allMatch(s -> s.observer() == n(1));
+    assertVerdicts(UNREACHABLE).allMatch(v -> v.observer() == n(1));
     assertAllAliveAfterHealing(30);
     assertImpaired(n(1), false);
   }
 
-  private LinkRule partition(List<SimNode> side) {
+  private Rule partition(List<SimNode> side) {
     return cut((from, to) -> side.contains(from) != side.contains(to));
   }
 
@@ -125,33 +130,33 @@ class NetworkFaultsTest extends ScriptedCluster {
     List<SimNode> few = allBut().subList(0, size / 2);
     network(partition(few).rejecting());
     for (SimNode node : allBut()) {
-      for (String subject : List.copyOf(node.subjects())) {
-        if (resets && few.contains(node) != few.contains(world.node(subject))) {
+      for (String subject : List.copyOf(node.subjects.keySet())) {
+        if (resets && few.contains(node) != few.contains(cluster.node(subject))) {
           node.membership.onConnectionLost(subject, false, node.clock());
         }
       }
     }
     run(20);
     boolean even = 2 * few.size() == size;
-    assertEvents(DEAD)
-        .allMatch(s -> !even && few.contains(s.subject()) && !few.contains(s.observer()));
+    assertVerdicts(DEAD)
+        .allMatch(v -> !even && few.contains(v.subject()) && !few.contains(v.observer()));
     assertAllAliveAfterHealing(15);
   }
 
   /** Short beats carry a 16-bit sequence number. This gap exceeds half of that range. */
   @Example
   void shouldHearANodeAgainAfterHalfADay() {
-    var coarse = new MemberOptions(World.SECOND, 4 * World.SECOND, 4, 2.5, 5, 24 * World.SECOND);
-    start(1, 3, coarse, Climate.LAN);
+    var coarse = new MemberOptions(SECOND, 4 * SECOND, 4, 2.5, 5, 24 * SECOND);
+    start(1, 3, coarse, Profile.LAN);
     run(200);
     network(cut((from, to) -> from != n(3) && to != n(3)));
     run(4 * 40_000);
     heal();
     run(40);
-    long healedNanos = world.now();
+    long healedNanos = cluster.time.now();
     run(400);
     assertThat(member(n(1), n(2)).phi()).isLessThan(coarse.suspectPhi());
-    assertEvents(MemberState.values()).noneMatch(s -> s.atNanos() > healedNanos);
+    assertVerdicts(MemberState.values()).noneMatch(v -> v.atNanos() > healedNanos);
   }
 
   /** With two of four nodes left, a stall or restart must not leave one permanently impaired. */
@@ -164,7 +169,7 @@ class NetworkFaultsTest extends ScriptedCluster {
     if (restarts) {
       n(1).kill();
       run(1);
-      n(1).boot(world.wallSeconds());
+      n(1).start();
     } else {
       pause(n(1), 1.5);
     }
@@ -189,26 +194,24 @@ class NetworkFaultsTest extends ScriptedCluster {
       SimNode victim = n(1 + random.nextInt(size));
       SimNode other = n(1 + random.nextInt(size));
       double share = random.nextDouble(0.3);
-      LinkRule lasting = (from, to, now) -> share;
-      network(lasting);
+      Rule everywhere = loss(share, (from, to) -> true);
+      network(everywhere);
+      Rule link = cut((from, to) -> from == victim && to == other);
       switch (random.nextInt(3)) {
         case 0 -> pause(victim, random.nextDouble(0.2, 3));
-        case 1 -> network(lasting, cut((from, to) -> from == victim && to == other));
-        default -> {
-          lasting = (from, to, now) -> to == victim.index ? 0.8 : share;
-          network(lasting);
-        }
+        case 1 -> network(everywhere, link);
+        default -> network(loss(0.8, (a, b) -> b == victim), loss(share, (a, b) -> b != victim));
       }
       run(random.nextDouble(3, 10));
-      network(lasting);
+      cluster.network.rules.remove(link);
       run(3);
     }
-    assertEvents(DEAD).isEmpty();
+    assertVerdicts(DEAD).isEmpty();
     assertAllAliveAfterHealing(40);
     assertConverged();
   }
 
-  /** Unlike the faults of a {@link SeedRun}, these hit small clusters and spare no majority. */
+  /** Unlike the faults of a {@link RandomRun}, these hit small clusters and spare no majority. */
   @Property(tries = 15)
   void shouldAgreeAgainAfterAnything(
       @ForAll long seed, @ForAll @IntRange(min = 3, max = 6) int size) {
@@ -227,7 +230,7 @@ class NetworkFaultsTest extends ScriptedCluster {
       if (victim.isPaused()) {
         victim.resume();
       } else if (!victim.up) {
-        victim.boot(world.wallSeconds() + 100L * round);
+        victim.start(cluster.wallSeconds() + 100L * round);
       }
       if (random.nextBoolean()) {
         heal();

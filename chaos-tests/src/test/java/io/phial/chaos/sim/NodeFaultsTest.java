@@ -1,5 +1,7 @@
 package io.phial.chaos.sim;
 
+import static io.phial.chaos.sim.Network.Rule.cut;
+import static io.phial.chaos.sim.Scheduler.MILLI;
 import static io.phial.core.member.MemberState.ALIVE;
 import static io.phial.core.member.MemberState.DEAD;
 import static io.phial.core.member.MemberState.LEFT;
@@ -7,6 +9,7 @@ import static io.phial.core.member.MemberState.SUSPECT;
 import static io.phial.core.member.MemberState.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.chaos.sim.Network.Profile;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.member.MemberState;
@@ -20,8 +23,8 @@ import net.jqwik.api.constraints.IntRange;
 /** Nodes that start, crash, hang, return and leave, each case with many seeds. */
 class NodeFaultsTest extends ScriptedCluster {
   /** Returns a network without loss in which a packet takes 1.5 times this long on average. */
-  private static Climate delay(long millis) {
-    return new Climate("slow", millis * World.MILLI, millis * World.MILLI / 2, 0, 0, 0, 0, 1e8);
+  private static Profile delay(double millis) {
+    return new Profile("slow", millis, millis / 2, 0, 0, 0, 0, 1e8);
   }
 
   @Property(tries = 12)
@@ -30,11 +33,11 @@ class NodeFaultsTest extends ScriptedCluster {
     start(seed, 3, MemberOptions.defaults(), delay(1));
     run(4);
     assertConverged();
-    assertEvents(MemberState.values()).hasSize(6);
+    assertVerdicts(MemberState.values()).hasSize(6);
     for (SimNode node : allBut()) {
-      assertThat(node.subjects()).hasSize(2);
+      assertThat(node.subjects.keySet()).hasSize(2);
       Member other = member(node, allBut(node).get(0));
-      assertThat(other.roundTripNanos()).isBetween(1L, 20 * World.MILLI);
+      assertThat(other.roundTripNanos()).isBetween(1L, 20 * MILLI);
       assertThat(other.observed()).isTrue();
     }
   }
@@ -44,14 +47,14 @@ class NodeFaultsTest extends ScriptedCluster {
     start(seed, 20);
     run(15);
     assertConverged();
-    assertEvents(SUSPECT).isEmpty();
+    assertVerdicts(SUSPECT).isEmpty();
     hang(2.5, 4.2, 6.5, n(7));
     assertOnly(n(7));
   }
 
   /** Pauses nodes for 10 s, and checks when each of the others gives its verdicts. */
   private void hang(double unreachableMax, double deadMin, double deadMax, SimNode... hung) {
-    startTiming();
+    sinceNanos = cluster.time.now();
     List.of(hung).forEach(SimNode::pause);
     run(10);
     for (SimNode node : allBut(hung)) {
@@ -70,7 +73,7 @@ class NodeFaultsTest extends ScriptedCluster {
     run(3);
     for (SimNode node : allBut()) {
       assertSeconds(node, n(2), DEAD).isLessThan(0.5);
-      assertThat(member(node, n(2)).reason()).as(this::story).contains("probe refused");
+      assertRefused(node, n(2));
     }
     assertOnly(n(2));
   }
@@ -91,20 +94,15 @@ class NodeFaultsTest extends ScriptedCluster {
     network(cut((from, to) -> from == n(6) && to == n(2)));
     run(20);
     assertState(allBut(), List.of(n(2)), DEAD);
-    assertThat(member(n(6), n(2)).reason()).as(this::story).contains("probe refused");
+    assertRefused(n(6), n(2));
   }
 
   @Property
   void shouldKnowAKilledNodeWithoutAReset(@ForAll long seed) {
     warm(seed, 3);
-    killWithoutReset(n(2));
+    n(2).stop();
     run(3);
     assertState(allBut(), List.of(n(2)), DEAD);
-  }
-
-  private static void killWithoutReset(SimNode node) {
-    node.vanish();
-    node.hostDown = false;
   }
 
   @Property(tries = 12)
@@ -116,7 +114,7 @@ class NodeFaultsTest extends ScriptedCluster {
     n(2).resume();
     allBut(n(2)).forEach(node -> assertSeconds(node, n(2), UNREACHABLE).isLessThan(2.0));
     run(6);
-    assertEvents(DEAD).isEmpty();
+    assertVerdicts(DEAD).isEmpty();
     assertOnly(n(2));
     assertAllAlive();
   }
@@ -131,7 +129,7 @@ class NodeFaultsTest extends ScriptedCluster {
   @Property
   void shouldConvictAHungNodeOnABusyMachine(@ForAll long seed) {
     start(seed, 3, MemberOptions.defaults(), delay(20));
-    allBut().forEach(node -> node.tickJitterNanos = 200 * World.MILLI);
+    allBut().forEach(node -> node.tickJitterNanos = 200 * MILLI);
     run(15);
     hangAndReturn(0);
   }
@@ -153,7 +151,7 @@ class NodeFaultsTest extends ScriptedCluster {
     assertThat(n(2).membership.incarnation()).isGreaterThan(incarnation);
     // The node learns exactly once that its clients were taken over, whichever message it reads
     // first.
-    assertEvents(ALIVE).filteredOn(s -> s.observer() == n(2) && s.subject() == n(2)).hasSize(1);
+    assertVerdicts(ALIVE).filteredOn(v -> v.observer() == n(2) && v.subject() == n(2)).hasSize(1);
     assertOnly(n(2));
     assertAllAlive();
   }
@@ -179,7 +177,7 @@ class NodeFaultsTest extends ScriptedCluster {
     n(2).pause();
     run(60);
     assertSeconds(n(1), n(2), UNREACHABLE).isLessThan(3.0);
-    assertEvents(DEAD).isEmpty();
+    assertVerdicts(DEAD).isEmpty();
     n(2).resume();
     run(5);
     assertAllAlive();
@@ -190,7 +188,7 @@ class NodeFaultsTest extends ScriptedCluster {
     warm(seed, 3);
     allBut(n(1)).forEach(SimNode::kill);
     run(20);
-    assertEvents(DEAD).isEmpty();
+    assertVerdicts(DEAD).isEmpty();
     assertState(List.of(n(1)), List.of(n(2), n(3)), UNREACHABLE);
   }
 
@@ -198,10 +196,9 @@ class NodeFaultsTest extends ScriptedCluster {
   @Property(tries = 30)
   void shouldNotTakeBackASuspicionBecauseItIsDeaf(@ForAll long seed) {
     warm(seed, 3);
-    long pausedNanos = world.now();
     allBut(n(1)).forEach(SimNode::pause);
     run(20);
-    assertEvents(ALIVE).noneMatch(s -> s.atNanos() > pausedNanos);
+    assertVerdicts(ALIVE).noneMatch(v -> v.atNanos() > sinceNanos);
     allBut(n(1)).forEach(SimNode::resume);
     run(15);
     assertAllAlive();
@@ -221,8 +218,8 @@ class NodeFaultsTest extends ScriptedCluster {
   void shouldReplaceARestartedNode(@ForAll long seed) {
     warm(seed, 3);
     n(2).kill();
-    run(0.05 + world.random().nextDouble());
-    n(2).boot(world.wallSeconds());
+    run(0.05 + cluster.random.nextDouble());
+    n(2).start();
     run(5);
     assertAllAlive();
     for (SimNode node : allBut(n(2))) {
@@ -237,7 +234,7 @@ class NodeFaultsTest extends ScriptedCluster {
     warm(seed, 3);
     n(2).kill();
     run(1);
-    n(2).boot(1_600_000_000L);
+    n(2).start(1_600_000_000L);
     run(5);
     assertAllAlive();
     assertThat(n(2).membership.incarnation()).isGreaterThan(n(1).birth);
@@ -249,7 +246,7 @@ class NodeFaultsTest extends ScriptedCluster {
     warm(seed, 4);
     n(4).kill();
     run(1);
-    world.create("n4", new Endpoint("10.0.0.44", 7946)).boot(1_600_000_000L);
+    cluster.add("n4", new Endpoint("10.0.0.44", 7946)).start(1_600_000_000L);
     run(10);
     assertAllAlive();
     assertThat(member(n(1), n(4)).node().gossip().host()).isEqualTo("10.0.0.44");
@@ -258,8 +255,8 @@ class NodeFaultsTest extends ScriptedCluster {
   @Example
   void shouldKnowThatAnAddressHasANewOwner() {
     warm(1, 3);
-    killWithoutReset(n(2));
-    world.create("other", n(2).info.gossip()).boot(world.wallSeconds());
+    n(2).stop();
+    cluster.add("other", n(2).info.gossip()).start();
     run(5);
     assertState(List.of(n(1), n(3)), List.of(n(2)), DEAD);
     assertAllAlive();
@@ -271,14 +268,13 @@ class NodeFaultsTest extends ScriptedCluster {
     n(2).leave();
     run(10);
     assertState(allBut(), List.of(n(2)), LEFT);
-    assertEvents(SUSPECT).isEmpty();
+    assertVerdicts(SUSPECT).isEmpty();
   }
 
   @Example
   void shouldStayBelowItsByteBudget() {
     for (int size : List.of(3, 5, 20)) {
-      Cluster cluster = Cluster.formed(7, size, MemberOptions.defaults(), Climate.LAN);
-      assertThat(cluster.bytesPerSecond(30)).isLessThan(size <= 5 ? 640 : 1300);
+      assertThat(SimCluster.stable(7, size).bytesPerSecond(30)).isLessThan(size <= 5 ? 640 : 1300);
     }
   }
 }

@@ -2,23 +2,24 @@ package io.phial.chaos.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.chaos.sim.Network.Profile;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberOptions;
 import io.phial.core.member.MemberState;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 class SimTest {
-  private static SeedResult play(long seed, int nodesMin, int nodesMax) {
-    return new SeedRun(seed, nodesMin, nodesMax, MemberOptions.defaults(), Narrator.silent())
-        .play();
-  }
+  private final SimCluster cluster = new SimCluster(1, MemberOptions.defaults(), Profile.LAN, 1);
+  private final Invariants invariants = new Invariants(cluster);
 
   private static String run(int expected, String... args) {
     StringWriter out = new StringWriter();
@@ -75,100 +76,69 @@ class SimTest {
     "3", "16", "39", "63", "87", "167", "227", "268", "696", "2010", "3006", "3014", "3020", "20757"
   })
   void shouldStayFixed(long seed) {
-    assertThat(play(seed, 5, 50).violations()).isEmpty();
+    assertThat(new RandomRun(seed, 5, 50, null).play().violations()).isEmpty();
   }
 
   @Test
   void shouldNoticeAWrongDeath() {
-    World world = new World(1, MemberOptions.defaults(), Climate.LAN, 1, Narrator.silent());
-    NoFalseDeath falseDeath = new NoFalseDeath(world);
-    SeedRun.watch(world, falseDeath, new StaysInBounds(world));
-    SimNode one = world.create("n1");
-    SimNode two = world.create("n2");
-    one.boot(5);
-    two.boot(5);
-    one.wellFromNow();
-    two.wellFromNow();
-    world.run(30.0);
-    assertThat(world.violations()).isEmpty();
-    world.onEvent(one, event(two, 5, MemberState.DEAD));
-    assertThat(falseDeath.count()).isEqualTo(1);
-    world.onEvent(one, event(two, 5, MemberState.ALIVE));
-    world.onEvent(one, event(two, 4, MemberState.SUSPECT));
-    assertThat(world.violations())
-        .anyMatch(line -> line.contains("a majority can reach is never declared DEAD"))
-        .anyMatch(line -> line.contains("a DEAD node returns only"))
-        .anyMatch(line -> line.contains("incarnations never go back"));
-  }
-
-  @Test
-  void shouldNoticeAForgottenCrashAndAViewThatStaysWrong() {
-    World world = new World(1, MemberOptions.defaults(), Climate.LAN, 1, Narrator.silent());
-    SeedRun.watch(world, new NoFalseDeath(world), new StaysInBounds(world));
-    for (int i = 1; i <= 2; i++) {
-      world.create("n" + i).boot(5);
-    }
-    world.run(20.0);
-    // The survivor of two nodes can never be sure. The invariant applies even while the crash
-    // lasts.
-    SimNode gone = world.nodes().get(1);
-    HangTimer timer = new HangTimer(world, gone);
-    world.disturb("power loss", true);
-    gone.vanish();
-    world.onCrash(gone);
-    world.run(60.0);
-    new HangIsTimely(world).check(gone, timer);
-    world.atEnd();
-    assertThat(world.violations())
-        .anyMatch(line -> line.contains("a crashed node is DEAD"))
-        .anyMatch(line -> line.contains("n2 is not DEAD at [n1]"))
-        .anyMatch(line -> line.contains("views converge"));
+    SimNode one = cluster.form(2).node("n1");
+    SimNode two = cluster.node("n2");
+    cluster.run(60);
+    one.pause();
+    one.resume();
+    assertThat(invariants.violations).isEmpty();
+    one.event(event(two, two.birth, MemberState.DEAD));
+    assertThat(invariants.falseDeaths).isOne();
+    one.event(event(two, two.birth, MemberState.ALIVE));
+    one.event(event(two, two.birth - 1, MemberState.SUSPECT));
+    assertThat(String.join("\n", invariants.violations))
+        .contains("a majority can reach is never declared DEAD", "a paused node evicts no peers")
+        .contains("a DEAD node returns only", "incarnations never go back");
   }
 
   private static MemberEvent event(SimNode about, long incarnation, MemberState to) {
     return new MemberEvent(about.info, incarnation, null, to, 0, "made up");
   }
 
+  /** The survivor of two nodes can never be sure that the other is dead. */
   @Test
-  void shouldDrawTheQueueInOrder() {
-    EventQueue queue = new EventQueue();
-    List<Integer> drawn = new ArrayList<>();
-    for (int i = 0; i < 3_000; i++) {
-      int mine = i;
-      queue.add(i * 7919L % 100, () -> drawn.add(mine));
-    }
-    long last = 0;
-    while (!queue.isEmpty()) {
-      assertThat(queue.nextNanos()).isGreaterThanOrEqualTo(last);
-      last = queue.nextNanos();
-      queue.remove().run();
-    }
-    for (int i = 1; i < drawn.size(); i++) {
-      boolean sameTime = drawn.get(i) * 7919L % 100 == drawn.get(i - 1) * 7919L % 100;
-      assertThat(!sameTime || drawn.get(i) > drawn.get(i - 1)).isTrue();
-    }
+  void shouldNoticeAMissedCrashAndAViewThatStaysWrong() {
+    SimNode gone = cluster.form(2).node("n2");
+    invariants.checkHang(gone);
+    invariants.onFault("power loss", true, true);
+    gone.powerOff();
+    invariants.expectDead(gone);
+    cluster.node("n1").sentBytes += 1_000_000;
+    cluster.run(60);
+    invariants.checkViews();
+    assertThat(String.join("\n", invariants.violations))
+        .contains("a crashed node is DEAD", "n2 is not DEAD at [n1]")
+        .contains("views converge", "traffic stays under its bound");
   }
 
   @Test
-  void shouldFormAClusterOfAHundredAtOnce() {
-    Cluster cluster = Cluster.formed(1, 100, MemberOptions.defaults(), Climate.LAN);
-    cluster.world.atEnd();
-    assertThat(cluster.world.violations()).isEmpty();
+  void shouldRunEventsByTimeThenByInsertion() {
+    List<Integer> added = IntStream.range(0, 3_000).boxed().toList();
+    List<Integer> ran = new ArrayList<>();
+    added.forEach(i -> cluster.time.later(i * 7919L % 100, () -> ran.add(i)));
+    cluster.run(1);
+    assertThat(ran)
+        .isEqualTo(added.stream().sorted(Comparator.comparing(i -> i * 7919L % 100)).toList());
   }
 
   /** A seed node must not send hundreds of rows to every joining node at the same time. */
-  @Test
-  void shouldStayInBoundsWhenHundredsStartAtOnce() {
-    Cluster cluster = Cluster.formed(1, 250, MemberOptions.defaults(), Climate.LAN);
-    cluster.world.run(25.0);
-    cluster.world.atEnd();
-    assertThat(cluster.world.violations()).isEmpty();
+  @ParameterizedTest
+  @CsvSource({"100, 0", "250, 25"})
+  void shouldConvergeWithinBoundsWhenManyStartAtOnce(int size, double extraSeconds) {
+    cluster.form(size).run(extraSeconds);
+    invariants.checkViews();
+    assertThat(invariants.violations).isEmpty();
   }
 
   @Test
-  void shouldEndureEveryHardshipForAWhile() {
-    for (Hardship hardship : Hardship.values()) {
-      assertThat(Trials.endure(hardship, 7, 30)).as(hardship.text()).isZero();
+  void shouldEvictNoHealthyNodeUnderLastingFaults() {
+    for (SimClaims.LastingFault fault : SimClaims.LASTING_FAULTS) {
+      assertThat(fault.falseDeaths(7, 30)).as(fault.text()).isZero();
     }
   }
 }

@@ -9,7 +9,7 @@ import io.phial.node.config.CoreOptionsMapper;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-class ClientTrialsTest {
+class ClientRunTest {
   private static final int CLIENTS = 80;
   private static final double SECONDS = 300;
 
@@ -21,15 +21,15 @@ class ClientTrialsTest {
   void shouldNeitherLoseTheLivingNorMissTheDead() throws ConfigException {
     ShardOptions options = options(Map.of());
     for (long seed = 1; seed <= 6; seed++) {
-      ClientTrials.Outcome outcome = ClientTrials.play(seed, CLIENTS, SECONDS, options);
+      ClientRun.Outcome outcome = ClientRun.play(seed, CLIENTS, SECONDS, options);
       // Phi 6, at which the profile game says DEAD, is wrong once in a million beats.
-      assertThat(outcome.mistakes().stream().map(ClientTrials.Mistake::id).distinct())
+      assertThat(outcome.mistakes().stream().map(mistake -> mistake.split(" ", 2)[0]).distinct())
           .as("seed " + seed)
           .hasSizeLessThanOrEqualTo(1)
           .allMatch(id -> id.startsWith("game-"));
       assertThat(outcome.unnoticed()).as("seed " + seed).isZero();
-      assertThat(outcome.detectionMillis()).as("seed " + seed).hasSize(CLIENTS / 10);
-      assertThat(outcome.told()).as("other intervals told, seed " + seed).isPositive();
+      assertThat(outcome.detectionMillis().getCount()).as("seed " + seed).isEqualTo(CLIENTS / 10);
+      assertThat(outcome.intervalChanges()).as("seed " + seed).isPositive();
       assertThat(outcome.suspectShare()).as("seed " + seed).isLessThan(0.01);
     }
   }
@@ -37,10 +37,10 @@ class ClientTrialsTest {
   @Test
   void shouldDoTheSameWithTheSameSeed() throws ConfigException {
     ShardOptions options = options(Map.of());
-    ClientTrials.Outcome first = ClientTrials.play(7, CLIENTS, SECONDS, options);
-    assertThat(ClientTrials.play(7, CLIENTS, SECONDS, options).fingerprint())
+    ClientRun.Outcome first = ClientRun.play(7, CLIENTS, SECONDS, options);
+    assertThat(ClientRun.play(7, CLIENTS, SECONDS, options).fingerprint())
         .isEqualTo(first.fingerprint());
-    assertThat(ClientTrials.play(8, CLIENTS, SECONDS, options).fingerprint())
+    assertThat(ClientRun.play(8, CLIENTS, SECONDS, options).fingerprint())
         .isNotEqualTo(first.fingerprint());
   }
 
@@ -53,8 +53,8 @@ class ClientTrialsTest {
             "profiles.game.dead-phi", "1",
             "profiles.game.missed-beats-min", "1",
             "profiles.game.silence-min", "0s");
-    ClientTrials.Outcome outcome = ClientTrials.play(1, CLIENTS, SECONDS, options(hasty));
+    ClientRun.Outcome outcome = ClientRun.play(1, CLIENTS, SECONDS, options(hasty));
     assertThat(outcome.mistakes()).isNotEmpty();
-    assertThat(outcome.mistakes()).allMatch(mistake -> mistake.id().startsWith("game-"));
+    assertThat(outcome.mistakes()).allMatch(mistake -> mistake.startsWith("game-"));
   }
 }
