@@ -38,6 +38,7 @@ public final class ScenarioFile {
           "address-reuse",
           "flip-flop-link",
           "frozen-node",
+          "frozen-pair",
           "hazelcast-hung",
           "inbound-loss",
           "kill-and-hang",
