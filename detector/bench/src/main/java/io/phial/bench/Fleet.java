@@ -1,60 +1,33 @@
 package io.phial.bench;
 
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
+/** One failure detector's state for many clients that beat once per second. Not thread-safe. */
+interface Fleet {
+  /** Nanoseconds in a second. Virtual time starts here. */
+  long SECOND = 1_000_000_000L;
 
-/**
- * One failure detector's state for many clients, accessed by direct handle or by id through a
- * concurrent map. Not thread-safe.
- *
- * @param <D> the detector of one client
- */
-abstract class Fleet<D> {
   /** The sample window size of the other detectors. */
-  static final int WINDOW = 200;
-
-  final String[] ids;
-  private final D[] handles;
-  private final Map<String, D> byId = new ConcurrentHashMap<>();
-
-  @SuppressWarnings("unchecked")
-  Fleet(String[] ids, Object[] handles, Supplier<D> create) {
-    this.ids = ids;
-    this.handles = (D[]) handles;
-    for (int client = 0; client < handles.length; client++) {
-      this.handles[client] = create.get();
-      byId.put(ids[client], this.handles[client]);
-    }
-  }
-
-  /** Generates typical client ids. */
-  static String[] ids(int clients) {
-    String[] ids = new String[clients];
-    for (int client = 0; client < clients; client++) {
-      ids[client] = "client-" + client;
-    }
-    return ids;
-  }
+  int WINDOW = 200;
 
   /** Records a beat and returns phi at a later time. */
-  double beat(int client, long nanos, long laterNanos) {
-    return beat(handles[client], nanos, laterNanos);
+  double beat(int client, long nanos, long laterNanos);
+
+  /** Returns the root object for measuring memory. It holds the clients' ids. */
+  Object memory();
+
+  /** Returns a typical client id. */
+  static String id(int client) {
+    return "client-" + client;
   }
 
-  /** Looks up the client by id, records a beat and returns phi. */
-  double beatById(int client, long nanos, long laterNanos) {
-    D found = byId.get(ids[client]);
-    return found == null ? Double.NaN : beat(found, nanos, laterNanos);
+  /** Creates the clients of the detector with this name. */
+  static Fleet of(String detector, int clients) {
+    return switch (detector) {
+      case "phial-object" -> ObjectFleet.phial();
+      case "phial" -> new ShardFleet(clients);
+      case "cassandra" -> ObjectFleet.cassandra(clients);
+      case "hazelcast" -> ObjectFleet.hazelcast(clients);
+      case "pekko" -> ObjectFleet.pekko(clients);
+      default -> throw new IllegalArgumentException("unknown detector " + detector);
+    };
   }
-
-  abstract double beat(D detector, long nanos, long laterNanos);
-
-  /** Returns the root object for measuring memory. */
-  Object memory() {
-    return byId;
-  }
-
-  /** Advances time. Most detectors ignore this. */
-  void tick(long nanos) {}
 }

@@ -34,18 +34,9 @@ public final class ArrivalWindows {
     return new ArrivalWindow(size);
   }
 
-  /** An empty array for windows. */
-  public static Object[] array(int length) {
-    return new ArrivalWindow[length];
-  }
-
-  /** Records a beat. */
-  public static void beat(Object window, long nanos) {
+  /** Records a beat, and returns the suspicion at a later time as Cassandra computes it. */
+  public static double beat(Object window, long nanos, long laterNanos) {
     ((ArrivalWindow) window).add(nanos, null);
-  }
-
-  /** Suspicion as Cassandra compares it with its threshold. */
-  public static double phi(Object window, long nanos) {
-    return ((ArrivalWindow) window).phi(nanos);
+    return ((ArrivalWindow) window).phi(laterNanos);
   }
 }
