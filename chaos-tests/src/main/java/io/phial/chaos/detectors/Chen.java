@@ -12,7 +12,8 @@ import java.util.List;
  * 2W-FD (Tomsic, Sens, Garcia, Arantes, Sopena, IPDPS 2015).
  */
 class Chen extends Detector {
-  private final List<SlidingWindow> offsets;
+  private final int[] windows;
+  private List<SlidingWindow> offsets = List.of();
   private long originNanos;
   private long originSequence;
   long intervalNanos;
@@ -22,14 +23,15 @@ class Chen extends Detector {
 
   Chen(long intervalNanos, long nowNanos, int... windows) {
     super(nowNanos);
-    this.offsets = Arrays.stream(windows).mapToObj(SlidingWindow::new).toList();
+    this.windows = windows;
     this.intervalNanos = intervalNanos;
     this.aheadNanos = (double) intervalNanos;
   }
 
   @Override
   void learn(long beats, long gapNanos) {
-    if (offsets.get(0).isEmpty()) {
+    if (offsets.isEmpty()) {
+      offsets = Arrays.stream(windows).mapToObj(SlidingWindow::new).toList();
       originNanos = lastNanos();
       originSequence = sequence();
     }
@@ -47,7 +49,7 @@ class Chen extends Detector {
   public void onInterval(long newIntervalNanos) {
     intervalNanos = newIntervalNanos;
     aheadNanos = (double) newIntervalNanos;
-    offsets.forEach(SlidingWindow::clear);
+    offsets = List.of();
   }
 
   @Override

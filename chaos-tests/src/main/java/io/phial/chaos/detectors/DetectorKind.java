@@ -3,6 +3,7 @@ package io.phial.chaos.detectors;
 import io.phial.core.phi.CalibratedModel;
 import io.phial.core.phi.CohortStatistics;
 import io.phial.core.phi.PhiOptions;
+import java.util.List;
 
 /** The available detectors, with their display names. */
 public enum DetectorKind {
@@ -20,6 +21,12 @@ public enum DetectorKind {
   TWO_WINDOW("2w-fd"),
   /** A fixed timeout; the threshold is the silence in seconds. */
   FIXED("fixed");
+
+  /** All detectors but Phial's. */
+  public static final List<DetectorKind> CLASSIC = List.of(values()).subList(1, values().length);
+
+  /** The detectors whose threshold is a phi. */
+  public static final List<DetectorKind> PHI = List.of(CALIBRATED_PHI, NORMAL_PHI, EXPONENTIAL_PHI);
 
   private final String label;
 

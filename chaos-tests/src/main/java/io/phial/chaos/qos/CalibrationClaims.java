@@ -1,17 +1,18 @@
 package io.phial.chaos.qos;
 
+import static io.phial.chaos.qos.Curves.PROMISES;
+import static io.phial.chaos.qos.QosReport.format;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.phial.chaos.detectors.DetectorKind;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
-import java.io.IOException;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,7 +39,7 @@ class CalibrationClaims {
 
   @ParameterizedTest
   @EnumSource
-  void millionBeats(TraceKind kind, Claims claims) throws IOException {
+  void millionBeats(TraceKind kind, Claims claims) {
     // Lost and overtaken beats are not scored, nor are beats before a network change.
     long sent =
         switch (kind) {
@@ -47,12 +48,14 @@ class CalibrationClaims {
           default -> 1_250_000;
         };
     boolean isShift = kind == TraceKind.SHIFT;
-    List<Score> scores = scores(kind.generate(claims.seed(), sent), isShift ? Beat.SETTLED : "");
+    GeneratedTrace trace = kind.generate(claims.seed(), sent);
+    long from = isShift ? trace.beatsEach() / 2 + 100 : 0;
+    List<Score> scores = trace.phialScores(sequence -> sequence >= from, PROMISES);
     long beats = scores.get(0).beats();
     assertTrue(beats >= 1_000_000, "only " + beats + " beats were scored");
     List<Double> multiples = scores.stream().map(score -> multiple(List.of(score))).toList();
     String note = "mistakes at phi 2, 3 and 4: %.2f, %.2f and %.2f times the promise";
-    claims.note(QosReport.format(note, multiples.toArray()));
+    claims.note(format(note, multiples.toArray()));
     String where =
         isShift ? "after the first 100 beats following a network change" : kind.label() + " trace";
     if (UPPER_LIMIT_ONLY.contains(kind)) {
@@ -64,17 +67,18 @@ class CalibrationClaims {
   }
 
   @Test
-  void networkChange(Claims claims) throws IOException {
-    var byPhi = cohorts(claims, 10, s -> TraceKind.SHIFT.generate(s, 100, 1_500), Beat.SHIFTED);
+  void networkChange(Claims claims) {
+    LongFunction<Trace> traces = seed -> TraceKind.SHIFT.generate(seed, 100, 1_500);
+    var byPhi = cohorts(claims, 10, traces, sequence -> sequence >= 750 && sequence < 850);
     String where = "first 100 beats after a network change that follows 750 quiet beats";
     claims.atMost(FACTOR + where, 10, "times", Curves.max(byPhi, some -> factor(multiple(some))));
   }
 
   @Test
-  void youngCohorts(Claims claims) throws IOException {
+  void youngCohorts(Claims claims) {
     double worst = 0;
     for (TraceKind kind : TraceKind.values()) {
-      var byPhi = cohorts(claims, 20, seed -> kind.generate(seed, 30_000), "");
+      var byPhi = cohorts(claims, 20, seed -> kind.generate(seed, 30_000), sequence -> true);
       double perCent = Curves.max(byPhi, CalibrationClaims::perCentOfLimit);
       claims.note(kind.label() + ": " + Math.round(perCent) + " % of the limit");
       worst = Math.max(worst, perCent);
@@ -84,26 +88,19 @@ class CalibrationClaims {
   }
 
   /** Scores several traces with different seeds, and groups the scores by threshold. */
-  private static List<List<Score>> cohorts(
-      Claims claims, int count, LongFunction<Trace> traces, String part) throws IOException {
-    Map<Double, List<Score>> byPhi = new TreeMap<>();
-    for (int n = 1; n <= count; n++) {
-      for (Score score : scores(traces.apply(claims.seed() + 1_000_003L * n), part)) {
-        byPhi.computeIfAbsent(score.threshold(), phi -> new ArrayList<>()).add(score);
-      }
-    }
-    return List.copyOf(byPhi.values());
-  }
-
-  private static List<Score> scores(Trace trace, String part) throws IOException {
-    List<Evaluator> evaluators = Evaluator.of(DetectorKind.CALIBRATED_PHI, Curves.PROMISES);
-    return Curves.part(trace.name() + part, trace.scores(evaluators));
+  private static Collection<List<Score>> cohorts(
+      Claims claims, int count, LongFunction<Trace> traces, LongPredicate isScored) {
+    return LongStream.rangeClosed(1, count)
+        .mapToObj(n -> traces.apply(claims.seed() + 1_000_003L * n))
+        .flatMap(trace -> trace.phialScores(isScored, PROMISES).stream())
+        .collect(Collectors.groupingBy(Score::threshold))
+        .values();
   }
 
   /** Divides the mistakes by the promise. Zero mistakes count as half a mistake. */
   private static double multiple(List<Score> scores) {
     double mistakes = scores.stream().mapToDouble(Score::mistakes).sum();
-    return Math.max(0.5, mistakes) / scores.stream().mapToDouble(Curves::promised).sum();
+    return Math.max(0.5, mistakes) / scores.stream().mapToDouble(Score::promised).sum();
   }
 
   private static double factor(double multiple) {
@@ -112,7 +109,7 @@ class CalibrationClaims {
 
   /** Compares the mistakes in traces of equal length with the limit for one of them. */
   static double perCentOfLimit(List<Score> scores) {
-    double promised = scores.stream().mapToDouble(Curves::promised).sum();
+    double promised = scores.stream().mapToDouble(Score::promised).sum();
     double limit = promised * (promised / scores.size() >= 30 ? 3 : 5);
     return 100 * scores.stream().mapToLong(Score::mistakes).sum() / limit;
   }

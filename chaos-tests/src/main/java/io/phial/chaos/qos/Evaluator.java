@@ -1,31 +1,32 @@
 package io.phial.chaos.qos;
 
+import static io.phial.chaos.detectors.DetectorKind.CALIBRATED_PHI;
+
 import io.phial.chaos.detectors.Detector;
 import io.phial.chaos.detectors.DetectorKind;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
+import java.util.function.LongPredicate;
+import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
 
 /** One detector for each sender of a trace, scored at ascending thresholds in one pass. */
 final class Evaluator {
   private static final class Client {
     final Detector detector;
     long intervalNanos;
-    @Nullable Long suspectSinceNanos;
+    long suspectSinceNanos = Long.MAX_VALUE;
 
     Client(Detector detector, long intervalNanos) {
       this.detector = detector;
       this.intervalNanos = intervalNanos;
     }
 
-    long deadlineNanos(double threshold) {
-      return Math.max(detector.lastNanos(), detector.deadlineNanos(threshold));
+    long deadlineNanos(Tally tally) {
+      return Math.max(detector.lastNanos(), detector.deadlineNanos(tally.threshold));
     }
   }
 
@@ -35,17 +36,18 @@ final class Evaluator {
   /** A crash is simulated after every nth beat. More than 1 estimates the means faster. */
   int crashEvery = 1;
 
-  /** Beats with a lower number are not scored. By default, the cold start counts. */
-  long warmUpBeats = Long.MIN_VALUE;
+  /** Selects the beats to score by their sequence number. By default, the cold start counts. */
+  LongPredicate isScored = sequence -> true;
 
   private final String name;
   private final DetectorKind.Fleet fleet;
   private final boolean isShared;
-  private final double[] thresholds;
+  private final Tally[] tallies;
   private final Map<Integer, Client> clients = new HashMap<>();
-  private final Map<String, Tally> tallies = new TreeMap<>();
   private final PriorityQueue<Deadline> deadlines =
       new PriorityQueue<>(Comparator.comparingLong(Deadline::atNanos));
+  private long beats;
+  private double nanos;
 
   /**
    * Creates an evaluator.
@@ -56,15 +58,15 @@ final class Evaluator {
     this.name = name;
     this.fleet = fleet;
     this.isShared = isShared;
-    this.thresholds = thresholds.clone();
+    this.tallies = DoubleStream.of(thresholds).mapToObj(Tally::new).toArray(Tally[]::new);
   }
 
   /** Phial needs one evaluator per threshold, because the threshold affects what it learns. */
   static List<Evaluator> of(DetectorKind kind, double... thresholds) {
-    if (kind != DetectorKind.CALIBRATED_PHI) {
+    if (kind != CALIBRATED_PHI) {
       return List.of(new Evaluator(kind.label(), kind.fleet(1), false, thresholds));
     }
-    return Arrays.stream(thresholds)
+    return DoubleStream.of(thresholds)
         .mapToObj(phi -> new Evaluator(kind.label(), kind.fleet(phi), true, phi))
         .toList();
   }
@@ -79,10 +81,10 @@ final class Evaluator {
       clients.put(beat.client(), client);
       learn(client, beat);
     } else if (client.detector.isFresh(beat.sequence())) {
-      if (beat.sequence() < warmUpBeats) {
-        learn(client, beat);
-      } else {
+      if (isScored.test(beat.sequence())) {
         score(client, beat);
+      } else {
+        learn(client, beat);
       }
     }
   }
@@ -95,7 +97,7 @@ final class Evaluator {
     while (!deadlines.isEmpty() && deadlines.element().atNanos <= nowNanos) {
       Deadline due = deadlines.remove();
       if (due.sequence == due.client.detector.sequence()) {
-        long moved = due.client.deadlineNanos(thresholds[0]);
+        long moved = due.client.deadlineNanos(tallies[0]);
         if (moved > due.atNanos) {
           deadlines.add(new Deadline(moved, due.client, due.sequence));
         } else {
@@ -106,19 +108,19 @@ final class Evaluator {
   }
 
   private void score(Client client, Beat beat) {
-    Tally tally = tallies.computeIfAbsent(beat.part(), part -> new Tally(thresholds.length));
-    long now = beat.arrivedNanos();
-    long beats = tally.beat(now - client.detector.lastNanos());
-    for (int i = 0; i < thresholds.length; i++) {
-      Long since = isShared ? client.suspectSinceNanos : (Long) client.deadlineNanos(thresholds[i]);
-      if (since == null || now - since < 0) {
+    nanos += (double) (beat.arrivedNanos() - client.detector.lastNanos());
+    for (Tally tally : tallies) {
+      long since = isShared ? client.suspectSinceNanos : client.deadlineNanos(tally);
+      if (since > beat.arrivedNanos()) {
         break; // higher thresholds are reached later still
       }
-      tally.mistake(i, now - since);
+      tally.mistake((double) (beat.arrivedNanos() - since));
     }
     learn(client, beat);
-    if (beats % crashEvery == 0) {
-      tally.crash(i -> client.detector.deadlineNanos(thresholds[i]) - beat.sentNanos());
+    if (++beats % crashEvery == 0) {
+      for (Tally tally : tallies) {
+        tally.crash((double) (client.detector.deadlineNanos(tally.threshold) - beat.sentNanos()));
+      }
     }
   }
 
@@ -129,23 +131,13 @@ final class Evaluator {
       client.detector.onInterval(beat.intervalNanos());
     }
     if (isShared) {
-      client.suspectSinceNanos = null;
-      deadlines.add(new Deadline(client.deadlineNanos(thresholds[0]), client, beat.sequence()));
+      client.suspectSinceNanos = Long.MAX_VALUE;
+      deadlines.add(new Deadline(client.deadlineNanos(tallies[0]), client, beat.sequence()));
     }
   }
 
-  /** One score for each threshold: of the whole trace, then of its parts if it has several. */
+  /** Returns one score for each threshold. */
   List<Score> scores(String trace) {
-    Tally whole = new Tally(thresholds.length);
-    tallies.values().forEach(whole::addAll);
-    Map<String, Tally> parts = new TreeMap<>(tallies);
-    parts.put("", whole);
-    List<Score> scores = new ArrayList<>();
-    for (Map.Entry<String, Tally> part : parts.entrySet()) {
-      for (int i = 0; i < thresholds.length; i++) {
-        scores.add(part.getValue().score(trace + part.getKey(), name, thresholds[i], i));
-      }
-    }
-    return scores;
+    return Stream.of(tallies).map(tally -> tally.score(trace, name, beats, nanos)).toList();
   }
 }

@@ -2,6 +2,7 @@ package io.phial.chaos.qos;
 
 import java.util.Comparator;
 import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -16,8 +17,6 @@ import java.util.function.IntFunction;
 record GeneratedTrace(
     TraceKind kind, long seed, int clients, long beatsEach, IntFunction<Network> networks)
     implements Trace {
-  private record Event(long atNanos, long order, Runnable action) {}
-
   @Override
   public String name() {
     return kind.label();
@@ -30,64 +29,52 @@ record GeneratedTrace(
 
   @Override
   public void replay(Consumer<Beat> sink) {
-    Timeline timeline = new Timeline();
-    SplittableRandom random = new SplittableRandom(seed);
-    for (int client = 0; client < clients; client++) {
-      new Client(client, random.split(), timeline, sink).plan(0);
-    }
-    while (!timeline.events.isEmpty()) {
-      timeline.events.remove().action.run();
-    }
-  }
-
-  private static final class Timeline {
-    final PriorityQueue<Event> events =
+    Queue<Client> due = new PriorityQueue<>(Comparator.comparingLong(client -> client.sendNanos));
+    Queue<Beat> inFlight =
         new PriorityQueue<>(
-            Comparator.comparingLong(Event::atNanos).thenComparingLong(Event::order));
-    private long order;
-
-    void at(long nanos, Runnable action) {
-      events.add(new Event(nanos, order++, action));
+            Comparator.comparingLong(Beat::arrivedNanos).thenComparingLong(Beat::sequence));
+    SplittableRandom random = new SplittableRandom(seed);
+    for (int number = 0; number < clients; number++) {
+      due.add(new Client(number, random.split()));
+    }
+    while (!due.isEmpty()) {
+      Client client = due.remove();
+      client.send(inFlight);
+      if (client.sequence < beatsEach) {
+        due.add(client);
+      }
+      long nextNanos = due.isEmpty() ? Long.MAX_VALUE : due.element().sendNanos;
+      while (!inFlight.isEmpty() && inFlight.element().arrivedNanos() <= nextNanos) {
+        sink.accept(inFlight.remove());
+      }
     }
   }
 
   private final class Client {
     private final int number;
-    private final SplittableRandom random;
-    private final Timeline timeline;
-    private final Consumer<Beat> sink;
     private final Schedule schedule;
     private final Network network;
+    private long sequence;
+    private long sendNanos;
+    private long announcedNanos = intervalNanos();
 
-    Client(int number, SplittableRandom random, Timeline timeline, Consumer<Beat> sink) {
+    Client(int number, SplittableRandom random) {
       this.number = number;
-      this.random = random;
-      this.timeline = timeline;
-      this.sink = sink;
-      long start = Schedule.SECOND + random.nextLong(intervalNanos());
-      this.schedule = new Schedule(intervalNanos(), start, random);
-      this.network = networks.apply(number);
+      schedule = new Schedule(announcedNanos, random);
+      network = networks.apply(number);
+      sendNanos = kind.nextSendNanos(schedule, number);
     }
 
-    void plan(long sequence) {
-      if (sequence < beatsEach) {
-        long before = schedule.intervalNanos;
-        long sentNanos = kind.nextSendNanos(schedule, number);
-        timeline.at(sentNanos, () -> send(sequence, sentNanos, schedule.intervalNanos != before));
-      }
-    }
-
-    private void send(long sequence, long sentNanos, boolean isAnnouncement) {
-      long delay = network.delayNanos(random);
+    void send(Queue<Beat> inFlight) {
+      long delay = network.delayNanos(schedule.random);
       // Announcements are never lost, because senders retry them.
-      if (delay != Network.LOST || isAnnouncement) {
-        long arrival = sentNanos + Math.max(0, delay);
-        long shifted = kind == TraceKind.SHIFT ? sequence - beatsEach / 2 : -1;
-        String part = shifted < 0 ? "" : shifted < 100 ? Beat.SHIFTED : Beat.SETTLED;
-        Beat beat = new Beat(number, sequence, sentNanos, arrival, schedule.intervalNanos, part);
-        timeline.at(arrival, () -> sink.accept(beat));
+      if (delay != Network.LOST || announcedNanos != schedule.intervalNanos) {
+        announcedNanos = schedule.intervalNanos;
+        long arrival = sendNanos + Math.max(0, delay);
+        inFlight.add(new Beat(number, sequence, sendNanos, arrival, announcedNanos));
       }
-      plan(sequence + 1);
+      sequence++;
+      sendNanos = kind.nextSendNanos(schedule, number);
     }
   }
 }

@@ -14,11 +14,6 @@ interface Network {
   /** The delay of the next beat in nanoseconds, or {@link #LOST}. */
   long delayNanos(RandomGenerator random);
 
-  /** A quiet local network: lognormal, mean 1 ms, coefficient of variation 1, loss 0.01 %. */
-  static Network lan() {
-    return lossy(1e-4, lognormal(0, 1, 1));
-  }
-
   /**
    * A heavy-tailed WAN: 125 ms plus a lognormal 17 ms, with 0.4 % loss. One beat in 50 gets an
    * extra Pareto delay (minimum 60 ms, exponent 1.5, capped at 30 s).
@@ -45,11 +40,6 @@ interface Network {
       boolean lost = random.nextDouble() < (bad[0] ? 0.8 : 0.001);
       return lost ? LOST : delay.delayNanos(random);
     };
-  }
-
-  /** A mobile network: 50 ms and a lognormal 300 ms, coefficient of variation 2, loss 3 %. */
-  static Network mobile() {
-    return lossy(0.03, lognormal(50, 300, 2));
   }
 
   /**

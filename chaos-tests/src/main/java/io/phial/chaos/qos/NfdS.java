@@ -1,5 +1,7 @@
 package io.phial.chaos.qos;
 
+import static io.phial.chaos.qos.Schedule.SECOND;
+
 import io.phial.chaos.detectors.Detector;
 import java.util.List;
 
@@ -50,7 +52,7 @@ record NfdS(double delta, double loss) {
   /** Simulates this many beats for all the deltas at once; they must ascend. */
   static List<Deviation> simulate(long seed, long beats, double loss, double... deltas) {
     Network network =
-        Network.lossy(loss, r -> (long) (-DELAY * Schedule.SECOND * Math.log(1 - r.nextDouble())));
+        Network.lossy(loss, r -> (long) (-DELAY * SECOND * Math.log(1 - r.nextDouble())));
     // The clocks are synchronised, so the detector knows when beat 0 is sent.
     long[] firstSentNanos = new long[1];
     Evaluator evaluator =
@@ -59,7 +61,7 @@ record NfdS(double delta, double loss) {
     new GeneratedTrace(TraceKind.LAN, seed, 1, beats, client -> network)
         .replay(
             beat -> {
-              firstSentNanos[0] = beat.sentNanos() - beat.sequence() * Schedule.SECOND;
+              firstSentNanos[0] = beat.sentNanos() - beat.sequence() * SECOND;
               evaluator.accept(beat);
             });
     return evaluator.scores("nfd-s").stream()
@@ -71,8 +73,8 @@ record NfdS(double delta, double loss) {
     return new Detector(nowNanos) {
       @Override
       public long deadlineNanos(double threshold) {
-        long dueNanos = firstSentNanos + (sequence() + 1) * Schedule.SECOND;
-        return dueNanos + (long) (threshold * Schedule.SECOND);
+        long dueNanos = firstSentNanos + (sequence() + 1) * SECOND;
+        return dueNanos + (long) (threshold * SECOND);
       }
     };
   }

@@ -1,25 +1,21 @@
 package io.phial.chaos.qos;
 
+import static io.phial.chaos.qos.Curves.PROMISES;
 import static io.phial.chaos.qos.QosReport.format;
 
+import io.phial.chaos.detectors.DetectorKind;
+import java.math.BigDecimal;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Function;
-import java.util.stream.Collectors;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 
 /** Renders a self-contained HTML page with inline SVG plots and no scripts. */
 final class QosPage {
-  /** A palette for color-blind readers. Phial has the strongest color. */
-  private static final Map<String, String> COLOURS =
-      Map.of(
-          "calibrated-phi", "#d1242f",
-          "normal-phi", "#0969da",
-          "exponential-phi", "#54aeff",
-          "chen", "#1a7f37",
-          "bertier", "#8250df",
-          "2w-fd", "#9a6700",
-          "fixed", "#6e7781");
+  private static final int WIDTH = 450;
+  private static final int HEIGHT = 270;
 
+  /** The palette suits color-blind readers. Phial has the strongest color. */
   private static final String PAGE =
       """
       <!doctype html>
@@ -27,100 +23,120 @@ final class QosPage {
       <title>Failure detectors: quality of service</title>
       <style>
       body{font:15px/1.5 system-ui,sans-serif;margin:2rem auto;max-width:1120px;padding:0 1rem;color:#1f2328;background:#fff}
-      h1{font-size:1.5rem}h2{font-size:1.15rem;margin:0 0 .3rem}
-      .plots{display:grid;grid-template-columns:repeat(auto-fit,minmax(500px,1fr));gap:1.5rem}
-      figure{margin:0}figcaption{color:#57606a;font-size:.85rem}
-      svg{width:100%%;height:auto}svg text{font:11px system-ui,sans-serif;fill:#57606a}
-      .key span{display:inline-block;margin-right:1.2rem}
-      .key i{display:inline-block;width:1.4rem;height:.25rem;margin-right:.4rem;vertical-align:middle}
+      h1{font-size:1.5rem}h2{font-size:1.15rem}b{margin-right:1.2rem}
+      section>svg{width:49%%;min-width:480px}text{font:11px system-ui,sans-serif;fill:#57606a;text-anchor:middle}
+      path{stroke:#d8dee4}polyline{fill:none;stroke:currentColor;stroke-width:1.3}circle{fill:currentColor}
+      .CALIBRATED_PHI{color:#d1242f}.CALIBRATED_PHI polyline{stroke-width:2.5}
+      .NORMAL_PHI{color:#0969da}.EXPONENTIAL_PHI{color:#54aeff}.CHEN{color:#1a7f37}
+      .BERTIER{color:#8250df}.TWO_WINDOW{color:#9a6700}.FIXED{color:#6e7781}
       </style></head><body>
       <h1>Failure detectors: quality of service</h1>
-      <p>%s. Every detector sees the same beats. A mistake is a gap in which a healthy sender is suspected. \
+      <p>%s. Every detector sees the same beats. A mistake is a gap in which a healthy sender is suspected.
       Detection time runs from a crash right after a beat to the first suspicion.</p>
-      <p class="key">%s</p>
-      <p>Below: mean detection time against mistakes per beat, a point for each threshold. \
-      Nearer to the lower left is better; dots mark phi 2, 3 and 4.</p>
-      <div class="plots">
-      %s</div>
-      <h1>Calibration</h1>
-      <p>A perfectly calibrated detector lies on the diagonal. The band marks a factor of 3. \
-      Thresholds without mistakes are not drawn.</p>
-      <div class="plots">
-      %s</div>
-      </body></html>
+      <p>The first plot of a trace shows mistakes against detection time; nearer to the lower left is better.
+      The second shows them against the promise; a calibrated detector lies on the diagonal, and the band marks a factor of 3.
+      Dots mark phi 2, 3 and 4. Thresholds without mistakes are not drawn.</p>
+      <p>%s</p>
+      %s</body></html>
       """;
+
+  /** The inner element clips the curves. */
+  private static final String PLOT =
+      """
+      <svg viewBox="-60 -10 530 325" role="img">%s
+      <text x="225" y="308">%s</text><text x="-135" y="-48" transform="rotate(-90)">mistakes per beat</text>
+      <svg width="450" height="270">%s<rect width="450" height="270" fill="none" stroke="#8c959f"/></svg></svg>
+      """;
+
+  /** The diagonal of a calibration plot, and a band of this height above and below it. */
+  private static final String DIAGONAL =
+      "<polygon points='0,%1$.1f 450,-%2$.1f 450,%2$.1f 0,%3$.1f' fill='#ddf4ff'/><path d='M0 270L450 0'/>";
+
+  /** A logarithmic axis for a value of the scores. */
+  private record Axis(double least, double most, ToDoubleFunction<Score> value) {
+    /** Returns where a value lies, from 0 to 1. */
+    double share(double at) {
+      return Math.log(at / least) / Math.log(most / least);
+    }
+
+    /** Returns the powers of ten, and on a short axis also their multiples by 2 and 5. */
+    List<String> ticks() {
+      List<String> digits = most / least > 3_000 ? List.of("1") : List.of("1", "2", "5");
+      return IntStream.rangeClosed(-9, 9)
+          .boxed()
+          .flatMap(power -> digits.stream().map(digit -> new BigDecimal(digit + "e" + power)))
+          .filter(tick -> tick.doubleValue() >= least && tick.doubleValue() <= most)
+          .map(tick -> tick.scale() > 3 ? "" + tick.doubleValue() : tick.toPlainString())
+          .toList();
+    }
+  }
 
   private QosPage() {}
 
   /**
-   * The page.
+   * Returns the page.
    *
    * @param origin where the beats come from
    */
-  static String html(List<Score> scores, String origin) {
-    String key =
-        scores.stream()
-            .map(Score::detector)
-            .distinct()
-            .map(
-                name ->
-                    format("<span><i style=\"background:%s\"></i>%s</span>", colour(name), name))
-            .collect(Collectors.joining());
-    String tradeOffs = figures(scores, QosPage::tradeOff);
-    return format(PAGE, escaped(origin), key, tradeOffs, figures(scores, QosPage::calibration));
+  static String html(List<Curves> traces, String origin) {
+    StringBuilder key = new StringBuilder();
+    for (DetectorKind kind : DetectorKind.values()) {
+      key.append(format("<b class='%s'>%s</b>", kind, kind.label()));
+    }
+    return format(
+        PAGE, origin, key, String.join("", traces.stream().map(QosPage::section).toList()));
   }
 
-  private static String figures(List<Score> scores, Function<List<Score>, Svg> plot) {
+  private static String section(Curves all) {
+    Score any = all.scores().get(0);
+    Curves drawn = new Curves(all.scores().stream().filter(s -> s.mistakes() > 0).toList());
+    ToDoubleFunction<Score> seconds = score -> score.detectionMeanMs() / 1e3;
+    var times = drawn.scores().stream().mapToDouble(seconds).summaryStatistics();
+    double least = drawn.scores().isEmpty() ? 1 : Math.max(1e-6, times.getMin()) / 1.2;
+    Axis time = new Axis(least, Math.max(3 * least, 1.2 * times.getMax()), seconds);
+    Axis rate = new Axis(0.5 / any.beats(), 1, Score::mistakeRate);
+    Axis promise = new Axis(rate.least, 1, score -> score.promised() / score.beats());
+    double band = HEIGHT * rate.share(3 * rate.least);
+    String tradeOff = curves(drawn, List.of(DetectorKind.values()), time, rate);
+    String calibration =
+        format(DIAGONAL, HEIGHT - band, band, HEIGHT + band)
+            + curves(drawn, DetectorKind.PHI, promise, rate);
+    String name = any.trace().replace("&", "&amp;").replace("<", "&lt;");
+    return format("<section><h2>%s, %,d beats</h2>\n", name, any.beats())
+        + format(PLOT, grid(time, rate), "mean detection time, s", tradeOff)
+        + format(PLOT, grid(promise, rate), "promised mistakes per beat", calibration)
+        + "</section>\n";
+  }
+
+  private static String grid(Axis x, Axis y) {
     StringBuilder out = new StringBuilder();
-    for (List<Score> part : Curves.grouped(scores, Score::trace)) {
-      out.append(
-          format(
-              "<figure><h2>%s</h2>%s<figcaption>%d beats</figcaption></figure>\n",
-              escaped(part.get(0).trace()), plot.apply(part).text(), part.get(0).beats()));
+    for (String tick : x.ticks()) {
+      double at = WIDTH * x.share(Double.parseDouble(tick));
+      out.append(format("<path d='M%.1f 0v270'/><text x='%1$.1f' y='286'>%2$s</text>", at, tick));
+    }
+    for (String tick : y.ticks()) {
+      double at = HEIGHT * (1 - y.share(Double.parseDouble(tick)));
+      out.append(format("<path d='M0 %.1fh450'/><text x='-22' y='%1$.1f'>%2$s</text>", at, tick));
     }
     return out.toString();
   }
 
-  private static Svg tradeOff(List<Score> scores) {
-    double decades = Math.floor(Math.log10(Math.max(10.0, (double) scores.get(0).beats())));
-    Svg svg =
-        new Svg(
-            new Svg.Axis("mean detection time, s", 0.5, 60, true, s -> s.detectionMeanMs() / 1e3),
-            new Svg.Axis(
-                "mistakes per beat", Math.pow(10, -decades), 0.3, true, Score::mistakeRate));
-    for (List<Score> curve : curvesWithMistakes(scores)) {
-      String detector = curve.get(0).detector();
-      svg.line(curve, colour(detector));
-      if (Curves.isPhi(detector)) {
-        for (double phi : Curves.PROMISES) {
-          Curves.at(curve, phi).ifPresent(score -> svg.dot(score, colour(detector)));
+  private static String curves(Curves all, List<DetectorKind> kinds, Axis x, Axis y) {
+    StringBuilder out = new StringBuilder();
+    for (DetectorKind kind : kinds) {
+      StringBuilder points = new StringBuilder();
+      out.append(format("<g class='%s'>", kind));
+      for (Score score : all.of(kind).scores()) {
+        double across = WIDTH * x.share(Math.max(1e-30, x.value.applyAsDouble(score)));
+        double down = HEIGHT * (1 - y.share(y.value.applyAsDouble(score)));
+        points.append(format("%.1f,%.1f ", across, down));
+        if (DetectorKind.PHI.contains(kind)
+            && Arrays.binarySearch(PROMISES, score.threshold()) >= 0) {
+          out.append(format("<circle cx='%.1f' cy='%.1f' r='3.5'/>", across, down));
         }
       }
+      out.append(format("<polyline points='%s'/></g>\n", points));
     }
-    return svg;
-  }
-
-  private static Svg calibration(List<Score> scores) {
-    Svg svg =
-        new Svg(
-            new Svg.Axis("promised phi", 0.5, 6, false, Score::threshold),
-            new Svg.Axis("observed phi", 0, 6, false, Curves::observedPhi));
-    svg.diagonal(Math.log10(3));
-    curvesWithMistakes(scores).stream()
-        .filter(curve -> Curves.isPhi(curve.get(0).detector()))
-        .forEach(curve -> svg.line(curve, colour(curve.get(0).detector())));
-    return svg;
-  }
-
-  private static List<List<Score>> curvesWithMistakes(List<Score> scores) {
-    return Curves.all(scores.stream().filter(score -> score.mistakes() > 0).toList());
-  }
-
-  private static String colour(String detector) {
-    return COLOURS.getOrDefault(detector, "#000");
-  }
-
-  private static String escaped(String text) {
-    return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
+    return out.toString();
   }
 }

@@ -14,16 +14,11 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code phial-chaos record}: records a network between two hosts, without a node. */
 @Command(
@@ -31,53 +26,32 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description = {
       "Records beats over your own network for 'qos --trace'. Needs no Phial node.",
-      "Run it with --listen and --out on one host, and with --send on one or more others."
-          + " The beats are plain UDP datagrams, and the receiver accepts them from anybody."
+      "Run it with --listen and --out on one host, and with --send on one or more others.",
+      "The beats are plain UDP datagrams, and the receiver accepts them from anybody."
     },
     exitCodeListHeading = "Exit codes:%n",
-    exitCodeList = {
-      "0:done",
-      "1:no beat arrived",
-      "2:bad usage, or the address or file is unusable"
-    })
-public final class RecordCommand implements Callable<Integer> {
+    exitCodeList = {"0:done", "1:no beat arrived", "2:bad usage, address or file"})
+public final class RecordCommand extends Subcommand {
   private static final String NAME = "[A-Za-z0-9._-]{1,64}";
   private static final Pattern BEAT = Pattern.compile(NAME + ",[0-9]{1,15},[0-9]{1,15}");
-  private static final int WAIT_MILLIS = 100;
-
-  @Spec private @Nullable CommandSpec spec;
 
   @Option(names = "--listen", paramLabel = "HOST:PORT", description = "Receive at this address.")
   private @Nullable String listen;
 
-  @Option(
-      names = "--out",
-      paramLabel = "FILE",
-      description = "The new CSV file of the receiver. It takes at most 4 million beats.")
+  @Option(names = "--out", paramLabel = "FILE", description = "New CSV file, up to 4 million rows.")
   private @Nullable Path out;
 
   @Option(names = "--send", paramLabel = "HOST:PORT", description = "Send to this receiver.")
   private @Nullable String send;
 
-  @Option(
-      names = "--name",
-      paramLabel = "NAME",
-      description = "This sender's name in the file, different for each (default: random).")
+  @Option(names = "--name", description = "This sender's unique name (default: random).")
   private String name = "sender-" + Long.toHexString(System.nanoTime() & 0xFFFFFF);
 
-  @Option(
-      names = "--interval-ms",
-      paramLabel = "MS",
-      defaultValue = "1000",
-      description = "Time between beats, 1 or more (default ${DEFAULT-VALUE}).")
-  private int intervalMillis;
+  @Option(names = "--interval-ms", paramLabel = "MS", description = "Beat interval (default 1000).")
+  private int intervalMillis = 1_000;
 
-  @Option(
-      names = "--seconds",
-      paramLabel = "S",
-      defaultValue = "3600",
-      description = "How long to run (default ${DEFAULT-VALUE}). Ctrl-C keeps the beats so far.")
-  private int seconds;
+  @Option(names = "--seconds", description = "Time to run (default 3600). Ctrl-C keeps the beats.")
+  private int seconds = 3_600;
 
   @Override
   public Integer call() throws InterruptedException {
@@ -141,47 +115,28 @@ public final class RecordCommand implements Callable<Integer> {
     long ignored = 0;
     try (DatagramSocket socket = new DatagramSocket(local);
         Writer csv = Files.newBufferedWriter(file, StandardOpenOption.CREATE_NEW)) {
-      socket.setSoTimeout(WAIT_MILLIS);
+      socket.setSoTimeout(100);
       csv.write("client,sequence,sent_ms,arrived_us\n");
       say("recording at " + listen + " for " + seconds + " s");
       while (System.nanoTime() - startNanos < TimeUnit.SECONDS.toNanos(seconds)
           && rows < RecordedTrace.UNSORTED_ROWS_MAX) {
-        String beat = next(socket);
+        DatagramPacket packet = new DatagramPacket(new byte[128], 128);
+        try {
+          socket.receive(packet);
+        } catch (SocketTimeoutException e) {
+          continue;
+        }
         long micros = TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - startNanos) + epochMicros;
-        if (beat != null && BEAT.matcher(beat).matches()) {
-          csv.write(beat + "," + micros + "\n");
-          csv.flush();
+        String beat = new String(packet.getData(), 0, packet.getLength(), US_ASCII);
+        if (BEAT.matcher(beat).matches()) {
+          csv.append(beat + "," + micros + "\n").flush();
           rows++;
-        } else if (beat != null) {
+        } else {
           ignored++;
         }
       }
     }
     say("wrote " + rows + " beats to " + file + " and ignored " + ignored + " other datagrams");
     return rows > 0 ? 0 : 1;
-  }
-
-  private static @Nullable String next(DatagramSocket socket) throws IOException {
-    DatagramPacket packet = new DatagramPacket(new byte[128], 128);
-    try {
-      socket.receive(packet);
-      return new String(packet.getData(), 0, packet.getLength(), US_ASCII);
-    } catch (SocketTimeoutException e) {
-      return null;
-    }
-  }
-
-  private void say(String line) {
-    Objects.requireNonNull(spec).commandLine().getErr().append(line).append('\n').flush();
-  }
-
-  private void require(boolean holds, String problem) {
-    if (!holds) {
-      throw usage(problem);
-    }
-  }
-
-  private ParameterException usage(String message) {
-    return new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
   }
 }

@@ -1,14 +1,21 @@
 package io.phial.chaos.qos;
 
-import java.io.IOException;
+import static io.phial.chaos.qos.QosReport.format;
+import static io.phial.chaos.qos.Schedule.SECOND;
+import static io.phial.chaos.qos.TraceFile.error;
+
+import io.phial.chaos.qos.TraceFile.Row;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * A recorded trace. The file is read once to check it and to find each sender's interval and clock
@@ -16,169 +23,138 @@ import java.util.function.Consumer;
  * not too long.
  */
 final class RecordedTrace implements Trace {
-  /** The maximum number of senders. */
-  static final int CLIENTS_MAX = 100_000;
-
-  /** The maximum number of rows. */
-  static final long ROWS_MAX = 200_000_000L;
-
   /** The maximum number of rows if the file is not sorted by arrival time. */
   static final int UNSORTED_ROWS_MAX = 4_000_000;
 
+  private static final int CLIENTS_MAX = 100_000;
+  private static final long ROWS_MAX = 200_000_000L;
+
+  /**
+   * Assigns rows to numbered senders. A client whose counter restarts becomes a new sender, as a
+   * new incarnation does in a node. Its downtime is then not a mistake.
+   */
+  private static final class Senders {
+    final Map<String, Sender> latest = new HashMap<>();
+    final List<Sender> all = new ArrayList<>();
+
+    Sender add(Row row) {
+      Sender sender = latest.get(row.client());
+      while (sender == null || !sender.add(row)) {
+        if (all.size() == CLIENTS_MAX) {
+          throw error(row.line(), "clients and their restarts must be at most " + CLIENTS_MAX);
+        }
+        sender = new Sender(all.size());
+        latest.put(row.client(), sender);
+        all.add(sender);
+      }
+      return sender;
+    }
+  }
+
   private final Path file;
-  private final TimeUnitOfTrace unit;
-  private final long givenIntervalNanos;
+  private final TimeUnit unit;
+  private final boolean isIntervalGiven;
   private final long usualIntervalNanos;
   private final boolean isCutOff;
 
   /** The rows that arrived, if the file is not in that order; otherwise empty. */
-  private final List<TraceLines.Row> sorted = new ArrayList<>();
+  private final List<Row> sorted = new ArrayList<>();
 
-  private Senders scanned = new Senders();
+  private Senders senders = new Senders();
   private long rows;
+  private long lastLine;
+  private long lastArrivalNanos = Long.MIN_VALUE;
+  private long firstUnsortedLine;
 
   /**
    * Checks the file.
    *
    * @param intervalNanos the interval of every sender, or 0 to find it
-   * @throws IOException when a line is wrong
+   * @throws IllegalArgumentException if the file is unreadable or a line is wrong
    */
-  RecordedTrace(Path file, TimeUnitOfTrace unit, long intervalNanos) throws IOException {
+  RecordedTrace(Path file, TimeUnit unit, long intervalNanos) {
     this.file = file;
     this.unit = unit;
-    this.givenIntervalNanos = intervalNanos;
-    if (Files.exists(file) && !Files.isRegularFile(file)) {
-      throw new IOException("must be a regular file, because it is read several times");
+    if (!Files.isRegularFile(file)) {
+      String problem = "must be a regular file, because it is read several times";
+      throw new IllegalArgumentException(Files.exists(file) ? problem : "no such file");
     }
-    boolean isSorted;
-    try (TraceLines first = new TraceLines(file, unit)) {
-      isSorted = scan(first);
-      isCutOff = first.isCutOff();
+    TraceFile first = new TraceFile(unit);
+    first.read(file, Long.MAX_VALUE, this::scan);
+    isCutOff = first.isCutOff;
+    if (lastArrivalNanos == Long.MIN_VALUE) {
+      throw error(1, "the file must have a beat that arrived");
     }
-    if (!isSorted) {
-      sort();
+    if (firstUnsortedLine > 0) {
+      new TraceFile(unit).read(file, lastLine, sorted::add);
+      sorted.removeIf(row -> row.arrived() == null);
+      sorted.sort(Comparator.comparingLong(row -> Objects.requireNonNull(row.arrived())));
+      senders = new Senders();
+      sorted.forEach(senders::add);
     }
-    long[] known =
-        scanned.all().stream()
-            .mapToLong(Sender::intervalNanos)
-            .filter(n -> n > 0)
-            .sorted()
-            .toArray();
-    long median = known.length == 0 ? Schedule.SECOND : known[(known.length - 1) / 2];
-    this.usualIntervalNanos = intervalNanos > 0 ? intervalNanos : median;
+    List<Long> known = senders.all.stream().map(Sender::intervalNanos).filter(n -> n > 0).toList();
+    isIntervalGiven = intervalNanos > 0;
+    usualIntervalNanos =
+        isIntervalGiven ? intervalNanos : known.isEmpty() ? SECOND : Sender.median(known);
   }
 
-  /** True when arrival times never go back. */
-  private boolean scan(TraceLines first) throws IOException {
-    long regress = 0;
-    long arrivedNanos = Long.MIN_VALUE;
-    for (TraceLines.Row row = first.next(); row != null; row = first.next()) {
-      scanned.of(row);
-      rows++;
-      check(row.line());
-      Long arrived = row.arrivedNanos();
-      if (arrived != null && arrived < arrivedNanos && regress == 0) {
-        regress = row.line();
-      }
-      arrivedNanos = arrived == null ? arrivedNanos : Math.max(arrivedNanos, arrived);
-      if (regress > 0 && rows > UNSORTED_ROWS_MAX) {
-        throw TraceLines.error(
-            regress,
-            "arrival time must not go back in a file of more than "
-                + UNSORTED_ROWS_MAX
-                + " rows; sort it by arrival time");
-      }
+  private void scan(Row row) {
+    senders.add(row);
+    lastLine = row.line();
+    if (row.arrived() != null && firstUnsortedLine == 0) {
+      firstUnsortedLine = row.arrived() < lastArrivalNanos ? lastLine : 0;
+      lastArrivalNanos = row.arrived();
     }
-    if (arrivedNanos == Long.MIN_VALUE) {
-      throw TraceLines.error(1, "the file must have a beat that arrived");
+    if (++rows > ROWS_MAX) {
+      throw error(lastLine, "rows must be at most " + ROWS_MAX);
     }
-    return regress == 0;
-  }
-
-  private void check(long line) throws IOException {
-    if (clients() > CLIENTS_MAX) {
-      throw TraceLines.error(line, "clients and their restarts must be at most " + CLIENTS_MAX);
-    }
-    if (rows > ROWS_MAX) {
-      throw TraceLines.error(line, "rows must be at most " + ROWS_MAX);
-    }
-  }
-
-  /** Sorts the rows that arrived, and assigns them to senders again in that order. */
-  private void sort() throws IOException {
-    read(sorted::add);
-    sorted.removeIf(row -> row.arrivedNanos() == null);
-    sorted.sort(Comparator.comparingLong(row -> Objects.requireNonNull(row.arrivedNanos())));
-    scanned = new Senders();
-    for (TraceLines.Row row : sorted) {
-      scanned.of(row);
-      check(row.line());
-    }
-  }
-
-  /** Reads the file again, without the rows that a recorder has added since the check. */
-  private void read(Consumer<TraceLines.Row> sink) throws IOException {
-    try (TraceLines lines = new TraceLines(file, unit)) {
-      for (long n = 0; n < rows; n++) {
-        Optional.ofNullable(lines.next()).ifPresent(sink);
-      }
+    if (firstUnsortedLine > 0 && rows > UNSORTED_ROWS_MAX) {
+      String problem = "a file of more than " + UNSORTED_ROWS_MAX + " rows must be sorted";
+      throw error(firstUnsortedLine, "the arrival time goes back, but " + problem);
     }
   }
 
   @Override
-  public void replay(Consumer<Beat> sink) throws IOException {
+  public void replay(Consumer<Beat> sink) {
     Senders replayed = new Senders();
-    Consumer<TraceLines.Row> replay = row -> pass(row, replayed.of(row).number(), sink);
+    Consumer<Row> replay = row -> pass(row, senders.all.get(replayed.add(row).number), sink);
     if (sorted.isEmpty()) {
-      read(replay);
+      // A recorder may have added rows since the check.
+      new TraceFile(unit).read(file, lastLine, replay);
     } else {
       sorted.forEach(replay);
     }
   }
 
-  private void pass(TraceLines.Row row, int client, Consumer<Beat> sink) {
-    Sender sender = scanned.all().get(client);
-    Long arrived = row.arrivedNanos();
+  private void pass(Row row, Sender sender, Consumer<Beat> sink) {
+    Long arrived = row.arrived();
     if (arrived != null) {
-      Long sent = sender.hasSendTimes() ? row.sentNanos() : null;
+      Long sent = sender.hasSendTimes() ? row.sent() : null;
       long sentNanos = sent == null ? arrived : sent + sender.clockOffsetNanos();
-      boolean isOwn = givenIntervalNanos == 0 && sender.intervalNanos() > 0;
+      boolean isOwn = !isIntervalGiven && sender.intervalNanos() > 0;
       long interval = isOwn ? sender.intervalNanos() : usualIntervalNanos;
-      sink.accept(new Beat(client, row.sequence(), sentNanos, arrived, interval, ""));
+      sink.accept(new Beat(sender.number, row.sequence(), sentNanos, arrived, interval));
     }
   }
 
   /** Explains where the replay departs from the file. */
   List<String> notes() {
-    List<String> notes = new ArrayList<>();
-    note(
-        notes,
-        "Counters that restart: %d. The gap before a restart is not judged.",
-        scanned.restarts());
-    note(
-        notes,
-        "Rows ignored because they repeat a beat or come after a later one: %d.",
-        scanned.oldRows());
-    if (isCutOff) {
-      notes.add("The last row is cut off and ignored.");
-    }
-    List<Sender> timed = scanned.all().stream().filter(Sender::hasSendTimes).toList();
-    note(
-        notes,
-        "Senders without usable send times: %d. Their detection times start at the last arrival.",
-        clients() - timed.size());
-    note(
-        notes,
-        "Senders whose clock differs from the receiver's: %d."
-            + " Their detection times leave out the delay of their fastest beat.",
-        timed.stream().filter(sender -> sender.clockOffsetNanos() != 0).count());
-    return notes;
+    int restarts = clients() - senders.latest.size();
+    long old = senders.all.stream().mapToLong(sender -> sender.oldRows).sum();
+    long untimed = senders.all.stream().filter(sender -> !sender.hasSendTimes()).count();
+    long shifted = senders.all.stream().filter(sender -> sender.clockOffsetNanos() != 0).count();
+    return Stream.of(
+            note(restarts, "Counters that restart: %d. The gap before a restart is not judged."),
+            note(old, "Rows ignored because they repeat a beat or come after a later one: %d."),
+            isCutOff ? "The last row is cut off and ignored." : "",
+            note(untimed, "Senders without usable send times: %d. Their beats count as instant."),
+            note(shifted, "Senders with a clock offset: %d. Their fastest beat counts as instant."))
+        .filter(note -> !note.isEmpty())
+        .toList();
   }
 
-  private static void note(List<String> notes, String text, long count) {
-    if (count > 0) {
-      notes.add(QosReport.format(text, count));
-    }
+  private static String note(long count, String text) {
+    return count > 0 ? format(text, count) : "";
   }
 
   @Override
@@ -187,7 +163,7 @@ final class RecordedTrace implements Trace {
   }
 
   int clients() {
-    return scanned.all().size();
+    return senders.all.size();
   }
 
   @Override

@@ -12,8 +12,8 @@ final class Schedule {
   /** The interval that holds from the last beat on. */
   long intervalNanos;
 
+  final RandomGenerator random;
   private final long startNanos;
-  private final RandomGenerator random;
   private long dueNanos;
   private double driftingNanos;
   private double wandered;
@@ -21,9 +21,9 @@ final class Schedule {
   private boolean isErratic;
   private int beatsToChange = -1;
 
-  Schedule(long intervalNanos, long startNanos, RandomGenerator random) {
+  Schedule(long intervalNanos, RandomGenerator random) {
     this.intervalNanos = intervalNanos;
-    this.startNanos = startNanos;
+    this.startNanos = SECOND + random.nextLong(intervalNanos);
     this.random = random;
     this.dueNanos = startNanos - intervalNanos;
     this.driftingNanos = (double) startNanos;

@@ -33,5 +33,9 @@ public record Score(
     double detectionMeanMs,
     double detectionP99Ms,
     double detectionWorstMs) {
-  static final double MILLI = 1e6;
+
+  /** Returns the number of mistakes that the threshold promises as a phi. */
+  double promised() {
+    return beats * Math.pow(10, -threshold);
+  }
 }

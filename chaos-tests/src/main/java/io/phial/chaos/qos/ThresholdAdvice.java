@@ -1,68 +1,62 @@
 package io.phial.chaos.qos;
 
+import static io.phial.chaos.detectors.DetectorKind.CALIBRATED_PHI;
 import static io.phial.chaos.qos.QosReport.format;
 
 import io.phial.chaos.detectors.DetectorKind;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /** Says in sentences what each threshold gives on a recorded trace. */
 final class ThresholdAdvice {
-  private static final double[] THRESHOLDS = {2, 3, 4, 6, 8};
-
   private ThresholdAdvice() {}
 
-  /** Returns a paragraph per threshold, or nothing if Phial's detector did not run. */
-  static String text(List<Score> scores, RecordedTrace trace) {
-    List<Score> own = Curves.of(DetectorKind.CALIBRATED_PHI, scores);
-    if (own.isEmpty()) {
-      return "";
-    }
-    StringBuilder out = new StringBuilder();
-    out.append(
+  /** Returns an introduction and a paragraph per threshold. */
+  static String text(Curves all, RecordedTrace trace) {
+    List<String> lines = new ArrayList<>();
+    lines.add(
         format(
-            "%s. Gaps between beats: %,d. Senders, including restarts: %,d. Usual interval: %s.\n",
+            "%s. Gaps between beats: %,d. Senders, including restarts: %,d. Usual interval: %s.",
             trace.name(),
-            own.get(0).beats(),
+            all.scores().get(0).beats(),
             trace.clients(),
-            duration(trace.intervalNanos() / Score.MILLI)));
-    trace.notes().forEach(note -> out.append(note).append('\n'));
-    out.append("All senders count as alive, so every suspicion is a mistake.\n");
-    out.append("Phial starts cold. The other detectors get their best setting in hindsight.\n");
-    for (double phi : THRESHOLDS) {
-      Curves.at(own, phi).ifPresent(score -> out.append(paragraph(score, scores)));
+            duration(trace.intervalNanos() / 1e6)));
+    lines.addAll(trace.notes());
+    lines.add("All senders count as alive, so every suspicion is a mistake.");
+    lines.add("Phial starts cold. The other detectors get their best setting in hindsight.");
+    for (int phi : List.of(2, 3, 4, 6, 8)) {
+      lines.add(paragraph(phi, all));
     }
-    return out.toString();
+    return String.join("\n", lines);
   }
 
-  private static String paragraph(Score own, List<Score> scores) {
-    double phi = own.threshold();
+  private static String paragraph(int phi, Curves all) {
+    Score own = all.of(CALIBRATED_PHI).at(phi).orElseThrow();
     String role =
         phi == 4 ? " (the default for SUSPECT)" : phi == 8 ? " (the default for DEAD)" : "";
-    double promised = Curves.promised(own);
     String promise =
-        promised < 1
+        own.promised() < 1
             ? "The trace is too short to test this threshold."
-            : format("The threshold promises about %,.0f.", promised);
-    Optional<Score> fixed =
-        Curves.soonest(Curves.of(DetectorKind.FIXED, scores), own.mistakeRate());
-    Optional<Score> classic = Curves.bestRival(scores, own.mistakeRate());
+            : format("The threshold promises about %,.0f.", own.promised());
+    Optional<Score> fixed = all.of(DetectorKind.FIXED).soonest(own.mistakeRate());
+    Optional<Score> classic = all.classic().soonest(own.mistakeRate());
     return format(
-            "\nAt phi %.0f%s, Phial makes %s. %s\n  It notices a crash after %s on average.\n",
+            "\nAt phi %d%s, Phial makes %s. %s\n  It notices a crash after %s on average.",
             phi, role, mistakes(own), promise, duration(own.detectionMeanMs()))
         + fixed
             .map(s -> rival("A fixed timeout of " + duration(1000 * s.threshold()), s))
-            .orElse("  No fixed timeout that was tried makes so few mistakes.\n")
+            .orElse("\n  No fixed timeout that was tried makes so few mistakes.")
         + classic
-            .filter(s -> !s.detector().equals(DetectorKind.FIXED.label()))
+            .filter(s -> !classic.equals(fixed))
             .map(s -> rival("The best classic detector, " + s.detector() + ",", s))
             .orElse(
-                fixed.isPresent() ? "  No classic detector does better than that timeout.\n" : "");
+                fixed.isEmpty() ? "" : "\n  No classic detector does better than that timeout.");
   }
 
   private static String rival(String name, Score score) {
     return format(
-        "  %s makes %s and notices a crash after %s.\n",
+        "\n  %s makes %s and notices a crash after %s.",
         name, mistakes(score), duration(score.detectionMeanMs()));
   }
 

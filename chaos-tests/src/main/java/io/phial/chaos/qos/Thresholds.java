@@ -1,5 +1,8 @@
 package io.phial.chaos.qos;
 
+import static io.phial.chaos.detectors.DetectorKind.CALIBRATED_PHI;
+import static io.phial.chaos.qos.Curves.PROMISES;
+
 import io.phial.chaos.detectors.DetectorKind;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -22,14 +25,14 @@ final class Thresholds {
   static double[] of(DetectorKind kind, double intervalSeconds) {
     return switch (kind) {
       case CALIBRATED_PHI -> all(1, steps(0.5, 2, 0.25), steps(2, 4.5, 0.1), steps(4.5, 8.25, 0.5));
-      case NORMAL_PHI -> all(1, ratios(0.3, 300, 1.04), Curves.PROMISES);
+      case NORMAL_PHI -> all(1, ratios(0.3, 300, 1.04), PROMISES);
       case EXPONENTIAL_PHI ->
           all(
               1,
               ratios(0.4, 0.46, 1.002),
               ratios(0.46, 30, 1.025),
               ratios(30, 1_000, 1.06),
-              Curves.PROMISES);
+              PROMISES);
       case CHEN, TWO_WINDOW ->
           all(intervalSeconds, ratios(0.001, 0.3, 1.08), ratios(0.3, 40, 1.03), FAR);
       case BERTIER -> all(1, ratios(0.1, 3, 1.06), ratios(3, 2_000, 1.04), new double[] {1});

@@ -1,11 +1,14 @@
 package io.phial.chaos.qos;
 
+import static io.phial.chaos.detectors.DetectorKind.CALIBRATED_PHI;
+
 import io.phial.chaos.detectors.DetectorKind;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import java.util.stream.DoubleStream;
 
 /** Beats that can be replayed any number of times. */
 interface Trace {
@@ -16,10 +19,10 @@ interface Trace {
   long intervalNanos();
 
   /** Passes on all beats in the order of their arrival. */
-  void replay(Consumer<Beat> sink) throws IOException;
+  void replay(Consumer<Beat> sink);
 
   /** Replays the trace to evaluators in parallel. They share nothing, so results are repeatable. */
-  default List<Score> scores(List<Evaluator> evaluators) throws IOException {
+  default List<Score> scores(List<Evaluator> evaluators) {
     List<Beat> batch = new ArrayList<>();
     Runnable flush = () -> evaluators.parallelStream().forEach(one -> batch.forEach(one::accept));
     replay(
@@ -34,6 +37,13 @@ interface Trace {
     return evaluators.stream().flatMap(one -> one.scores(name()).stream()).toList();
   }
 
+  /** Scores Phial at these thresholds, on the beats whose sequence number passes the test. */
+  default List<Score> phialScores(LongPredicate isScored, double... thresholds) {
+    List<Evaluator> evaluators = Evaluator.of(CALIBRATED_PHI, thresholds);
+    evaluators.forEach(evaluator -> evaluator.isScored = isScored);
+    return scores(evaluators);
+  }
+
   /** Returns evaluators that try these detectors at all their {@link Thresholds}. */
   default List<Evaluator> evaluators(List<DetectorKind> kinds) {
     return kinds.stream()
@@ -41,19 +51,13 @@ interface Trace {
         .toList();
   }
 
-  /**
-   * Scores the evaluators, then Phial again at finer thresholds around these mistake rates. Sorts
-   * the scores by trace part, detector and threshold.
-   */
-  default List<Score> sweep(List<Evaluator> evaluators, double... rates) throws IOException {
+  /** Scores the evaluators, then Phial again at finer thresholds around these mistake rates. */
+  default Curves sweep(List<Evaluator> evaluators, double... rates) {
     List<Score> scores = new ArrayList<>(scores(evaluators));
-    List<Score> own = Curves.of(DetectorKind.CALIBRATED_PHI, Curves.part(name(), scores));
-    double[] finer = Curves.finer(own, rates);
-    if (finer.length > 0) {
-      scores.addAll(scores(Evaluator.of(DetectorKind.CALIBRATED_PHI, finer)));
-    }
-    return Curves.all(scores).stream()
-        .flatMap(curve -> curve.stream().sorted(Comparator.comparingDouble(Score::threshold)))
-        .toList();
+    DoubleStream finer =
+        DoubleStream.of(rates).flatMap(new Curves(scores).of(CALIBRATED_PHI)::finer);
+    scores.addAll(phialScores(sequence -> true, finer.distinct().toArray()));
+    scores.sort(Comparator.comparing(Score::detector).thenComparingDouble(Score::threshold));
+    return new Curves(scores);
   }
 }

@@ -1,43 +1,53 @@
 package io.phial.chaos.qos;
 
+import static io.phial.chaos.qos.Network.lognormal;
+import static io.phial.chaos.qos.Network.lossy;
+import static io.phial.chaos.qos.Schedule.SECOND;
+
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 
 /** The traces that are generated. The interval is 1 s unless said otherwise. */
 enum TraceKind {
-  LAN("local network: lognormal 1 ms, cv 1; loss 0.01 %"),
-  WAN("125 ms + lognormal 17 ms, Pareto tail (2 %, exponent 1.5); loss 0.4 %"),
-  LOSS10("lognormal 5 ms, cv 1; independent loss 10 %"),
-  LOSS30("lognormal 5 ms, cv 1; independent loss 30 %"),
-  BURSTS("Gilbert-Elliott: bad state 1 in 200 beats, 5 beats long, loses 80 %; 20 ms"),
-  MOBILE("50 ms + lognormal 300 ms, cv 2; loss 3 %"),
-  PAUSES("as lan; 1 in 500 beats begins a pause of the sender, mean 1 s, then a burst"),
-  DRIFT("as lan; clocks off by up to 500 ppm, wandering"),
-  MIXED("a fifth each of lan, wan, loss10, bursts and mobile, one setting for all"),
-  SHIFT("all senders switch from lan to mobile halfway through"),
-  INTERVALS("announced changes between 1 s and 5 s every 200 to 400 beats; 20 ms, 1 %"),
-  FREEZES("as lan; 1 in 1,000 beats the sender freezes for 1 to 3 s, and its timer too"),
-  HANDOVERS("50 ms beats; about every 30 s the radio holds them back for 300 ms"),
-  SATELLITE("100 ms beats; every 15 s all senders lose 1 to 3 beats at a handover"),
-  STALLS("20 ms beats; about once a minute the link stalls, for 2 s on average"),
-  SENSORS("60 s beats; heavy-tailed runs of loss; every fifth sender changes its rhythm");
+  /** Local network: lognormal 1 ms, cv 1; loss 0.01 %. */
+  LAN,
+  /** 125 ms + lognormal 17 ms, Pareto tail (2 %, exponent 1.5); loss 0.4 %. */
+  WAN,
+  /** Lognormal 5 ms, cv 1; independent loss 10 %. */
+  LOSS10,
+  /** Lognormal 5 ms, cv 1; independent loss 30 %. */
+  LOSS30,
+  /** Gilbert-Elliott: bad state 1 in 200 beats, 5 beats long, loses 80 %; 20 ms. */
+  BURSTS,
+  /** 50 ms + lognormal 300 ms, cv 2; loss 3 %. */
+  MOBILE,
+  /** As lan; 1 in 500 beats begins a pause of the sender, mean 1 s, then a burst. */
+  PAUSES,
+  /** As lan; clocks off by up to 500 ppm, wandering. */
+  DRIFT,
+  /** A fifth each of lan, wan, loss10, bursts and mobile, one setting for all. */
+  MIXED,
+  /** All senders switch from lan to mobile halfway through. */
+  SHIFT,
+  /** Announced changes between 1 s and 5 s every 200 to 400 beats; 20 ms, 1 %. */
+  INTERVALS,
+  /** As lan; 1 in 1,000 beats the sender freezes for 1 to 3 s, and its timer too. */
+  FREEZES,
+  /** 50 ms beats; about every 30 s the radio holds them back for 300 ms. */
+  HANDOVERS,
+  /** 100 ms beats; every 15 s all senders lose 1 to 3 beats at a handover. */
+  SATELLITE,
+  /** 20 ms beats; about once a minute the link stalls, for 2 s on average. */
+  STALLS,
+  /** 60 s beats; heavy-tailed runs of loss; every fifth sender changes its rhythm. */
+  SENSORS;
 
   private static final int CLIENTS_MAX = 100;
   private static final int BEATS_EACH_MIN = 2_000;
 
-  private final String description;
-
-  TraceKind(String description) {
-    this.description = description;
-  }
-
   String label() {
     return name().toLowerCase(Locale.ROOT);
-  }
-
-  String description() {
-    return description;
   }
 
   /**
@@ -60,29 +70,29 @@ enum TraceKind {
 
   long intervalNanos() {
     return switch (this) {
-      case HANDOVERS -> Schedule.SECOND / 20;
-      case SATELLITE -> Schedule.SECOND / 10;
-      case STALLS -> Schedule.SECOND / 50;
-      case SENSORS -> 60 * Schedule.SECOND;
-      default -> Schedule.SECOND;
+      case HANDOVERS -> SECOND / 20;
+      case SATELLITE -> SECOND / 10;
+      case STALLS -> SECOND / 50;
+      case SENSORS -> 60 * SECOND;
+      default -> SECOND;
     };
   }
 
   private Network network(int client, long beats) {
     return switch (this) {
-      case LAN, PAUSES, DRIFT, FREEZES -> Network.lan();
+      case LAN, PAUSES, DRIFT, FREEZES -> lossy(1e-4, lognormal(0, 1, 1));
       case WAN -> Network.wan();
-      case LOSS10 -> Network.lossy(0.1, Network.lognormal(0, 5, 1));
-      case LOSS30 -> Network.lossy(0.3, Network.lognormal(0, 5, 1));
+      case LOSS10 -> lossy(0.1, lognormal(0, 5, 1));
+      case LOSS30 -> lossy(0.3, lognormal(0, 5, 1));
       case BURSTS -> Network.bursty();
-      case MOBILE -> Network.mobile();
+      case MOBILE -> lossy(0.03, lognormal(50, 300, 2));
       case MIXED ->
           List.of(LAN, WAN, LOSS10, BURSTS, MOBILE).get(client % 5).network(client, beats);
-      case SHIFT -> Network.shifting(Network.lan(), beats / 2, Network.mobile());
-      case INTERVALS -> Network.lossy(0.01, Network.lognormal(0, 20, 1));
-      case HANDOVERS -> Network.holding(50, 600, Network.lognormal(250, 50, 0.4));
+      case SHIFT -> Network.shifting(LAN.network(0, 0), beats / 2, MOBILE.network(0, 0));
+      case INTERVALS -> lossy(0.01, lognormal(0, 20, 1));
+      case HANDOVERS -> Network.holding(50, 600, lognormal(250, 50, 0.4));
       case SATELLITE -> Network.satellite(150);
-      case STALLS -> Network.holding(20, 3_000, Network.lognormal(0, 2_000, 0.7));
+      case STALLS -> Network.holding(20, 3_000, lognormal(0, 2_000, 0.7));
       case SENSORS -> Network.fading(0.01 * (1 + client % 8));
     };
   }

@@ -1,5 +1,6 @@
 package io.phial.chaos.qos;
 
+import static io.phial.chaos.qos.Schedule.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
@@ -13,8 +14,7 @@ class EvaluatorTest {
   private static final long MILLI = 1_000_000L;
 
   private static void add(Evaluator evaluator, long sequence, long sentMillis, long arrivedMillis) {
-    evaluator.accept(
-        new Beat(0, sequence, sentMillis * MILLI, arrivedMillis * MILLI, 1_000 * MILLI, ""));
+    evaluator.accept(new Beat(0, sequence, sentMillis * MILLI, arrivedMillis * MILLI, SECOND));
   }
 
   @Test
@@ -67,8 +67,8 @@ class EvaluatorTest {
   @Test
   void shouldFindAQuantileWithinItsBin() {
     Tally tally = new Tally(1);
-    assertThat(tally.score("t", "d", 1, 0).detectionP99Ms()).isZero();
-    LongStream.rangeClosed(1, 2_000).forEach(n -> tally.crash(threshold -> n * MILLI));
-    assertThat(tally.score("t", "d", 1, 0).detectionP99Ms()).isBetween(1_980.0, 1_999.0);
+    assertThat(tally.score("t", "d", 0, 0).detectionP99Ms()).isZero();
+    LongStream.rangeClosed(1, 2_000).forEach(n -> tally.crash(n * 1e6));
+    assertThat(tally.score("t", "d", 0, 0).detectionP99Ms()).isBetween(1_980.0, 1_999.0);
   }
 }

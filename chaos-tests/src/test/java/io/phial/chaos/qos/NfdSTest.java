@@ -1,5 +1,6 @@
 package io.phial.chaos.qos;
 
+import static io.phial.chaos.qos.TraceFile.error;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 

@@ -14,6 +14,8 @@ import java.util.Locale;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 class QosCommandTest {
@@ -24,7 +26,7 @@ class QosCommandTest {
 
   private String run(String... args) {
     StringWriter out = new StringWriter();
-    CommandLine line = new CommandLine(new QosCommand());
+    CommandLine line = new CommandLine(new QosCommand()).setCaseInsensitiveEnumValuesAllowed(true);
     line.setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
     exit = line.execute(args);
     return out.toString();
@@ -41,8 +43,7 @@ class QosCommandTest {
         run("--json", "--seed=5", "--beats=2000", "--only=mixed,shift", "--html=" + again);
     assertThat(second).isEqualTo(first);
     assertThat(page).hasSameTextualContentAs(again);
-    assertThat(run("--json", "--seed=6", "--beats=2000", "--only=mixed,fixed"))
-        .isNotEqualTo(run("--json", "--seed=5", "--beats=2000", "--only=mixed,fixed"));
+    assertThat(run("--json", "--seed=6", "--beats=2000", "--only=mixed,shift")).isNotEqualTo(first);
   }
 
   @Test
@@ -87,24 +88,24 @@ class QosCommandTest {
         .doesNotContain("http", "<script", "<link", "src=");
   }
 
-  @Test
-  void shouldSayWhatIsWrong() throws IOException {
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "a,1,0,1;nonsense;|--json|bad.csv: line 2: must have 4 fields",
+        "a,1,0,1;a,1,9,10;|--json|no client has two beats with rising sequence numbers",
+        "|--json|bad.csv: no such file",
+        "|--beats=3|--beats must be 100 to 100000000, was 3",
+        "|--only=lan,nonsense|expected one of [LAN, WAN",
+        "|--unit=h|--unit must be ns, us, ms or s, was h"
+      })
+  void shouldSayWhatIsWrong(String content, String option, String message) throws IOException {
     Path file = directory.resolve("bad.csv");
-    Files.writeString(file, "a,1,0,1\nnonsense\n");
-    run("--trace=" + file);
+    if (content != null) {
+      Files.writeString(file, content.replace(';', '\n'));
+    }
+    run("--trace=" + file, option);
     assertThat(exit).isEqualTo(2);
-    assertThat(err.toString()).contains("bad.csv: line 2: must have 4 fields");
-    run("--trace=" + directory.resolve("none.csv"));
-    assertThat(exit).isEqualTo(2);
-    assertThat(err.toString()).contains("no such file");
-    run("--trace=" + Files.writeString(file, "a,1,0,1\na,1,9,10\n"));
-    assertThat(err.toString()).contains("no client has two beats with rising sequence numbers");
-    run("--beats=3");
-    assertThat(err.toString()).contains("--beats must be 100 to 100000000, was 3");
-    run("--only=lan,nonsense");
-    assertThat(err.toString()).contains("--only must name one of lan, wan");
-    run("--unit=h", "--trace=" + file);
-    assertThat(err.toString()).contains("--unit must be ns, us, ms or s, was h");
-    assertThat(exit).isEqualTo(2);
+    assertThat(err.toString()).contains(message);
   }
 }

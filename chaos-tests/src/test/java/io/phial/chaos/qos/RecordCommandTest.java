@@ -1,5 +1,6 @@
 package io.phial.chaos.qos;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -39,8 +40,7 @@ class RecordCommandTest {
       assertThat(run("--send=" + address, "--name=a", "--interval-ms=20", "--seconds=1")).isZero();
     }
     assertThat(receiver.get()).isZero();
-    assertThat(new RecordedTrace(file, TimeUnitOfTrace.MS, 0).intervalNanos())
-        .isEqualTo(20_000_000);
+    assertThat(new RecordedTrace(file, MILLISECONDS, 0).intervalNanos()).isEqualTo(20_000_000);
   }
 
   @Test

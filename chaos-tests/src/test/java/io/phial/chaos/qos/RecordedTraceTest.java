@@ -1,18 +1,20 @@
 package io.phial.chaos.qos;
 
+import static java.lang.Double.parseDouble;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.tuple;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,33 +28,40 @@ class RecordedTraceTest {
   @TempDir Path directory;
 
   private RecordedTrace trace(String content) throws IOException {
-    Path file = directory.resolve("trace.csv");
-    Files.writeString(file, content);
-    return new RecordedTrace(file, TimeUnitOfTrace.MS, 0);
+    return trace(content.replace(';', '\n').getBytes(UTF_8));
   }
 
-  @Test
-  void shouldReadBeatsWithFractionsAndLosses() throws IOException {
-    assertThat(read("# a comment;a,1,1000,1000.25;;b, 7, 1100, 1101;a,2,2000,;a,3,3000,3001\r;"))
-        .extracting(Beat::client, Beat::sequence, Beat::arrivedNanos, Beat::intervalNanos)
-        .containsExactly(
-            tuple(0, 1L, 1_000_250_000L, 1_000_000_000L),
-            tuple(1, 7L, 1_101_000_000L, 1_000_000_000L),
-            tuple(0, 3L, 3_001_000_000L, 1_000_000_000L));
+  private RecordedTrace trace(byte[] content) throws IOException {
+    return new RecordedTrace(Files.write(directory.resolve("trace"), content), MILLISECONDS, 0);
   }
 
-  @Test
-  void shouldTakeTheUnitFromTheHeader() throws IOException {
-    String content = "client,sequence,sentNanos,arrivedNanos\na,1,5,9\na,2,105,110\n";
-    assertThat(read(content).get(0)).isEqualTo(new Beat(0, 1, 5, 9, 100, ""));
-    assertThat(trace(content).intervalNanos()).isEqualTo(100);
+  /** A beat is written as sender, sequence, send time, arrival time and interval, in ms. */
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "fractions and losses|# x;a,1,1000,1000.25;;b, 7, 1100, 1101;a,2,2000,;a,3,3000,3001;|0 1 1000 1000.25 1000;1 7 1101 1101 1000;0 3 3000 3001 1000",
+        "nanoseconds|c,n,sentNanos,arrivedNanos;a,1,5,9;a,2,105,110|0 1 0.000005 0.000009 0.0001;0 2 0.000105 0.00011 0.0001",
+        "two units|c,n,sent_s,arrived_us;a,1,2,2000500;a,2,3,3000700|0 1 2000 2000.5 1000;0 2 3000 3000.7 1000",
+        "long units|c,n,seconds,microseconds;a,1,2,2000500;a,2,3,3000700|0 1 2000 2000.5 1000;0 2 3000 3000.7 1000",
+        "ordered by sender|a,1,0,1;a,2,10,11;b,1,5,6;|0 1 0 1 10;1 1 6 6 10;0 2 10 11 10",
+        "reverse order|a,3,,30;a,2,,20;a,1,,10;a,0,,0;|0 0 0 0 10;0 1 10 10 10;0 2 20 20 10;0 3 30 30 10",
+        "constant send time|a,1,0,10;a,2,0,30;a,4,0,70|0 1 10 10 20;0 2 30 30 20;0 4 70 70 20",
+        "no send times|a,1,,10;a,2,,30;a,4,,70|0 1 10 10 20;0 2 30 30 20;0 4 70 70 20",
+        "byte order mark|\uFEFFa,1,0,1;a,2,10,11|0 1 0 1 10;0 2 10 11 10",
+        "clock ahead|a,1,90000,5;a,2,91000,1008|0 1 5 5 1000;0 2 1005 1008 1000",
+        "clock behind|a,1,0,5005;a,2,1000,6008|0 1 5005 5005 1000;0 2 6005 6008 1000"
+      })
+  void shouldRead(String what, String content, String beats) throws IOException {
+    assertThat(read(content))
+        .as(what)
+        .isEqualTo(Stream.of(beats.split(";")).map(RecordedTraceTest::beat).toList());
   }
 
-  @Test
-  void shouldSortWhatIsOrderedBySender() throws IOException {
-    assertThat(read("a,1,0,1;a,2,1000,1001;b,1,500,501;"))
-        .map(Beat::client)
-        .containsExactly(0, 1, 0);
+  private static Beat beat(String text) {
+    long[] n =
+        Stream.of(text.split(" ")).mapToLong(s -> Math.round(parseDouble(s) * 1e6)).toArray();
+    return new Beat((int) (n[0] / 1_000_000), n[1] / 1_000_000, n[2], n[3], n[4]);
   }
 
   @ParameterizedTest
@@ -69,14 +78,12 @@ class RecordedTraceTest {
         "a,1,0,|line 1: the file must have a beat that arrived"
       })
   void shouldNameTheLineThatIsWrong(String content, String message) {
-    assertThatThrownBy(() -> trace(content.replace(';', '\n')))
-        .isInstanceOf(IOException.class)
-        .hasMessage(message);
+    assertThatThrownBy(() -> trace(content)).hasMessage(message);
   }
 
   private List<Beat> read(String content) throws IOException {
     List<Beat> beats = new ArrayList<>();
-    trace(content.replace(';', '\n')).replay(beats::add);
+    trace(content).replay(beats::add);
     return beats;
   }
 
@@ -100,46 +107,11 @@ class RecordedTraceTest {
     assertThat(beats.get(beats.size() - 1).client()).isEqualTo(sender);
   }
 
-  @Test
-  void shouldReadAFileInReverseOrder() throws IOException {
-    List<Beat> beats = read("a,3,,300;a,2,,200;a,1,,100;a,0,,0;");
-    assertThat(beats.get(3).client()).isZero();
-    assertThat(beats.get(0).intervalNanos()).isEqualTo(100_000_000L);
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {"a,3", "a,3,3000,30"})
   void shouldIgnoreALastRowThatIsCutOff(String last) throws IOException {
-    assertThat(trace("a,1,1000,1001\na,2,2000,2001\n" + last).notes())
+    assertThat(trace("a,1,1000,1001\r\na,2,2000,2001\n" + last).notes())
         .containsExactly("The last row is cut off and ignored.");
-  }
-
-  @Test
-  void shouldTakeEachTimeColumnInItsOwnUnit() throws IOException {
-    List<Beat> beats = read("client,sequence,sent_s,arrived_us;a,1,2,2000500;a,2,3,3000700");
-    assertThat(beats.get(0).sentNanos()).isEqualTo(2_000_000_000L);
-    assertThat(beats.get(0).arrivedNanos()).isEqualTo(2_000_500_000L);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"0", ""})
-  void shouldUseArrivalsWhenSendTimesAreUseless(String sent) throws IOException {
-    List<Beat> beats = read("a,1,S,100;a,2,S,300;a,4,S,700".replace("S", sent));
-    assertThat(beats.get(0).intervalNanos()).isEqualTo(200_000_000L);
-    assertThat(beats.get(2).sentNanos()).isEqualTo(beats.get(2).arrivedNanos());
-  }
-
-  @Test
-  void shouldIgnoreAByteOrderMark() throws IOException {
-    assertThat(read("\uFEFFa,1,0,1;a,2,1000,1001").get(1).client()).isZero();
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"a,1,90000,5;a,2,91000,1008", "a,1,0,3600005;a,2,1000,3601008"})
-  void shouldRemoveAClockOffset(String content) throws IOException {
-    List<Beat> beats = read(content);
-    assertThat(beats.get(0).arrivedNanos() - beats.get(0).sentNanos()).isZero();
-    assertThat(beats.get(1).arrivedNanos() - beats.get(1).sentNanos()).isEqualTo(3_000_000L);
   }
 
   @ParameterizedTest
@@ -148,25 +120,22 @@ class RecordedTraceTest {
     ByteArrayOutputStream packed = new ByteArrayOutputStream();
     try (OutputStream out =
         isXz ? new XZOutputStream(packed, new LZMA2Options(0)) : new GZIPOutputStream(packed)) {
-      out.write("a,1,0,1\nb,1,0,2\n".getBytes(StandardCharsets.UTF_8));
+      out.write("a,1,0,1\nb,1,0,2\n".getBytes(UTF_8));
     }
-    Path file = Files.write(directory.resolve("trace"), packed.toByteArray());
-    assertThat(new RecordedTrace(file, TimeUnitOfTrace.MS, 0).clients()).isEqualTo(2);
-    Files.write(file, Arrays.copyOf(packed.toByteArray(), packed.size() / 2));
-    assertThatThrownBy(() -> new RecordedTrace(file, TimeUnitOfTrace.MS, 0))
+    assertThat(trace(packed.toByteArray()).clients()).isEqualTo(2);
+    assertThatThrownBy(() -> trace(Arrays.copyOf(packed.toByteArray(), packed.size() / 2)))
         .hasMessageContaining("the compressed file ends too early");
   }
 
   @Test
-  void shouldSayWhatItReadsWhenTheFileIsNoText() throws IOException {
-    Path file = Files.write(directory.resolve("trace.zst"), new byte[] {0x28, (byte) 0xB5, 0x2F});
-    assertThatThrownBy(() -> new RecordedTrace(file, TimeUnitOfTrace.MS, 0))
+  void shouldSayWhatItReadsWhenTheFileIsNoText() {
+    assertThatThrownBy(() -> trace(new byte[] {0x28, (byte) 0xB5, 0x2F}))
         .hasMessage("the file must be UTF-8 text, plain or compressed with gzip or xz");
   }
 
   @Test
   void shouldRefuseALineWithoutEnd() {
-    assertThatThrownBy(() -> trace("a".repeat(TraceLines.LINE_CHARS_MAX + 1)))
+    assertThatThrownBy(() -> trace("a".repeat(TraceFile.LINE_CHARS_MAX + 1)))
         .hasMessage("line 1: must not be longer than 512 characters");
   }
 }
