@@ -55,16 +55,9 @@ public record ClusterSpec(
 
   /** Three nodes, beats every second, 3 % loss and 10 ms mean jitter. */
   public static ClusterSpec defaults() {
+    Link link = new Link(0.03, Duration.ofMillis(10));
     return new ClusterSpec(
-        3,
-        Path.of(System.getProperty("java.home")),
-        List.of(),
-        List.of(),
-        new Link(0.03, Duration.ofMillis(10)),
-        Duration.ofSeconds(1),
-        "python3",
-        null,
-        1);
+        3, JavaCommand.HOME, List.of(), List.of(), link, Duration.ofSeconds(1), "python3", null, 1);
   }
 
   /** Returns a copy with this number of nodes. */
@@ -82,11 +75,6 @@ public record ClusterSpec(
   public ClusterSpec withSettings(List<String> settings) {
     List<String> args = settings.stream().flatMap(setting -> Stream.of("--set", setting)).toList();
     return new ClusterSpec(nodes, javaHome, jvmArgs, args, link, interval, python, logs, seed);
-  }
-
-  /** Returns a copy with these network conditions. */
-  public ClusterSpec withLink(Link other) {
-    return new ClusterSpec(nodes, javaHome, jvmArgs, nodeArgs, other, interval, python, logs, seed);
   }
 
   /** Returns a copy with this seed. */

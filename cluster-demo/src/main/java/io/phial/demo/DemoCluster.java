@@ -2,61 +2,75 @@ package io.phial.demo;
 
 import static io.phial.demo.VerdictEvent.CLIENT;
 import static io.phial.demo.VerdictEvent.NODE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.KeyRing;
 import io.phial.harness.ChildProcess;
+import io.phial.harness.Cluster;
 import io.phial.harness.Event;
+import io.phial.harness.Isolation;
 import io.phial.harness.Poll;
-import io.phial.harness.PortBlock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.BindException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of real node and client processes on loopback, for demos and tests.
+ * Phial nodes and clients on loopback, for demos and tests. A harness {@link Cluster} owns the
+ * processes, ports and logs. This class adds Phial's command lines and verdicts.
  *
- * <p>Call {@link #start()}, then add clients with {@link #startFleet}, {@link #startSeedClient} or
- * {@link #startUdpClient}. Fault methods such as {@link #kill(DemoNode)} update {@link #health()},
- * against which {@link #verdicts()} can be checked. All processes stop on {@link #close()} or when
- * this JVM exits or is killed.
+ * <p>Call {@link #start()}, then add clients. Fault methods such as {@link #kill(DemoNode)} return
+ * the time just before the signal. They update {@link #health()}, against which {@link #verdicts()}
+ * can be checked. All processes end on {@link #close()} or when this JVM exits or is killed.
  *
  * <p>Only {@code verdicts}, {@code health} and {@code close} are thread-safe.
  */
 public final class DemoCluster implements AutoCloseable {
   private static final int START_ATTEMPTS_MAX = 3;
-  private static final Duration GRACEFUL_LIMIT = Duration.ofSeconds(8);
-  private static final Duration HEAD_START_LIMIT = Duration.ofSeconds(2);
-  private static final String CONNECTED = "connected from ";
+  private static final int SECRET_BYTES = 16;
+  private static final int LOG_TAIL_CHARS = 4_000;
+  private static final Duration READY_LIMIT = Duration.ofSeconds(90);
 
-  private final ClusterSpec spec;
+  final ClusterSpec spec;
+
+  /** Counts the nodes' lines of standard output that were not events. Should be 0. */
+  final AtomicLong oddLines = new AtomicLong();
+
+  /** The relays between the UDP clients and each node. */
+  final List<LossyRelay> relays = new CopyOnWriteArrayList<>();
+
   private final String token;
+  private final String name = "phial-demo-" + ProcessHandle.current().pid() + "-" + randomHex(3);
+  private final String secret = randomHex(SECRET_BYTES);
+  private final KeyRing gossipKeys =
+      KeyRing.of(1, randomBytes(SECRET_BYTES)).withCluster(randomBytes(KeyRing.CLUSTER_BYTES));
   private final VerdictLog verdicts = new VerdictLog();
   private final HealthBook health = new HealthBook();
-  private final SplittableRandom random;
-  private final List<LossyRelay> relays = new CopyOnWriteArrayList<>();
   private final Thread hook = new Thread(this::close, "demo-shutdown");
-  private final NodeLauncher.Identity identity = NodeLauncher.Identity.create();
-  private volatile @Nullable NodeLauncher launcher;
-  private @Nullable PortBlock ports;
+  private volatile @Nullable Path logs;
+  private volatile @Nullable Cluster harness;
   private @Nullable Programs programs;
   private List<DemoNode> nodes = List.of();
-  private Runnable beforeLaunch = () -> {};
-  private boolean headStart;
-  private int clientsStarted;
-  private boolean closed;
+  private volatile boolean keepsLogs;
+  private volatile boolean closed;
 
   /** Creates the cluster without starting it. */
   public DemoCluster(ClusterSpec spec) {
@@ -65,91 +79,149 @@ public final class DemoCluster implements AutoCloseable {
 
   /** Creates a cluster whose API needs this token. */
   public DemoCluster(ClusterSpec spec, String token) {
-    this.token = token;
     this.spec = spec;
-    this.random = new SplittableRandom(spec.seed());
+    this.token = token;
+  }
+
+  private static byte[] randomBytes(int count) {
+    byte[] bytes = new byte[count];
+    new SecureRandom().nextBytes(bytes);
+    return bytes;
+  }
+
+  private static String randomHex(int bytes) {
+    return HexFormat.of().formatHex(randomBytes(bytes));
   }
 
   /**
-   * Starts all nodes together and waits until each sees the others.
+   * Starts all nodes together and waits until each sees the others. Tries other ports if another
+   * program takes one first.
    *
    * @throws DemoException when a node ends or is not ready in time
    */
   public void start() throws IOException, InterruptedException {
-    NodeLauncher processes = new NodeLauncher(spec, identity, verdicts);
-    launcher = processes;
-    Runtime.getRuntime().addShutdownHook(hook);
-    programs = Programs.prepare(logs(), spec.python(), processes.warden);
     for (int attempt = 1; ; attempt++) {
+      open();
       try {
-        startNodes(processes);
+        launch(nodes, nodes);
+        awaitReady(nodes);
         break;
-      } catch (NodeLauncher.PortClash clash) {
-        endAll(processes.children);
+      } catch (BindException e) {
+        Objects.requireNonNull(harness).close();
         if (attempt == START_ATTEMPTS_MAX) {
-          throw new DemoException(clash.getMessage());
+          throw e;
         }
       }
     }
+    SplittableRandom random = new SplittableRandom(spec.seed());
     for (DemoNode node : nodes) {
       relays.add(LossyRelay.start(node.ports().udpEndpoint(), spec.link(), random.split()));
     }
   }
 
-  private void startNodes(NodeLauncher launcher)
-      throws IOException, InterruptedException, NodeLauncher.PortClash {
-    PortBlock block = PortBlock.reserve(NodePorts.COUNT * spec.nodes(), new SplittableRandom());
-    synchronized (this) {
-      if (ports != null) {
-        ports.close();
+  /** Gives the nodes their ports, but no processes yet. */
+  synchronized void open() throws IOException, InterruptedException {
+    if (logs == null) {
+      Path chosen = spec.logs();
+      keepsLogs = chosen != null;
+      logs =
+          chosen == null
+              ? Files.createTempDirectory("phial-demo-")
+              : Files.createDirectories(chosen).toAbsolutePath();
+      Runtime.getRuntime().addShutdownHook(hook);
+    }
+    Cluster cluster = Cluster.open(spec.nodes(), "n", Isolation.PROCESSES, logs());
+    harness = cluster;
+    programs = new Programs(cluster, logs(), spec.python());
+    nodes = cluster.members().stream().map(member -> new DemoNode(member, token)).toList();
+    nodes.forEach(node -> node.member.onOutput(line -> onLine(node, line)));
+  }
+
+  private void onLine(DemoNode node, String line) {
+    if (!closed) {
+      VerdictEvent.parse(line)
+          .ifPresentOrElse(
+              event -> verdicts.add(Sighting.now(node.id(), event)), oddLines::incrementAndGet);
+    }
+  }
+
+  /** Starts nodes that do not run, and tells them whom to join. Does not wait. */
+  void launch(List<DemoNode> starting, List<DemoNode> seeds) throws IOException {
+    // Secrets go in the environment, because other users can see the arguments.
+    var secrets =
+        Map.of("PHIAL_CLIENTS_SECRET", secret, "PHIAL_GOSSIP_KEYS", gossipKeys.text().strip());
+    for (DemoNode node : starting) {
+      var command = JavaCommand.node(spec.javaHome(), spec.jvmArgs(), arguments(node, seeds));
+      node.member.relaunch(command, secrets);
+      node.leaving = false;
+    }
+  }
+
+  private List<String> arguments(DemoNode node, List<DemoNode> seeds) {
+    NodePorts ports = node.ports();
+    List<String> join = seeds.stream().map(n -> NodePorts.HOST + ":" + n.ports().gossip()).toList();
+    List<String> args = new ArrayList<>();
+    args.addAll(List.of("--id", node.id(), "--bind", NodePorts.HOST, "--cluster", name));
+    args.addAll(List.of("--gossip-port=" + ports.gossip(), "--join", String.join(",", join)));
+    args.addAll(List.of("--hazelcast-port=" + ports.hazelcast(), "--view", "hazelcast"));
+    args.addAll(List.of("--tcp-port=" + ports.tcp(), "--udp-port=" + ports.udp()));
+    args.addAll(List.of("--http-port=" + ports.http(), "--print-events"));
+    spec.nodeArgs().forEach(arg -> args.add(arg.replace("{node}", node.id())));
+    args.addAll(node.extraArgs);
+    return args;
+  }
+
+  /** Waits until the starting nodes are ready and all running nodes see each other as ALIVE. */
+  void awaitReady(List<DemoNode> starting) throws IOException, InterruptedException {
+    for (DemoNode node : starting) {
+      await(starting, node + " was not ready", node.api()::isReady);
+    }
+    List<DemoNode> up = nodesUp();
+    Predicate<NodesView> seesAll = view -> view.count("ALIVE") == up.size();
+    for (DemoNode node : up) {
+      Poll.Question question = () -> node.api().nodes().filter(seesAll).isPresent();
+      await(starting, node + " did not see the other nodes", question);
+    }
+  }
+
+  private static void await(List<DemoNode> starting, String failure, Poll.Question question)
+      throws IOException, InterruptedException {
+    Predicate<DemoNode> hasExited = node -> !node.member.isRunning();
+    boolean done =
+        Poll.until(READY_LIMIT, () -> starting.stream().anyMatch(hasExited) || question.ask());
+    DemoNode node = starting.stream().filter(hasExited).findFirst().orElse(null);
+    if (node != null) {
+      String log = new String(Files.readAllBytes(node.member.log()), UTF_8);
+      String tail = log.substring(Math.max(0, log.length() - LOG_TAIL_CHARS));
+      String message = node + " exited with " + node.process().exitCode() + " while starting: ";
+      if (tail.contains("already in use")) {
+        throw new BindException(message + "a port is taken");
       }
-      ports = block;
+      throw new DemoException(message + reason(tail));
     }
-    List<DemoNode> all = new ArrayList<>();
-    for (String id : nodeIds(spec.nodes())) {
-      all.add(
-          new DemoNode(id, NodePorts.from(block.first() + all.size() * NodePorts.COUNT), token));
+    if (!done) {
+      throw new DemoException(failure + " within " + READY_LIMIT.toSeconds() + " s");
     }
-    nodes = List.copyOf(all);
-    beforeLaunch.run();
-    List<DemoNode> ahead = nodes.subList(0, headStart ? 1 : 0);
-    for (DemoNode first : ahead) {
-      launcher.spawn(first, ahead);
-      launcher.awaitReady(ahead, ahead);
-      Poll.until(HEAD_START_LIMIT, () -> first.api().count("ALIVE").orElse(0) > 0);
-    }
-    for (DemoNode node : nodes.subList(ahead.size(), nodes.size())) {
-      launcher.spawn(node, nodes);
-    }
-    launcher.awaitReady(nodes, nodes);
   }
 
-  /** Sets what {@link #start()} does when the nodes have their ports but no processes yet. */
-  void beforeLaunch(Runnable action) {
-    beforeLaunch = action;
+  /** Returns the first error line and the one after it, or else the last line. */
+  static String reason(String log) {
+    List<String> lines = log.lines().filter(line -> !line.isBlank()).toList();
+    return lines.stream()
+        .dropWhile(line -> !line.contains("ERROR") && !line.contains("Exception"))
+        .limit(2)
+        .reduce((error, next) -> error + " " + next)
+        .orElse(lines.isEmpty() ? "it logged nothing" : lines.get(lines.size() - 1));
   }
 
-  /**
-   * Makes {@link #start()} hold back the other nodes until the first has a client. On a small
-   * machine, one node is ready in half the time of three.
-   */
-  void giveFirstNodeAHeadStart() {
-    headStart = true;
-  }
-
-  /** The names of a cluster's nodes. */
-  static List<String> nodeIds(int count) {
-    return IntStream.rangeClosed(1, count).mapToObj(i -> "n" + i).toList();
-  }
-
-  /** Returns the cluster name. */
+  /** Returns the cluster name, which is unique. */
   public String name() {
-    return identity.name();
+    return name;
   }
 
   /** Returns the keys that encrypt gossip. */
   public KeyRing gossipKeys() {
-    return identity.gossipKeys();
+    return gossipKeys;
   }
 
   /** Returns all nodes, including killed ones. */
@@ -160,7 +232,7 @@ public final class DemoCluster implements AutoCloseable {
   /** A node by its id. */
   public DemoNode node(String id) {
     return nodes.stream()
-        .filter(n -> n.id().equals(id))
+        .filter(node -> node.id().equals(id))
         .findFirst()
         .orElseThrow(() -> new IllegalArgumentException("no node " + id));
   }
@@ -175,41 +247,35 @@ public final class DemoCluster implements AutoCloseable {
     return verdicts;
   }
 
-  /** Returns the faults and verdicts so far, except first sightings. Works after closing. */
-  public List<Event> events() {
-    List<Event> events = health.events();
-    for (Sighting seen : verdicts.find(sighting -> !sighting.event().from().equals("UNKNOWN"))) {
-      VerdictEvent event = seen.event();
-      Event.Kind kind =
-          switch (event.to()) {
-            case "ALIVE" -> Event.Kind.ALIVE;
-            case "DEAD", "LEFT" -> Event.Kind.DEAD;
-            default -> Event.Kind.SUSPECT;
-          };
-      String text = seen.observer() + ": " + event.id() + " is " + event.to();
-      events.add(new Event(event.atMillis(), kind, event.id(), text + ", " + event.reason()));
-    }
-    return events;
-  }
-
   /** Returns the record of injected faults. */
   public HealthBook health() {
     return health;
   }
 
+  /** Returns the faults and verdicts so far, except first sightings. Works after closing. */
+  public List<Event> events() {
+    List<Sighting> changes = verdicts.find(seen -> !seen.event().from().equals("UNKNOWN"));
+    return Stream.concat(health.events(), changes.stream().map(Sighting::toEvent)).toList();
+  }
+
   /** Returns the log directory, which {@link #close()} deletes unless logs are kept. */
   public Path logs() {
-    return started(launcher).logs.path();
+    return Objects.requireNonNull(logs, "the cluster was not started");
   }
 
   /** Keeps the logs for troubleshooting and returns their directory, if any. */
   public Optional<Path> keepLogs() {
-    return Optional.ofNullable(launcher).map(processes -> processes.logs.keep());
+    keepsLogs = true;
+    return Optional.ofNullable(logs);
+  }
+
+  Programs programs() {
+    return Objects.requireNonNull(programs, "the cluster was not started");
   }
 
   /** False if Java equivalents replace the Python programs. */
   public boolean usesPython() {
-    return started(programs).isPython();
+    return programs().isPython;
   }
 
   /** Changes the loss and jitter between UDP clients and one node. */
@@ -217,39 +283,52 @@ public final class DemoCluster implements AutoCloseable {
     relays.get(nodes.indexOf(node)).link(link);
   }
 
-  /** Returns the counts of relayed, lost and overflowed client datagrams. */
-  public Map<String, Long> datagrams() {
-    Map<String, Long> sums = new LinkedHashMap<>();
-    sums.put("relayed", relays.stream().mapToLong(LossyRelay::relayed).sum());
-    sums.put("lost", relays.stream().mapToLong(LossyRelay::lost).sum());
-    sums.put("overflowed", relays.stream().mapToLong(LossyRelay::overflowed).sum());
-    return sums;
-  }
-
-  /** Sends SIGKILL and returns the time just before the signal. */
+  /** Sends SIGKILL. */
   public long kill(DemoNode node) {
-    health.ill(NODE, node.id(), System.currentTimeMillis());
-    return node.process().kill();
+    return ill(NODE, node.id(), node.process()).kill();
   }
 
-  /** Sends SIGSTOP and returns the time just before the signal. */
+  /** Sends SIGKILL. */
+  public long kill(DemoClient client) {
+    return ill(CLIENT, client.id(), client.process()).kill();
+  }
+
+  /** Sends SIGSTOP. */
   public long pause(DemoNode node) {
-    health.ill(NODE, node.id(), System.currentTimeMillis());
-    return node.process().pause();
+    return ill(NODE, node.id(), node.process()).pause();
   }
 
-  /** Sends SIGCONT, marks the node healthy and returns the time just before the signal. */
+  /** Sends SIGSTOP to a client that will resume in time, so a DEAD verdict would be false. */
+  public long pause(DemoClient client) {
+    return client.process().pause();
+  }
+
+  /** Sends SIGSTOP to a client that will not resume. */
+  long hang(DemoClient client) {
+    return ill(CLIENT, client.id(), client.process()).pause();
+  }
+
+  /** Sends SIGTERM for a clean exit. */
+  public long leave(DemoNode node) {
+    node.leaving = true;
+    return ill(NODE, node.id(), node.process()).terminate();
+  }
+
+  private ChildProcess ill(String kind, String id, ChildProcess process) {
+    health.ill(kind, id, System.currentTimeMillis());
+    return process;
+  }
+
+  /** Sends SIGCONT and marks the node healthy. */
   public long resume(DemoNode node) {
     long at = node.process().resume();
     health.well(NODE, node.id(), at);
     return at;
   }
 
-  /** Sends SIGTERM for a clean exit and returns the time just before the signal. */
-  public long leave(DemoNode node) {
-    health.ill(NODE, node.id(), System.currentTimeMillis());
-    node.leaving = true;
-    return node.process().terminate();
+  /** Sends SIGCONT. */
+  public long resume(DemoClient client) {
+    return client.process().resume();
   }
 
   /** Restarts an exited node, waits until all nodes see it, and marks it healthy. */
@@ -259,147 +338,61 @@ public final class DemoCluster implements AutoCloseable {
 
   /** Restarts exited nodes together and waits until all nodes see each other. */
   public void restart(List<DemoNode> ended) throws IOException, InterruptedException {
-    try {
-      for (DemoNode node : ended) {
-        if (node.process().isRunning()) {
-          throw new IllegalStateException("node=" + node + " is still running");
-        }
-        respawn(node);
-      }
-      started(launcher).awaitReady(ended, nodes);
-      for (DemoNode node : ended) {
-        health.well(NODE, node.id(), System.currentTimeMillis());
-      }
-    } catch (NodeLauncher.PortClash clash) {
-      throw new DemoException(clash.getMessage());
-    }
+    launch(ended, nodes);
+    awaitReady(ended);
+    ended.forEach(node -> health.well(NODE, node.id(), System.currentTimeMillis()));
   }
 
-  /** Restarts an exited node without waiting for it. */
-  ChildProcess respawn(DemoNode node) throws IOException {
-    started(launcher).spawn(node, nodes);
-    return node.process();
+  /** Starts many clients in one process, and returns their ids. Call it at most once. */
+  public List<String> startFleet(int udpClients, int tcpClients) throws IOException {
+    List<Endpoint> tcp = nodes.stream().map(node -> node.ports().tcpEndpoint()).toList();
+    return programs().fleet(udpClients, relayEndpoints(), tcpClients, tcp, spec.interval());
   }
 
-  /** Starts or restarts a UDP client that beats to these addresses. */
-  ChildProcess spawnUdpClient(String id, List<Endpoint> targets) throws IOException {
-    List<String> command = started(programs).udp(id, targets, spec.interval());
-    return startChild(id.replace('/', '-'), command, line -> {});
-  }
-
-  /** Starts the fleet. Call it at most once, because the ids are always the same. */
-  public Fleet startFleet(int udpClients, int tcpClients) throws IOException {
-    List<Endpoint> tcp = nodes.stream().map(n -> n.ports().tcpEndpoint()).toList();
-    List<String> command =
-        Programs.fleet(udpClients, relayEndpoints(), tcpClients, tcp, spec.interval());
-    List<String> ids = new ArrayList<>(Fleet.idsOf("udp", udpClients));
-    ids.addAll(Fleet.idsOf("tcp", tcpClients));
-    return new Fleet(startChild("fleet", command, line -> {}), List.copyOf(ids));
-  }
-
-  /** Starts the plain program {@code HEARTBEAT}/{@code ACK} against one node. */
-  public DemoClient startSeedClient(DemoNode node, Duration interval) throws IOException {
-    CompletableFuture<String> id = new CompletableFuture<>();
-    Consumer<String> lines =
-        line -> {
-          if (line.startsWith(CONNECTED)) {
-            id.complete("tcp:" + line.substring(CONNECTED.length()).strip());
-          }
-        };
-    List<String> command = started(programs).seed(node.ports().tcpEndpoint(), interval);
-    return new DemoClient(startChild("seed-" + ++clientsStarted, command, lines), id);
+  /** Starts the plain program {@code HEARTBEAT}/{@code ACK}, and waits until it has connected. */
+  public DemoClient startSeedClient(DemoNode node, Duration interval)
+      throws IOException, InterruptedException {
+    return programs().seed(node.ports().tcpEndpoint(), interval);
   }
 
   /** Starts a UDP client that reaches every node through the lossy relays. */
   public DemoClient startUdpClient(String id, Duration interval) throws IOException {
-    List<String> command = started(programs).udp(id, relayEndpoints(), interval);
-    ChildProcess process = startChild("udp-" + ++clientsStarted, command, line -> {});
-    return new DemoClient(process, CompletableFuture.completedFuture(id));
-  }
-
-  /** Sends SIGKILL and returns the time just before the signal. */
-  public long kill(DemoClient client) throws InterruptedException {
-    health.ill(CLIENT, client.id(), System.currentTimeMillis());
-    return client.process().kill();
-  }
-
-  /** Sends SIGSTOP to a client that will not resume. Returns the time just before the signal. */
-  public long hang(DemoClient client) throws InterruptedException {
-    health.ill(CLIENT, client.id(), System.currentTimeMillis());
-    return client.process().pause();
-  }
-
-  /** Sends SIGSTOP to a client that will resume in time, so a DEAD verdict would be false. */
-  public long pause(DemoClient client) {
-    return client.process().pause();
-  }
-
-  /** Sends SIGCONT and returns the time just before the signal. */
-  public long resume(DemoClient client) {
-    return client.process().resume();
+    return new DemoClient(id, programs().udp(id, relayEndpoints(), interval));
   }
 
   private List<Endpoint> relayEndpoints() {
     return relays.stream().map(LossyRelay::endpoint).toList();
   }
 
-  /** Starts a process that shares the log directory and stops with the cluster. */
+  /** Starts a process that shares the log directory and ends with the cluster. */
   public ChildProcess startChild(String childName, List<String> command, Consumer<String> lines)
       throws IOException {
-    return started(launcher).start(childName, command, Map.of(), lines);
+    return Objects.requireNonNull(harness).startClient(childName, command, lines);
   }
 
-  private static <T> T started(@Nullable T part) {
-    if (part == null) {
-      throw new IllegalStateException("the cluster was not started");
-    }
-    return part;
-  }
-
-  /** Ends every process, clients first, and removes the logs unless they are to be kept. */
+  /** Kills every process, and removes the logs unless they are to be kept. */
   @Override
   public synchronized void close() {
-    NodeLauncher processes = launcher;
-    if (closed || processes == null) {
+    Cluster cluster = harness;
+    if (closed || cluster == null) {
       return;
     }
     closed = true;
-    List<String> ids = nodeIds(spec.nodes());
-    endAll(processes.children.stream().filter(child -> !ids.contains(child.name())).toList());
-    endAll(processes.children);
     relays.forEach(LossyRelay::close);
-    processes.warden.close();
     try {
-      if (ports != null) {
-        ports.close();
+      cluster.close();
+      if (!keepsLogs) {
+        try (Stream<Path> files = Files.walk(logs())) {
+          files.sorted(Comparator.reverseOrder()).forEach(file -> file.toFile().delete());
+        }
       }
-      processes.logs.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    if (Thread.currentThread() != hook) {
-      try {
-        Runtime.getRuntime().removeShutdownHook(hook);
-      } catch (IllegalStateException e) {
-        // The JVM is already ending; the hook will find everything closed.
-      }
-    }
-  }
-
-  /** Signals all processes before waiting, so they shut down in parallel. */
-  private static void endAll(List<ChildProcess> processes) {
-    processes.forEach(ChildProcess::closeInput);
-    processes.forEach(ChildProcess::askToEnd);
-    long startNanos = System.nanoTime();
-    for (ChildProcess process : processes) {
-      Duration left = GRACEFUL_LIMIT.minusNanos(System.nanoTime() - startNanos);
-      try {
-        process.end(left.isNegative() ? Duration.ZERO : left);
-      } catch (InterruptedException e) {
-        processes.forEach(ChildProcess::kill);
-        Thread.currentThread().interrupt();
-        return;
-      }
+    try {
+      Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException e) {
+      // The JVM is ending, so the hook cannot be removed.
     }
   }
 }

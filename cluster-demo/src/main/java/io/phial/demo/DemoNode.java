@@ -1,40 +1,40 @@
 package io.phial.demo;
 
 import io.phial.harness.ChildProcess;
+import io.phial.harness.Member;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 
-/** A demo node with fixed ports and its current process. */
+/** A Phial node that runs as a member of the harness. Its ports stay the same across restarts. */
 public final class DemoNode {
-  private final String id;
-  private final NodePorts ports;
-  private final NodeApi api;
-  private volatile @Nullable ChildProcess process;
-
-  /** Counts standard output lines that were not events. Should be 0. */
-  final AtomicLong oddLines = new AtomicLong();
-
-  /** True when the present process was asked to leave. */
-  volatile boolean leaving;
+  final Member member;
 
   /** Arguments for every start of this node alone. */
   volatile List<String> extraArgs = List.of();
 
-  DemoNode(String id, NodePorts ports, String token) {
-    this.id = id;
-    this.ports = ports;
-    this.api = new NodeApi(ports.url(), token);
+  /** True when the present process was asked to leave. */
+  volatile boolean leaving;
+
+  private final NodeApi api;
+
+  DemoNode(Member member, String token) {
+    this.member = member;
+    this.api = new NodeApi(ports().url(), token);
   }
 
   /** Returns the node id: {@code n1}, {@code n2} and so on. */
   public String id() {
-    return id;
+    return member.name();
   }
 
-  /** Returns the node's ports, which stay the same across restarts. */
+  /** Returns the node's ports. Hazelcast's has a fixed offset from the gossip port. */
   public NodePorts ports() {
-    return ports;
+    int first = member.port();
+    return new NodePorts(first, first + 1, first + 2, first + 3, first + 4);
+  }
+
+  /** Where the node listens for gossip if a {@link GossipRelay} holds its gossip port. */
+  int hiddenPort() {
+    return member.port() + 5;
   }
 
   /** Returns a client for the node's HTTP API. */
@@ -44,26 +44,16 @@ public final class DemoNode {
 
   /** Returns the node's process, which may have exited. */
   public ChildProcess process() {
-    ChildProcess now = process;
-    if (now == null) {
-      throw new IllegalStateException("node=" + id + " was not started");
-    }
-    return now;
+    return member.process();
   }
 
   /** True when its process runs, is not paused and was not asked to leave. */
   public boolean isUp() {
-    ChildProcess now = process;
-    return now != null && now.isRunning() && !now.isPaused() && !leaving;
-  }
-
-  void process(ChildProcess started) {
-    process = started;
-    leaving = false;
+    return member.isRunning() && !process().isPaused() && !leaving;
   }
 
   @Override
   public String toString() {
-    return id;
+    return id();
   }
 }

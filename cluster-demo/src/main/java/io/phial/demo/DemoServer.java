@@ -1,18 +1,23 @@
 package io.phial.demo;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.phial.demo.Faults.Fault;
+import io.phial.demo.Faults.Kind;
 import io.phial.node.api.PageHandler;
-import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpServer;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,51 +25,39 @@ import org.jspecify.annotations.Nullable;
  * kill processes, so it refuses a foreign {@code Origin}, and a foreign {@code Host} as in DNS
  * rebinding.
  */
-final class DemoServer {
+final class DemoServer implements AutoCloseable {
   static final int DEFAULT_PORT = 7080;
 
-  /** What the panel can see and do. Called on the server's event loop. */
-  interface Controls {
-    /** Everything that the panel shows, including details of this client if it is known. */
-    Map<String, Object> state(String clientId);
-
-    /**
-     * Starts a fault.
-     *
-     * @throws IllegalArgumentException if its target is unknown
-     * @throws DemoException if it cannot start now
-     */
-    void inject(Fault fault);
-
-    /** Ends a fault if it is active. */
-    void heal(Fault fault);
-  }
-
+  private final Vertx vertx =
+      Vertx.vertx(
+          new VertxOptions()
+              .setEventLoopPoolSize(1)
+              .setMaxEventLoopExecuteTime(Duration.ofSeconds(30).toNanos())
+              .setFileSystemOptions(new FileSystemOptions().setClassPathResolvingEnabled(false)));
   private final PageHandler page;
-  private final Controls controls;
-  private final String script = resource("panel.js");
-  private final String style = resource("panel.css");
+  private final Panel panel;
 
-  DemoServer(List<String> nodeUrls, Controls controls) {
-    this.page = new PageHandler(() -> nodeUrls, "/demo/panel.js");
-    this.controls = controls;
+  DemoServer(Panel panel) {
+    List<String> urls = panel.cluster.nodes().stream().map(node -> node.ports().url()).toList();
+    this.page = new PageHandler(() -> urls, "/demo/panel.js");
+    this.panel = panel;
   }
 
   /** Listens and returns the port. Without a chosen one, tries the default, then any free port. */
-  Future<Integer> listen(Vertx vertx, @Nullable Integer chosen) {
-    if (chosen == null) {
-      return listen(vertx, DEFAULT_PORT).recover(taken -> listen(vertx, 0));
+  int listen(@Nullable Integer chosen) {
+    try {
+      return vertx
+          .createHttpServer(new HttpServerOptions().setHttp2ClearTextEnabled(false))
+          .requestHandler(this::onRequest)
+          .listen(chosen == null ? DEFAULT_PORT : chosen, NodePorts.HOST)
+          .await()
+          .actualPort();
+    } catch (Exception e) {
+      if (chosen == null) {
+        return listen(0);
+      }
+      throw new DemoException("cannot listen on --port " + chosen + ": " + e.getMessage());
     }
-    return vertx
-        .createHttpServer(new HttpServerOptions().setHttp2ClearTextEnabled(false))
-        .requestHandler(this::onRequest)
-        .listen(chosen, NodePorts.HOST)
-        .map(HttpServer::actualPort)
-        .recover(
-            e ->
-                Future.failedFuture(
-                    new DemoException(
-                        "cannot listen on --port " + chosen + ": " + e.getMessage())));
   }
 
   /** The origins of the page, the preferred one first. */
@@ -78,12 +71,14 @@ final class DemoServer {
     if (!own.contains("http://" + request.getHeader("host"))
         || !own.containsAll(request.headers().getAll("origin"))) {
       problem(request, 403, "Host and Origin must match " + String.join(" or ", own));
-      return;
+    } else if (!page.take(request)) {
+      panel.network.loop.execute(() -> answer(request));
     }
+  }
+
+  private void answer(HttpServerRequest request) {
     try {
-      if (!page.take(request)) {
-        route(request);
-      }
+      route(request);
     } catch (IllegalArgumentException e) {
       problem(request, 400, String.valueOf(e.getMessage()));
     } catch (DemoException e) {
@@ -94,15 +89,16 @@ final class DemoServer {
   private void route(HttpServerRequest request) {
     String route = request.method() + " " + request.path();
     switch (route) {
-      case "GET /demo/panel.js" -> send(request, "text/javascript; charset=utf-8", script);
-      case "GET /demo/panel.css" -> send(request, "text/css; charset=utf-8", style);
+      case "GET /demo/panel.js" ->
+          send(request, "text/javascript; charset=utf-8", resource("panel.js"));
+      case "GET /demo/panel.css" -> send(request, "text/css; charset=utf-8", resource("panel.css"));
       case "GET /demo/state" -> sendState(request);
       case "PUT /demo/fault" -> {
-        controls.inject(fault(request));
+        panel.inject(fault(request));
         sendState(request);
       }
       case "DELETE /demo/fault" -> {
-        controls.heal(fault(request));
+        panel.heal(fault(request));
         sendState(request);
       }
       default -> problem(request, 404, "the demo does not serve " + route);
@@ -111,27 +107,21 @@ final class DemoServer {
 
   private static Fault fault(HttpServerRequest request) {
     String name = request.getParam("kind", "");
-    for (Fault.Kind kind : Fault.Kind.values()) {
-      if (kind.name().equals(name)) {
-        return new Fault(kind, request.getParam("target", ""));
-      }
+    List<String> kinds = Stream.of(Kind.values()).map(Kind::name).toList();
+    if (!kinds.contains(name)) {
+      throw new IllegalArgumentException("kind must be one of " + kinds + ", was " + name);
     }
-    throw new IllegalArgumentException(
-        "kind must be one of " + List.of(Fault.Kind.values()) + ", was " + name);
+    return new Fault(Kind.valueOf(name), request.getParam("target", ""));
   }
 
   private void sendState(HttpServerRequest request) {
-    send(
-        request,
-        "application/json",
-        Narrator.toJson(controls.state(request.getParam("client", ""))));
+    send(request, "application/json", Json.write(panel.state(request.getParam("client", ""))));
   }
 
   private static void problem(HttpServerRequest request, int status, String detail) {
     String title = request.response().setStatusCode(status).getStatusMessage();
-    Map<String, Object> problem =
-        Map.of("type", "about:blank", "title", title, "status", status, "detail", detail);
-    send(request, "application/problem+json", Narrator.toJson(problem));
+    var problem = Map.of("type", "about:blank", "title", title, "status", status, "detail", detail);
+    send(request, "application/problem+json", Json.write(problem));
   }
 
   private static void send(HttpServerRequest request, String type, String body) {
@@ -147,9 +137,14 @@ final class DemoServer {
   /** Reads a text file from the jar. */
   static String resource(String name) {
     try (InputStream in = DemoServer.class.getResourceAsStream(name)) {
-      return new String(Objects.requireNonNull(in, name).readAllBytes(), StandardCharsets.UTF_8);
+      return new String(Objects.requireNonNull(in, name).readAllBytes(), UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  @Override
+  public void close() {
+    vertx.close().await();
   }
 }

@@ -1,55 +1,42 @@
 package io.phial.demo;
 
-import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.datagram.DatagramSocket;
-import java.util.ArrayList;
+import io.netty.channel.Channel;
 import java.util.List;
-import java.util.stream.IntStream;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 
 /**
- * Carries the gossip between nodes, so that faults can drop and delay its datagrams. Confined to
- * one event loop.
+ * Carries the gossip between nodes, so that faults can drop and delay its datagrams.
  *
  * <p>The relay holds each node's {@code gossip.port}, and the node listens on a hidden {@code
  * gossip.bind-port}. A datagram leaves the relay through its sender's public port, so nodes see
  * only the addresses that they announce.
  */
 final class GossipRelay {
-  private record PublicPort(DatagramSocket udp, TcpRelay tcp) {}
+  private record PublicPort(DemoNode node, DemoNode next, Channel udp, TcpRelay tcp) {}
 
-  private final FaultyNetwork network;
-  private final int firstHiddenPort;
-  private final List<PublicPort> ports = new ArrayList<>();
+  private GossipRelay() {}
 
-  /** The nodes' hidden ports are consecutive. */
-  GossipRelay(FaultyNetwork network, int firstHiddenPort) {
-    this.network = network;
-    this.firstHiddenPort = firstHiddenPort;
-  }
-
-  Future<Void> start() {
-    return Future.all(IntStream.range(0, network.nodes().size()).mapToObj(this::open).toList())
-        .mapEmpty();
-  }
-
-  private Future<DatagramSocket> open(int node) {
-    int port = network.nodes().get(node).ports().gossip();
-    DatagramSocket socket = network.vertx().createDatagramSocket();
-    ports.add(new PublicPort(socket, new TcpRelay(port, firstHiddenPort + node)));
-    return socket
-        .handler(
-            packet -> onDatagram(packet.sender().port() - firstHiddenPort, node, packet.data()))
-        .listen(port, NodePorts.HOST);
-  }
-
-  private void onDatagram(int from, int to, Buffer data) {
-    if (from >= 0 && from < ports.size()) {
-      PublicPort sender = ports.get(from);
-      sender.tcp().onNodeHeard();
-      network.carry(
-          network.between(from, to),
-          () -> FaultyNetwork.send(sender.udp(), data, firstHiddenPort + to));
+  /** Relays until the network is closed. */
+  static void start(Network network, List<DemoNode> nodes, Faults faults) {
+    Map<Integer, PublicPort> byHiddenPort = new ConcurrentHashMap<>();
+    for (DemoNode node : nodes) {
+      BiConsumer<Integer, byte[]> receiver =
+          (port, data) -> {
+            PublicPort from = byHiddenPort.get(port);
+            if (from != null) {
+              from.tcp().onNodeHeard();
+              String sender = from.node().id();
+              boolean cut = node.equals(from.next()) && faults.has(Faults.Kind.CUT, sender);
+              Link link = cut ? Link.CUT_OFF : faults.link(sender, node.id(), Link.PERFECT);
+              network.send(link, from.udp(), data, node.hiddenPort());
+            }
+          };
+      DemoNode next = nodes.get((nodes.indexOf(node) + 1) % nodes.size());
+      Channel udp = network.open(node.ports().gossip(), receiver);
+      TcpRelay tcp = new TcpRelay(node.ports().gossip(), node.hiddenPort());
+      byHiddenPort.put(node.hiddenPort(), new PublicPort(node, next, udp, tcp));
     }
   }
 }

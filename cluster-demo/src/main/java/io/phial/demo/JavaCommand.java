@@ -1,11 +1,8 @@
 package io.phial.demo;
 
-import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** Builds command lines for child JVMs with the current class path. */
 public final class JavaCommand {
@@ -32,65 +29,40 @@ public final class JavaCommand {
   /** A heap this large implies a heavy workload, which benefits from the optimising compiler. */
   private static final int LARGE_MEGABYTES = 1_024;
 
-  private static final String NODE_MAIN = "io.phial.node.cli.Main";
+  /** The Java installation that runs this JVM. */
+  static final Path HOME = Path.of(System.getProperty("java.home"));
 
   private JavaCommand() {}
 
-  /**
-   * Puts options for a quicker start before these. They skip the verification of classes, which
-   * come from the demo's own jar. Not for measurements.
-   */
-  static List<String> withQuickStart(List<String> jvmArgs) {
-    List<String> all =
-        new ArrayList<>(
-            List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
-    all.addAll(jvmArgs);
-    return all;
-  }
-
   /** {@code phial node} with these arguments. */
   public static List<String> node(Path javaHome, List<String> jvmArgs, List<String> args) {
-    List<String> all = new ArrayList<>(List.of("node"));
-    all.addAll(args);
-    return likeNode(javaHome, jvmArgs, NODE_MAIN, all);
+    return likeNode(javaHome, jvmArgs, "io.phial.node.cli.Main", concat(List.of("node"), args));
   }
 
   /** Another main class with these arguments, in a JVM like that of a node. */
   public static List<String> likeNode(
       Path javaHome, List<String> jvmArgs, String main, List<String> args) {
-    List<String> command = new ArrayList<>();
-    command.add(program(javaHome));
-    command.addAll(SMALL);
-    command.addAll(List.of("-Xms48m", "-Xmx192m"));
-    command.addAll(OPENS);
-    command.addAll(jvmArgs);
-    command.addAll(List.of("-cp", classPath(), main));
-    command.addAll(args);
-    return command;
+    List<String> options = concat(List.of("-Xms48m", "-Xmx192m"), concat(OPENS, jvmArgs));
+    return command(javaHome, options, main, args);
   }
 
   /** Any main class with this heap and these arguments. */
   public static List<String> of(String main, int heapMegabytes, List<String> args) {
-    List<String> command = new ArrayList<>();
-    command.add(program(Path.of(System.getProperty("java.home"))));
-    command.addAll(SMALL);
-    command.add("-Xmx" + heapMegabytes + "m");
-    if (heapMegabytes >= LARGE_MEGABYTES) {
-      command.add("-XX:TieredStopAtLevel=4");
-    }
-    command.addAll(List.of("-cp", classPath(), main));
-    command.addAll(args);
-    return command;
+    String compiler = "-XX:TieredStopAtLevel=" + (heapMegabytes >= LARGE_MEGABYTES ? 4 : 1);
+    return command(HOME, List.of("-Xmx" + heapMegabytes + "m", compiler), main, args);
   }
 
-  private static String program(Path javaHome) {
-    return javaHome.resolve("bin").resolve("java").toString();
+  private static List<String> command(
+      Path home, List<String> options, String main, List<String> args) {
+    List<String> command = concat(List.of(home.resolve("bin/java").toString()), SMALL);
+    command.addAll(options);
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), main));
+    return concat(command, args);
   }
 
-  private static String classPath() {
-    return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))
-        .filter(entry -> !entry.isEmpty())
-        .map(entry -> Path.of(entry).toAbsolutePath().toString())
-        .collect(Collectors.joining(File.pathSeparator));
+  private static List<String> concat(List<String> first, List<String> second) {
+    List<String> all = new ArrayList<>(first);
+    all.addAll(second);
+    return all;
   }
 }

@@ -7,4 +7,8 @@ final class Json {
   static final ObjectMapper MAPPER = new ObjectMapper();
 
   private Json() {}
+
+  static String write(Object value) {
+    return MAPPER.valueToTree(value).toString();
+  }
 }

@@ -8,7 +8,6 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -107,21 +106,13 @@ public final class NodeApi {
   }
 
   private static NodesView readNodes(JsonNode json) {
-    List<NodesView.Row> rows = new ArrayList<>();
-    for (JsonNode row : json.path("nodes")) {
-      rows.add(
-          new NodesView.Row(
-              row.path("id").asText(),
-              row.path("state").asText(),
-              row.path("incarnation").asLong(),
-              row.path("slots").asInt(),
-              row.path("reason").asText("")));
-    }
-    return new NodesView(
-        json.path("self").asText(),
-        json.path("epoch").asLong(),
-        json.path("usable").asBoolean(),
-        List.copyOf(rows));
+    List<NodesView.Row> rows = json.path("nodes").valueStream().map(NodeApi::readNode).toList();
+    return new NodesView(json.path("epoch").asLong(), json.path("usable").asBoolean(), rows);
+  }
+
+  private static NodesView.Row readNode(JsonNode row) {
+    long incarnation = row.path("incarnation").asLong();
+    return new NodesView.Row(row.path("id").asText(), row.path("state").asText(), incarnation);
   }
 
   private static ClientRow readClient(JsonNode row) {

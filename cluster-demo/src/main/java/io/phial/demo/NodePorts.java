@@ -12,16 +12,8 @@ import io.phial.core.wire.Endpoint;
  * @param http the API
  */
 public record NodePorts(int gossip, int hazelcast, int tcp, int udp, int http) {
-  /** The number of ports per node. */
-  static final int COUNT = 5;
-
   /** The address that all demo processes bind to. */
   public static final String HOST = "127.0.0.1";
-
-  /** Assigns consecutive ports. The Hazelcast port has a fixed offset from the gossip port. */
-  static NodePorts from(int first) {
-    return new NodePorts(first, first + 1, first + 2, first + 3, first + 4);
-  }
 
   /** Where clients connect. */
   public Endpoint tcpEndpoint() {

@@ -6,22 +6,19 @@ import java.util.Optional;
 /**
  * The answer of {@code GET /v1/nodes}.
  *
- * @param self the node that answered
  * @param epoch of its view
  * @param usable whether its store works
  * @param nodes every node that it knows
  */
-public record NodesView(String self, long epoch, boolean usable, List<Row> nodes) {
+public record NodesView(long epoch, boolean usable, List<Row> nodes) {
   /**
    * One node as the answering one sees it.
    *
    * @param id its name
    * @param state ALIVE, SUSPECT, UNREACHABLE, DEAD or LEFT
    * @param incarnation grows with every start and refutation
-   * @param slots how many slots it owns
-   * @param reason one sentence
    */
-  public record Row(String id, String state, long incarnation, int slots, String reason) {}
+  public record Row(String id, String state, long incarnation) {}
 
   /** The row of a node. */
   public Optional<Row> row(String id) {

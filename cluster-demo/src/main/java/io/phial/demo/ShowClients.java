@@ -1,17 +1,28 @@
 package io.phial.demo;
 
+import io.netty.channel.Channel;
+import io.phial.client.DrivenClient;
 import io.phial.client.Phial;
-import io.vertx.core.Future;
+import io.phial.core.wire.BeatCodec;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.RegistrationMessage;
+import io.phial.demo.Faults.Kind;
+import io.phial.demo.Faults.State;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
+import java.util.SplittableRandom;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of the interactive demo: those of a small online shop. Confined to one event loop.
+ * The clients of the interactive demo: those of a small online shop. Confined to the network's
+ * thread.
  */
 final class ShowClients {
   /** The clients that are processes of their own. */
@@ -25,124 +36,203 @@ final class ShowClients {
   private static final int WORKERS = 6;
   private static final List<String> ROOMS = List.of("freezer", "warehouse", "dock", "office");
 
-  private final FaultyNetwork network;
-  private final ClusterSpec spec;
-  private final Scoreboard scoreboard;
-  private final Map<String, Future<? extends Breakable>> clients = new LinkedHashMap<>();
-  private final Map<String, List<Future<EmbeddedClient>>> visitors = new HashMap<>();
+  final Map<String, Client> all = new LinkedHashMap<>();
 
-  ShowClients(FaultyNetwork network, ClusterSpec spec, Scoreboard scoreboard) {
-    this.network = network;
-    this.spec = spec;
-    this.scoreboard = scoreboard;
+  private final Map<String, EmbeddedClient> visitors = new HashMap<>();
+  private final Panel panel;
+  private final ClusterSpec spec;
+  private final List<DemoNode> nodes;
+  private final List<Endpoint> endpoints;
+
+  ShowClients(Panel panel) {
+    this.panel = panel;
+    this.spec = panel.cluster.spec;
+    this.nodes = panel.cluster.nodes();
+    this.endpoints = nodes.stream().map(node -> node.ports().udpEndpoint()).toList();
   }
 
   /** Opens the sockets of this many clients. They do not beat yet. */
-  Future<Void> open(int count, DemoCluster cluster, Executor processes) {
-    for (String id : PROCESSES.subList(0, Math.min(count, PROCESSES.size()))) {
-      clients.put(
-          id,
-          relay(id, spec.link())
-              .openForProcess()
-              .map(
-                  nodes ->
-                      new BreakableProcess(
-                          processes, id, null, () -> cluster.spawnUdpClient(id, nodes))));
+  void open(int count) {
+    RandomGenerator random = new SplittableRandom(spec.seed());
+    PROCESSES.stream().limit(count).forEach(id -> all.put(id, new ProcessClient(id)));
+    for (int i = 1; i <= TRUCKS && all.size() < count; i++) {
+      add("trucks/" + i, Faults.LOSSY, "parcels=" + random.nextInt(5, 90));
     }
-    for (int i = 1; i <= TRUCKS && clients.size() < count; i++) {
-      add("trucks/" + i, ActiveFaults.LOSSY, "parcels=" + network.random().nextInt(5, 90));
-    }
-    for (int i = 1; i <= WORKERS && clients.size() < count; i++) {
+    for (int i = 1; i <= WORKERS && all.size() < count; i++) {
       add("shop/workers/" + i, spec.link(), "queue=orders,version=2.4." + i % 2);
     }
-    if (clients.size() < count) {
-      Phial.Builder job = builder(JOB).interval(Duration.ofSeconds(5)).grace(Duration.ofSeconds(3));
-      clients.put(
-          JOB, new EmbeddedClient(network, relay(JOB, Link.PERFECT), job, "saved=42GB", 0).open());
+    if (all.size() < count) {
+      Phial.Builder job = add(JOB, Link.PERFECT, "saved=42GB").builder;
+      job.interval(Duration.ofSeconds(5)).grace(Duration.ofSeconds(3));
     }
-    for (int i = 0; clients.size() < count; i++) {
+    for (int i = 0; all.size() < count; i++) {
       String id = "sensors/" + ROOMS.get(i % ROOMS.size()) + "/" + (i / ROOMS.size() + 1);
-      add(id, spec.link(), i < 20 ? "battery=" + network.random().nextInt(20, 100) + "%" : "");
+      add(id, spec.link(), i < 20 ? "battery=" + random.nextInt(20, 100) + "%" : "");
     }
     // A job's deadline is a fixed timeout already.
-    clients.keySet().stream().filter(id -> !id.equals(JOB)).forEach(scoreboard::add);
-    return Future.all(List.copyOf(clients.values())).mapEmpty();
+    all.keySet().stream().filter(id -> !id.equals(JOB)).forEach(panel.scoreboard::add);
   }
 
-  private void add(String id, Link link, String payload) {
-    int node = clients.size() % spec.nodes();
-    clients.put(
-        id, new EmbeddedClient(network, relay(id, link), builder(id), payload, node).open());
-  }
-
-  private Phial.Builder builder(String id) {
-    return Phial.builder().id(id).interval(spec.interval());
-  }
-
-  private ClientRelay relay(String id, Link link) {
-    return new ClientRelay(
-        network, id, link, () -> scoreboard.onBeat(id, System.currentTimeMillis()));
+  private EmbeddedClient add(String id, Link link, String payload) {
+    EmbeddedClient client = new EmbeddedClient(id, link, payload, all.size() % nodes.size());
+    all.put(id, client);
+    return client;
   }
 
   /** True if the target is one of these clients, or a group with at least one. */
   boolean has(String target) {
-    return clients.containsKey(target)
-        || (target.endsWith("/")
-            && clients.keySet().stream().anyMatch(id -> id.startsWith(target)));
+    return all.keySet().stream().anyMatch(id -> Faults.covers(target, id));
   }
 
-  /** Trucks retry at other nodes so often that they must wait until all nodes run. */
-  void startAllButTrucks() {
-    clients.forEach(
-        (id, client) -> {
-          if (!id.startsWith("trucks/")) {
-            client.result().become(Breakable.State.RUNNING);
-          }
-        });
-  }
-
-  /** Brings all clients into the state that the faults call for. */
-  void applyFaults() {
-    ActiveFaults faults = network.faults();
-    clients.forEach(
-        (id, client) -> {
-          Breakable.State state = faults.state(id);
-          boolean down = state != Breakable.State.RUNNING || faults.has(Fault.Kind.CUT, id);
-          scoreboard.setDown(id, down, System.currentTimeMillis());
-          client.result().become(state);
-        });
-    for (DemoNode node : network.nodes()) {
-      if (faults.has(Fault.Kind.STORM, node.id())) {
+  /** Lets a crowd register at a node during its storm, and leave afterwards. */
+  void updateVisitors(DemoNode node) {
+    boolean storm = panel.faults.has(Kind.STORM, node.id());
+    for (int i = 1; i <= VISITORS; i++) {
+      String id = "visitors/" + node.id() + "/" + i;
+      if (storm) {
         visitors
-            .computeIfAbsent(node.id(), id -> openVisitors(node))
-            .forEach(visitor -> visitor.onSuccess(v -> v.become(Breakable.State.RUNNING)));
-      } else {
-        visitors
-            .getOrDefault(node.id(), List.of())
-            .forEach(v -> v.onSuccess(EmbeddedClient::leave));
+            .computeIfAbsent(
+                id, key -> new EmbeddedClient(id, Link.PERFECT, "", nodes.indexOf(node)))
+            .become(State.RUNNING);
+      } else if (visitors.containsKey(id)) {
+        visitors.get(id).leave();
       }
     }
   }
 
-  private List<Future<EmbeddedClient>> openVisitors(DemoNode node) {
-    int index = network.nodes().indexOf(node);
-    return IntStream.rangeClosed(1, VISITORS)
-        .mapToObj(i -> "visitors/" + node.id() + "/" + i)
-        .map(
-            id ->
-                new EmbeddedClient(network, relay(id, Link.PERFECT), builder(id), "", index).open())
-        .toList();
+  /**
+   * A client with one socket to all nodes. It applies the faults to its datagrams. The scoreboard
+   * learns of each beat that a node received, even if the acknowledgement is then lost.
+   */
+  abstract class Client {
+    final String id;
+    private final Link usual;
+    private final Channel socket = panel.network.open(0, this::onDatagram);
+
+    Client(String id, Link usual) {
+      this.id = id;
+      this.usual = usual;
+    }
+
+    /** Brings the client into this state, starting it if necessary. Never blocks. */
+    abstract void become(State wanted);
+
+    abstract void onAnswer(int node, byte[] data);
+
+    void send(int node, byte[] data) {
+      Link link = panel.faults.has(Kind.CUT, id) ? Link.CUT_OFF : link(node);
+      panel.network.send(link, socket, data, endpoints.get(node).port());
+    }
+
+    private void onDatagram(int port, byte[] data) {
+      int node = endpoints.indexOf(new Endpoint(NodePorts.HOST, port));
+      if (node >= 0) {
+        // A registration counts as a beat.
+        if (data.length == BeatCodec.ACK_BYTES
+            || RegistrationMessage.decode(data, data.length)
+                instanceof RegistrationMessage.Welcome) {
+          panel.scoreboard.onBeat(id, System.currentTimeMillis());
+        }
+        panel.network.carry(link(node), () -> onAnswer(node, data));
+      }
+    }
+
+    private Link link(int node) {
+      return panel.faults.link(id, nodes.get(node).id(), usual);
+    }
   }
 
-  /** Restarts the running clients that are in a storm. */
-  void restartStorming() {
-    ActiveFaults faults = network.faults();
-    clients.forEach(
-        (id, client) -> {
-          if (faults.has(Fault.Kind.STORM, id) && faults.state(id) == Breakable.State.RUNNING) {
-            client.result().become(Breakable.State.KILLED);
-            client.result().become(Breakable.State.RUNNING);
-          }
-        });
+  /** A client in a process of its own. It beats to sockets that stand for the nodes. */
+  private final class ProcessClient extends Client {
+    private final List<Channel> fronts =
+        IntStream.range(0, nodes.size()).mapToObj(this::open).toList();
+    private int processPort;
+
+    ProcessClient(String id) {
+      super(id, spec.link());
+    }
+
+    private Channel open(int node) {
+      return panel.network.open(
+          0,
+          (port, data) -> {
+            processPort = port;
+            send(node, data);
+          });
+    }
+
+    @Override
+    void become(State wanted) {
+      List<Endpoint> targets = fronts.stream().map(Network::endpoint).toList();
+      panel.signal(id, wanted, () -> panel.cluster.programs().udp(id, targets, spec.interval()));
+    }
+
+    @Override
+    void onAnswer(int node, byte[] data) {
+      panel.network.send(Link.PERFECT, fronts.get(node), data, processPort);
+    }
+  }
+
+  /**
+   * An SDK client inside the demo's process. Killing it discards its state, and freezing it stops
+   * its timer. To a node, both look like the real thing.
+   */
+  private final class EmbeddedClient extends Client {
+    private final Phial.Builder builder;
+    private final String payload;
+    private final int firstNode;
+    private @Nullable DrivenClient client;
+    private @Nullable Future<?> timer;
+    private boolean frozen;
+    private boolean leaving;
+
+    EmbeddedClient(String id, Link link, String payload, int firstNode) {
+      super(id, link);
+      this.builder = Phial.builder().id(id).nodes(endpoints).interval(spec.interval());
+      this.payload = payload;
+      this.firstNode = firstNode;
+    }
+
+    @Override
+    void become(State wanted) {
+      frozen = wanted == State.FROZEN;
+      if (wanted == State.KILLED) {
+        client = null;
+      } else if (!frozen && (client == null || leaving)) {
+        leaving = false;
+        client = builder.driven((i, data) -> send((i + firstNode) % nodes.size(), data), payload);
+        client.start(System.nanoTime());
+      }
+      wake();
+    }
+
+    void leave() {
+      if (client != null && !leaving) {
+        leaving = true;
+        client.leave(System.nanoTime());
+        wake();
+      }
+    }
+
+    @Override
+    void onAnswer(int node, byte[] data) {
+      if (client != null && !frozen) {
+        int own = Math.floorMod(node - firstNode, nodes.size());
+        client.receive(own, data, data.length, System.nanoTime());
+        wake();
+      }
+    }
+
+    private void wake() {
+      if (timer != null) {
+        timer.cancel(false);
+      }
+      if (client != null && !frozen && !client.isOver()) {
+        long nowNanos = System.nanoTime();
+        client.wake(nowNanos);
+        long waitMillis = Math.max(0, client.wakeAtNanos() - nowNanos) / 1_000_000 + 1;
+        timer = panel.network.loop.schedule(this::wake, waitMillis, TimeUnit.MILLISECONDS);
+      }
+    }
   }
 }

@@ -1,5 +1,7 @@
 package io.phial.demo;
 
+import io.phial.harness.Event;
+
 /**
  * A verdict change together with the node that printed it.
  *
@@ -11,6 +13,18 @@ public record Sighting(String observer, VerdictEvent event, long readMillis) {
   /** Creates a sighting with the current time. */
   public static Sighting now(String observer, VerdictEvent event) {
     return new Sighting(observer, event, System.currentTimeMillis());
+  }
+
+  /** Returns the sighting as an entry of a report's timeline. */
+  Event toEvent() {
+    Event.Kind kind =
+        switch (event.to()) {
+          case "ALIVE" -> Event.Kind.ALIVE;
+          case "DEAD", "LEFT" -> Event.Kind.DEAD;
+          default -> Event.Kind.SUSPECT;
+        };
+    String text = observer + ": " + event.id() + " is " + event.to() + ", " + event.reason();
+    return new Event(event.atMillis(), kind, event.id(), text);
   }
 
   /** Formats the sighting for messages. */

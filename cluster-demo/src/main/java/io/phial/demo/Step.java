@@ -1,8 +1,5 @@
 package io.phial.demo;
 
-import static io.phial.demo.VerdictEvent.CLIENT;
-import static io.phial.demo.VerdictEvent.NODE;
-
 import io.phial.harness.Poll;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,17 +16,19 @@ import java.util.stream.Collectors;
 /** One step of the tour. Waits for expected verdicts, and collects their times and all failures. */
 final class Step {
   private static final int NAMED_MAX = 5;
+  private static final String INDENT = " ".repeat(10);
 
   final Map<String, Object> values = new LinkedHashMap<>();
   final List<String> failures = new ArrayList<>();
 
-  private final String name;
-  private final Stage stage;
+  /** The times and reasons of verdicts, by group and observer. */
+  private final Map<String, Map<String, Map<String, Object>>> groups = new LinkedHashMap<>();
+
+  private final DemoCluster cluster;
   private final Duration limit;
 
-  Step(String name, Stage stage, Duration limit) {
-    this.name = name;
-    this.stage = stage;
+  Step(DemoCluster cluster, Duration limit) {
+    this.cluster = cluster;
     this.limit = limit;
   }
 
@@ -48,166 +47,120 @@ final class Step {
     check(holds, failure + " within " + limit.toSeconds() + " s");
   }
 
+  /** Records a failure unless the condition comes to hold in time. */
+  void await(String failure, Poll.Question question) throws InterruptedException {
+    checkInTime(Poll.until(limit, question), failure);
+  }
+
+  /** Waits until the condition holds on every running node. */
+  void awaitViews(String what, Predicate<NodesView> condition) throws InterruptedException {
+    for (DemoNode node : cluster.nodesUp()) {
+      await(
+          "expected " + what + " on " + node,
+          () -> node.api().nodes().filter(condition).isPresent());
+    }
+  }
+
+  /**
+   * Waits until all other running nodes report a verdict after the fault. Records each one's time
+   * and reason in the group, and the slowest time of the step.
+   *
+   * @return the slowest time of this verdict
+   */
+  long awaitVerdict(String group, String id, String verdict, long faultMillis)
+      throws InterruptedException {
+    List<String> observers =
+        cluster.nodesUp().stream().map(DemoNode::id).filter(node -> !node.equals(id)).toList();
+    var said = cluster.verdicts().awaitOnEach(observers, is(id, verdict, faultMillis), limit);
+    String key = verdict.toLowerCase(Locale.ROOT);
+    long slowest = 0;
+    for (String observer : observers) {
+      VerdictEvent event = said.get(observer);
+      checkInTime(event != null, observer + " did not see " + id + " " + verdict);
+      if (event != null) {
+        Map<String, Object> own =
+            groups
+                .computeIfAbsent(group, name -> new LinkedHashMap<>())
+                .computeIfAbsent(observer, name -> new LinkedHashMap<>());
+        own.put(key + "Ms", event.atMillis() - faultMillis);
+        own.put(key + "Reason", event.reason());
+        slowest = Math.max(slowest, event.atMillis() - faultMillis);
+        values.merge(key + "Ms", slowest, (a, b) -> Math.max((Long) a, (Long) b));
+      }
+    }
+    return slowest;
+  }
+
+  /** Matches this verdict about this subject, from a time on. */
+  static Predicate<VerdictEvent> is(String id, String verdict, long sinceMillis) {
+    return e -> e.id().equals(id) && e.to().equals(verdict) && e.atMillis() >= sinceMillis;
+  }
+
+  /**
+   * Waits until all running nodes list these clients as ALIVE, and records the elapsed time.
+   *
+   * @return how many are missing in the end
+   */
+  int awaitAlive(List<String> ids, long sinceMillis) throws InterruptedException {
+    Map<String, String> missing = new TreeMap<>();
+    boolean all = Poll.until(limit, () -> areAlive(ids, missing));
+    put("clientsAlive", ids.size() - missing.size());
+    put("clientsAliveMs", System.currentTimeMillis() - sinceMillis);
+    checkInTime(
+        all, missing.size() + " clients not ALIVE on all nodes: " + some(missing.entrySet()));
+    return missing.size();
+  }
+
+  private boolean areAlive(List<String> ids, Map<String, String> missing)
+      throws InterruptedException {
+    missing.clear();
+    List<DemoNode> observers = cluster.nodesUp();
+    if (observers.isEmpty()) {
+      ids.forEach(id -> missing.put(id, "no node runs"));
+    }
+    for (DemoNode node : observers) {
+      Optional<Map<String, ClientRow>> rows = node.api().clients();
+      String absent = rows.isPresent() ? "not listed" : "no complete response";
+      for (String id : ids) {
+        String verdict = rows.map(all -> all.get(id)).map(ClientRow::verdict).orElse(absent);
+        if (!verdict.equals("ALIVE")) {
+          missing.put(id, verdict + " on " + node);
+        }
+      }
+    }
+    return missing.isEmpty();
+  }
+
+  /** Names the first few. */
+  static String some(Collection<?> all) {
+    List<String> first = all.stream().limit(NAMED_MAX).map(String::valueOf).toList();
+    return String.join(", ", first) + (all.size() > NAMED_MAX ? ", …" : "");
+  }
+
   /** Returns the fields for JSON output. */
-  Map<String, Object> toMap() {
-    Map<String, Object> map = new LinkedHashMap<>();
-    map.put("step", name);
+  Map<String, Object> toMap(String name) {
+    Map<String, Object> map = new LinkedHashMap<>(Map.of("step", name));
     map.put("ok", failures.isEmpty());
     map.putAll(values);
+    map.putAll(groups);
     if (!failures.isEmpty()) {
       map.put("failures", failures);
     }
     return map;
   }
 
-  /** Matches this verdict about this subject, from a time on. */
-  static Predicate<VerdictEvent> is(String kind, String id, String verdict, long sinceMillis) {
-    return e -> e.isAbout(kind, id) && e.to().equals(verdict) && e.atMillis() >= sinceMillis;
-  }
-
-  /** Waits for all other running nodes to report this node state. */
-  void awaitNode(String id, String state, long faultMillis) throws InterruptedException {
-    List<String> observers = stage.nodesUp().stream().filter(node -> !node.equals(id)).toList();
-    Map<String, VerdictEvent> said =
-        stage.verdicts().awaitOnEach(observers, is(NODE, id, state, faultMillis), limit);
-    for (String observer : observers) {
-      checkInTime(said.containsKey(observer), observer + " did not see " + id + " " + state);
+  /** Returns the same as indented lines for people. */
+  String toText() {
+    List<String> lines = new ArrayList<>(List.of(words(values)));
+    for (var group : groups.entrySet()) {
+      String title = group.getKey().equals(Tour.SURVIVORS) ? "" : group.getKey() + " on ";
+      group.getValue().forEach((node, said) -> lines.add(title + node + ": " + words(said)));
     }
-    new TreeMap<>(said).forEach((node, event) -> note("survivors", node, event, faultMillis));
+    failures.forEach(failure -> lines.add("FAILED: " + failure));
+    return INDENT + String.join("\n" + INDENT, lines);
   }
 
-  /** Waits for all running nodes to report a client DEAD, in an event or through the API. */
-  void awaitDeadClient(String id, String group, long faultMillis) throws InterruptedException {
-    List<String> missing = new ArrayList<>(stage.nodesUp());
-    Poll.until(
-        limit,
-        () -> {
-          for (String observer : List.copyOf(missing)) {
-            Optional<VerdictEvent> death = death(observer, id, faultMillis);
-            if (death.isPresent()) {
-              missing.remove(observer);
-              note(group, observer, death.get(), faultMillis);
-            }
-          }
-          return missing.isEmpty();
-        });
-    checkInTime(missing.isEmpty(), id + " was not DEAD on every node");
-    values.putIfAbsent("deadMs", 0L);
-  }
-
-  private Optional<VerdictEvent> death(String observer, String id, long sinceMillis)
-      throws InterruptedException {
-    Predicate<VerdictEvent> isDead = is(CLIENT, id, "DEAD", sinceMillis);
-    VerdictEvent event =
-        stage.verdicts().awaitOnEach(List.of(observer), isDead, Duration.ZERO).get(observer);
-    if (event != null) {
-      return Optional.of(event);
-    }
-    return stage
-        .client(observer, id)
-        .filter(row -> row.verdict().equals("DEAD"))
-        .map(r -> new VerdictEvent(stage.nowMillis(), CLIENT, id, "", "DEAD", r.reason(), 0, ""));
-  }
-
-  /** Records an observer's time and reason under {@code group.observer}, and the slowest time. */
-  @SuppressWarnings("unchecked") // Only this method stores maps.
-  private void note(String group, String observer, VerdictEvent event, long faultMillis) {
-    var observers =
-        (Map<String, Map<String, Object>>)
-            values.computeIfAbsent(group, g -> new LinkedHashMap<>());
-    Map<String, Object> said = observers.computeIfAbsent(observer, o -> new LinkedHashMap<>());
-    String key = event.to().toLowerCase(Locale.ROOT);
-    long millis = event.atMillis() - faultMillis;
-    said.put(key + "Ms", millis);
-    said.put(key + "Reason", event.reason());
-    values.merge(key + "Ms", millis, (a, b) -> Math.max((Long) a, (Long) b));
-  }
-
-  /** Waits until all running nodes list these clients as ALIVE, and records the elapsed time. */
-  void awaitAlive(List<String> ids, long sinceMillis) throws InterruptedException {
-    Census census = new Census(stage, ids);
-    boolean all = Poll.until(limit, census::take);
-    put("clientsAlive", ids.size() - census.missing.size());
-    put("clientsAliveMs", stage.nowMillis() - sinceMillis);
-    checkInTime(all, census.toString());
-  }
-
-  /** Counts the clients that some running node does not list as ALIVE now. */
-  static int countLost(Stage stage, List<String> ids) throws InterruptedException {
-    Census census = new Census(stage, ids);
-    return census.take() ? 0 : census.missing.size();
-  }
-
-  /** Asks every running node about some clients. */
-  private static final class Census {
-    /** The clients that some node does not list as ALIVE, with their verdicts. */
-    final Map<String, String> missing = new TreeMap<>();
-
-    private final List<String> mute = new ArrayList<>();
-    private final Stage stage;
-    private final List<String> ids;
-
-    Census(Stage stage, List<String> ids) {
-      this.stage = stage;
-      this.ids = ids;
-    }
-
-    /** Returns true if every node lists every client as ALIVE. */
-    boolean take() throws InterruptedException {
-      missing.clear();
-      mute.clear();
-      List<String> observers = stage.nodesUp();
-      for (String observer : observers) {
-        stage
-            .clients(observer)
-            .ifPresentOrElse(rows -> compare(observer, rows), () -> mute.add(observer));
-      }
-      if (mute.size() == observers.size()) {
-        ids.forEach(id -> missing.put(id, "no answer"));
-      }
-      return missing.isEmpty() && mute.isEmpty();
-    }
-
-    private void compare(String observer, Map<String, ClientRow> rows) {
-      for (String id : ids) {
-        ClientRow row = rows.get(id);
-        if (row == null || !row.verdict().equals("ALIVE")) {
-          missing.put(id, (row == null ? "not listed" : row.verdict()) + " on " + observer);
-        }
-      }
-    }
-
-    @Override
-    public String toString() {
-      String nodes = mute.isEmpty() ? "" : "no complete response from " + mute + "; ";
-      return nodes
-          + missing.size()
-          + " clients not ALIVE on all nodes: "
-          + some(missing.entrySet());
-    }
-  }
-
-  /** Waits until the condition holds on every running node. */
-  void awaitViews(String what, Predicate<NodesView> condition) throws InterruptedException {
-    List<String> wrong = new ArrayList<>();
-    Poll.until(
-        limit,
-        () -> {
-          wrong.clear();
-          for (String observer : stage.nodesUp()) {
-            if (stage.nodes(observer).filter(condition).isEmpty()) {
-              wrong.add(observer);
-            }
-          }
-          return wrong.isEmpty();
-        });
-    checkInTime(wrong.isEmpty(), "expected " + what + " on " + wrong);
-  }
-
-  /** Names the first few. */
-  static String some(Collection<?> all) {
-    String first =
-        all.stream().limit(NAMED_MAX).map(Object::toString).collect(Collectors.joining(", "));
-    return all.size() > NAMED_MAX ? first + ", …" : first;
+  private static String words(Map<String, Object> map) {
+    return map.entrySet().stream().map(String::valueOf).collect(Collectors.joining(" "));
   }
 }

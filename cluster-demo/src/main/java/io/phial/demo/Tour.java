@@ -1,23 +1,22 @@
 package io.phial.demo;
 
-import static io.phial.demo.VerdictEvent.CLIENT;
-
-import io.phial.demo.Stage.Action;
-import io.phial.demo.Stage.Role;
-import io.phial.harness.Poll;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The scripted tour. Injects faults in turn and reports each survivor's verdict and detection time.
@@ -27,87 +26,90 @@ final class Tour {
   /** The minimum cluster size, because two survivors must agree. */
   static final int NODES_MIN = 3;
 
+  /** The timeout for each expected verdict or state, generous enough for slow machines. */
+  static final Duration LIMIT = Duration.ofSeconds(60);
+
+  static final String SURVIVORS = "survivors";
+
+  /** Independent of the fleet's interval, so that the pause fits in the grace period. */
+  private static final Duration UDP_INTERVAL = Duration.ofSeconds(1);
+
+  private static final Duration SEED_INTERVAL = Duration.ofMillis(500);
+
+  /** Less than the four intervals that DEAD takes. */
+  private static final Duration PAUSE = Duration.ofSeconds(2);
+
+  /** The time without false verdicts after which the cluster counts as recovered. */
+  private static final Duration CALM = Duration.ofSeconds(5);
+
   private static final long BEATS_MIN = 6;
 
   /** The exit codes expected after SIGTERM. */
   private static final Set<Integer> TERMINATED = Set.of(0, 143);
 
-  /**
-   * The tour's timing.
-   *
-   * @param limit the timeout for each expected verdict or state, generous enough for slow machines
-   * @param pause how long to pause the client that resumes; less than the four intervals that DEAD
-   *     takes
-   * @param calm the time without false verdicts after which the cluster counts as recovered
-   */
-  record Patience(Duration limit, Duration pause, Duration calm) {
-    static final Patience USUAL =
-        new Patience(Duration.ofSeconds(60), Duration.ofSeconds(2), Duration.ofSeconds(5));
-  }
-
+  /** What a step does. */
   @FunctionalInterface
-  private interface Body {
+  interface Body {
     void run(Step step) throws IOException, InterruptedException;
   }
 
-  private final Stage stage;
-  private final Patience patience;
+  /** The clients that get a fault. Two beat over UDP, and two over plain TCP. */
+  private record Victims(DemoClient udp, DemoClient paused, DemoClient seed, DemoClient hung) {}
+
+  private final DemoCluster cluster;
+  private final VerdictLog verdicts;
   private final Narrator narrator;
-  private final List<String> nodes;
-  private final String killed;
-  private final String stopped;
-  private final List<Step> steps = new ArrayList<>();
+  private final Duration limit;
+  private final long startMillis = now();
+  private final List<Map<String, Object>> steps = new ArrayList<>();
   private final List<String> notReached = new ArrayList<>();
 
   /** The clients that must survive the tour. */
   private final List<String> spared = new ArrayList<>();
 
   private List<String> fleet = List.of();
-  private Map<Role, String> clients = Map.of();
+  private @Nullable Victims victims;
   private long incarnationBefore;
+  private int clientsLost;
+  private boolean failed;
 
-  /** The count after the node faults, or -1 before. */
-  private int clientsLost = -1;
-
-  Tour(Stage stage, ClusterSpec spec, Patience patience, Narrator narrator) {
-    this.stage = stage;
-    this.patience = patience;
+  Tour(DemoCluster cluster, Narrator narrator, Duration limit) {
+    this.cluster = cluster;
+    this.verdicts = cluster.verdicts();
     this.narrator = narrator;
-    nodes = new ArrayList<>(DemoCluster.nodeIds(spec.nodes()));
-    Collections.shuffle(nodes, new Random(spec.seed()));
-    killed = nodes.get(0);
-    stopped = nodes.get(1);
+    this.limit = limit;
   }
 
   /** Runs the steps until one fails. */
-  boolean play() throws InterruptedException {
-    run("start", "start the nodes, then the clients", this::start);
+  boolean play(int fleetSize) throws InterruptedException {
+    List<String> nodes = new ArrayList<>();
+    IntStream.rangeClosed(1, cluster.spec.nodes()).forEach(i -> nodes.add("n" + i));
+    Collections.shuffle(nodes, new Random(cluster.spec.seed()));
+    String killed = nodes.get(0);
+    String stopped = nodes.get(1);
+    run("start", "start the nodes, then the clients", s -> start(s, fleetSize, nodes.get(2)));
     run("kill-client", "kill -9 a UDP client and a plain TCP client", this::killClients);
     run("hang-client", "SIGSTOP a plain TCP client and leave it stopped", this::hangClient);
     run("stop-client", "SIGSTOP a UDP client, SIGCONT within its grace period", this::pauseClient);
-    run("kill-node", "kill -9 " + killed, step -> breakNode(step, Action.KILL, killed));
-    run("restart-node", "start " + killed + " again", this::restartNode);
-    run("stop-node", "SIGSTOP " + stopped, step -> breakNode(step, Action.HANG, stopped));
-    run("resume-node", "SIGCONT " + stopped, this::resumeNode);
+    run("kill-node", "kill -9 " + killed, s -> breakNode(s, cluster.node(killed), false));
+    run("restart-node", "start " + killed + " again", s -> restartNode(s, cluster.node(killed)));
+    run("stop-node", "SIGSTOP " + stopped, s -> breakNode(s, cluster.node(stopped), true));
+    run("resume-node", "SIGCONT " + stopped, s -> resumeNode(s, cluster.node(stopped)));
     run("heal", "check that all nodes and healthy clients stay ALIVE", this::heal);
-    run("leave-node", "SIGTERM " + killed, this::leaveNode);
+    run("leave-node", "SIGTERM " + killed, s -> leaveNode(s, cluster.node(killed)));
     return summarize();
   }
 
-  private boolean hasFailed() {
-    return steps.stream().anyMatch(step -> !step.failures.isEmpty());
-  }
-
-  private void run(String name, String what, Body body) throws InterruptedException {
-    if (hasFailed()) {
+  void run(String name, String what, Body body) throws InterruptedException {
+    if (failed) {
       notReached.add(name);
       return;
     }
-    narrator.begin(name, what);
-    Step step = new Step(name, stage, patience.limit());
-    steps.add(step);
-    long startMillis = stage.nowMillis();
-    long position = stage.verdicts().position();
+    long at = now();
+    narrator.say(
+        String.format(Locale.ROOT, "[%5.1f s] %s: %s", (at - startMillis) / 1e3, name, what));
+    Step step = new Step(cluster, limit);
+    long position = verdicts.position();
     try {
       body.run(step);
     } catch (IOException | DemoException e) {
@@ -115,100 +117,98 @@ final class Tour {
     }
     List<Sighting> wrong = falseDead(position);
     step.check(wrong.isEmpty(), wrong.size() + " false DEAD verdicts: " + Step.some(wrong));
-    step.put("seconds", (stage.nowMillis() - startMillis) / 1000.0);
-    narrator.end(step);
+    step.put("seconds", (now() - at) / 1e3);
+    failed = !step.failures.isEmpty();
+    steps.add(step.toMap(name));
+    narrator.tell(step.toText(), step.toMap(name));
   }
 
   private List<Sighting> falseDead(long position) {
-    return stage.verdicts().since(position).stream().filter(stage.health().isFalseDead()).toList();
+    return verdicts.since(position).stream().filter(cluster.health()::isFalseDead).toList();
   }
 
-  private boolean summarize() throws InterruptedException {
+  /** Prints the summary, which is JSON in both modes. Returns true if the tour has passed. */
+  boolean summarize() {
     int falseDead = falseDead(0).size();
-    int lost = clientsLost < 0 ? Step.countLost(stage, fleet) : clientsLost;
-    boolean ok = !hasFailed() && falseDead == 0 && lost == 0 && stage.oddLines() == 0;
-    Map<String, Object> summary = new LinkedHashMap<>();
-    summary.put("ok", ok);
+    boolean ok = !failed && falseDead == 0 && clientsLost == 0 && cluster.oddLines.get() == 0;
+    Map<String, Object> summary = new LinkedHashMap<>(Map.of("ok", ok));
     summary.put("falseDead", falseDead);
-    summary.put("clientsLost", lost);
-    summary.put("steps", steps.stream().map(Step::toMap).toList());
+    summary.put("clientsLost", clientsLost);
+    summary.put("steps", steps);
     if (!notReached.isEmpty()) {
       summary.put("notReached", notReached);
     }
-    summary.put("oddLines", stage.oddLines());
-    summary.put("datagrams", stage.datagrams());
-    narrator.summary(summary);
+    summary.put("oddLines", cluster.oddLines.get());
+    Map<String, Long> datagrams = new LinkedHashMap<>();
+    for (LossyRelay relay : cluster.relays) {
+      datagrams.merge("relayed", relay.network.relayed.get(), Long::sum);
+      datagrams.merge("lost", relay.network.lost.get(), Long::sum);
+      datagrams.merge("overflowed", relay.network.overflowed.get(), Long::sum);
+    }
+    summary.put("datagrams", datagrams);
+    narrator.out().println(Json.write(summary));
     return ok;
   }
 
-  private String id(Role role) {
-    return Objects.requireNonNull(clients.get(role));
-  }
-
-  private void start(Step step) throws IOException, InterruptedException {
-    long startMillis = stage.nowMillis();
-    stage.startNodes();
-    long clientsMillis = stage.nowMillis();
-    step.put("nodes", stage.nodesUp().size());
-    step.put("nodesMs", clientsMillis - startMillis);
-    fleet = stage.startFleet();
-    clients = stage.startClients(nodes.get(2));
+  private void start(Step step, int fleetSize, String seedNode)
+      throws IOException, InterruptedException {
+    cluster.start();
+    long at = now();
+    step.put("nodes", cluster.nodesUp().size());
+    step.put("nodesMs", at - startMillis);
+    fleet = cluster.startFleet(fleetSize - fleetSize / 2, fleetSize / 2);
+    DemoClient udp = cluster.startUdpClient("tour-killed", UDP_INTERVAL);
+    DemoClient paused = cluster.startUdpClient("tour-paused", UDP_INTERVAL);
+    DemoClient seed = cluster.startSeedClient(cluster.node(seedNode), SEED_INTERVAL);
+    DemoClient hung = cluster.startSeedClient(cluster.node(seedNode), SEED_INTERVAL);
+    DemoClient healthy = cluster.startSeedClient(cluster.node(seedNode), SEED_INTERVAL);
+    victims = new Victims(udp, paused, seed, hung);
     spared.addAll(fleet);
-    spared.addAll(List.of(id(Role.UDP_PAUSED), id(Role.SEED_SPARED)));
-    List<String> all = Stream.concat(fleet.stream(), clients.values().stream()).toList();
-    step.awaitAlive(all, clientsMillis);
-    for (String id : clients.values()) {
-      step.check(awaitBeats(id, BEATS_MIN), id + " did not beat " + BEATS_MIN + " times");
+    spared.addAll(List.of(paused.id(), healthy.id()));
+    List<String> single = List.of(udp.id(), paused.id(), seed.id(), hung.id(), healthy.id());
+    clientsLost = step.awaitAlive(Stream.concat(fleet.stream(), single.stream()).toList(), at);
+    for (String id : single) {
+      step.await(id + " did not beat " + BEATS_MIN + " times", () -> beats(id) >= BEATS_MIN);
     }
   }
 
   private void killClients(Step step) throws InterruptedException {
-    String udp = id(Role.UDP_KILLED);
-    String seed = id(Role.SEED_KILLED);
-    step.put("clients", List.of(udp, seed));
-    long udpMillis = stage.act(Action.KILL, udp);
-    step.awaitDeadClient(seed, "seed", stage.act(Action.KILL, seed));
-    step.put("seedDeadMs", Objects.requireNonNull(step.values.get("deadMs")));
-    step.awaitDeadClient(udp, "udp", udpMillis);
+    DemoClient udp = Objects.requireNonNull(victims).udp();
+    DemoClient seed = victims.seed();
+    step.put("clients", List.of(udp.id(), seed.id()));
+    long udpMillis = cluster.kill(udp);
+    step.put("seedDeadMs", step.awaitVerdict("seed", seed.id(), "DEAD", cluster.kill(seed)));
+    step.awaitVerdict("udp", udp.id(), "DEAD", udpMillis);
   }
 
   private void hangClient(Step step) throws InterruptedException {
-    String id = id(Role.SEED_HUNG);
-    step.put("client", id);
-    step.awaitDeadClient(id, "survivors", stage.act(Action.HANG, id));
+    DemoClient client = Objects.requireNonNull(victims).hung();
+    step.put("client", client.id());
+    step.awaitVerdict(SURVIVORS, client.id(), "DEAD", cluster.hang(client));
   }
 
+  /** The client counts as healthy throughout, so a DEAD verdict fails the step. */
   private void pauseClient(Step step) throws InterruptedException {
-    String id = id(Role.UDP_PAUSED);
+    DemoClient client = Objects.requireNonNull(victims).paused();
+    String id = client.id();
     step.put("client", id);
     long before = beats(id);
-    long pausedMillis = stage.act(Action.PAUSE, id);
-    Predicate<VerdictEvent> isDead = Step.is(CLIENT, id, "DEAD", pausedMillis);
-    // End the pause early if a node wrongly declares the client DEAD.
-    await(isDead, patience.pause());
-    long resumedMillis = stage.act(Action.RESUME, id);
+    long pausedMillis = cluster.pause(client);
+    Thread.sleep(PAUSE.toMillis());
+    long resumedMillis = cluster.resume(client);
     step.put("pausedMs", resumedMillis - pausedMillis);
-    var suspicion = await(Step.is(CLIENT, id, "SUSPECT", pausedMillis), Duration.ZERO);
+    Predicate<VerdictEvent> isSuspect = Step.is(id, "SUSPECT", pausedMillis);
+    var suspicion =
+        verdicts.await(s -> isSuspect.test(s.event()), Duration.ZERO).map(Sighting::event);
     suspicion.ifPresent(event -> step.put("suspectMs", event.atMillis() - pausedMillis));
     suspicion.ifPresent(event -> step.put("suspectReason", event.reason()));
-    step.check(awaitBeats(id, before + 2), id + " did not beat again");
+    step.await(id + " did not beat again", () -> beats(id) >= before + 2);
     step.awaitAlive(List.of(id), resumedMillis);
-    boolean survived = await(isDead, Duration.ZERO).isEmpty();
-    step.check(survived, id + " was declared DEAD within its grace period");
-  }
-
-  private Optional<VerdictEvent> await(Predicate<VerdictEvent> wanted, Duration limit)
-      throws InterruptedException {
-    return stage.verdicts().await(s -> wanted.test(s.event()), limit).map(Sighting::event);
-  }
-
-  private boolean awaitBeats(String id, long count) throws InterruptedException {
-    return Poll.until(patience.limit(), () -> beats(id) >= count);
   }
 
   private long beats(String id) throws InterruptedException {
-    for (String observer : stage.nodesUp()) {
-      Optional<ClientRow> row = stage.client(observer, id);
+    for (DemoNode observer : cluster.nodesUp()) {
+      Optional<ClientRow> row = observer.api().client(id);
       if (row.isPresent()) {
         return row.get().beats();
       }
@@ -217,110 +217,102 @@ final class Tour {
   }
 
   /** Kills or stops a node, reports how that affected clients, and checks that all recovered. */
-  private void breakNode(Step step, Action action, String node) throws InterruptedException {
+  void breakNode(Step step, DemoNode node, boolean hangs) throws InterruptedException {
     incarnationBefore = incarnation(node);
-    List<String> homed = homedAt(node);
-    long position = stage.verdicts().position();
-    long at = stage.act(action, node);
-    step.put("node", node);
-    if (action == Action.HANG) {
-      step.awaitNode(node, "UNREACHABLE", at);
+    Map<String, ClientRow> rows = new HashMap<>();
+    for (DemoNode observer : cluster.nodesUp()) {
+      observer.api().clients().ifPresent(rows::putAll);
     }
-    step.awaitNode(node, "DEAD", at);
-    step.awaitAlive(spared, at);
+    rows.values().removeIf(row -> !row.home().equals(node.id()));
+    List<String> homed = fleet.stream().filter(rows::containsKey).toList();
+    long position = verdicts.position();
+    long at = hangs ? cluster.pause(node) : cluster.kill(node);
+    step.put("node", node.id());
+    if (hangs) {
+      step.awaitVerdict(SURVIVORS, node.id(), "UNREACHABLE", at);
+    }
+    step.awaitVerdict(SURVIVORS, node.id(), "DEAD", at);
+    clientsLost = step.awaitAlive(spared, at);
     step.put("clientsOfNode", homed.size());
     step.put("clientsSuspected", count(homed, "SUSPECT", position));
-    long dead = count(spared, "DEAD", position);
-    step.put("clientsDead", dead);
-    step.check(dead == 0, dead + " healthy clients were declared DEAD");
+    step.put("clientsDead", count(spared, "DEAD", position));
   }
 
   /** Counts how many of these clients got a verdict from a position of the log on, on any node. */
   private long count(List<String> ids, String verdict, long position) {
-    return stage.verdicts().since(position).stream()
-        .map(Sighting::event)
-        .filter(event -> event.kind().equals(CLIENT) && event.to().equals(verdict))
-        .map(VerdictEvent::id)
+    return verdicts.since(position).stream()
+        .filter(seen -> seen.event().to().equals(verdict))
+        .map(seen -> seen.event().id())
         .distinct()
         .filter(Set.copyOf(ids)::contains)
         .count();
   }
 
-  private void restartNode(Step step) throws IOException, InterruptedException {
-    long at = stage.nowMillis();
-    step.put("node", killed);
-    stage.restartNode(killed);
-    step.put("readyMs", stage.nowMillis() - at);
+  private void restartNode(Step step, DemoNode node) throws IOException, InterruptedException {
+    long at = now();
+    step.put("node", node.id());
+    cluster.restart(node);
+    step.put("readyMs", now() - at);
     awaitAllAlive(step, at);
   }
 
-  private void resumeNode(Step step) throws InterruptedException {
-    long position = stage.verdicts().position();
-    long at = stage.act(Action.RESUME, stopped);
-    step.put("node", stopped);
-    step.awaitNode(stopped, "ALIVE", at);
+  void resumeNode(Step step, DemoNode node) throws InterruptedException {
+    long position = verdicts.position();
+    long at = cluster.resume(node);
+    String id = node.id();
+    step.put("node", id);
+    step.awaitVerdict(SURVIVORS, id, "ALIVE", at);
     Predicate<NodesView.Row> isBack =
         row -> row.state().equals("ALIVE") && row.incarnation() > incarnationBefore;
     step.awaitViews(
-        stopped + " ALIVE with a new incarnation", v -> v.row(stopped).filter(isBack).isPresent());
+        id + " ALIVE with a new incarnation", v -> v.row(id).filter(isBack).isPresent());
     step.put("incarnationBefore", incarnationBefore);
-    step.put("incarnation", incarnation(stopped));
-    step.put("healthyOnAllMs", stage.nowMillis() - at);
-    long accused = falseDead(position).stream().filter(s -> s.observer().equals(stopped)).count();
+    step.put("incarnation", incarnation(node));
+    step.put("healthyOnAllMs", now() - at);
+    long accused = falseDead(position).stream().filter(seen -> seen.observer().equals(id)).count();
     step.put("accusedByResumed", accused);
   }
 
   private void heal(Step step) throws InterruptedException {
-    long at = stage.nowMillis();
+    long at = now();
     awaitAllAlive(step, at);
     // False verdicts from a returning node appear only after its old clients' grace period.
     if (step.failures.isEmpty()) {
-      long now = stage.nowMillis();
-      Predicate<Sighting> isLate = s -> s.event().atMillis() >= now;
-      stage.verdicts().await(isLate.and(stage.health().isFalseDead()), patience.calm());
-      step.awaitAlive(spared, at);
+      verdicts.await(cluster.health()::isFalseDead, CALM);
+      clientsLost = step.awaitAlive(spared, at);
     }
-    clientsLost = Step.countLost(stage, fleet);
     step.put("clientsLost", clientsLost);
   }
 
-  private void leaveNode(Step step) throws InterruptedException {
-    long at = stage.act(Action.LEAVE, killed);
-    step.put("node", killed);
-    step.awaitNode(killed, "LEFT", at);
-    Optional<Integer> exit = stage.awaitExit(killed, patience.limit());
-    step.put("exitMs", stage.nowMillis() - at);
-    boolean ended = TERMINATED.contains(exit.orElse(-1));
-    step.check(ended, killed + " did not end by itself; exit code " + exit.orElse(null));
-    step.awaitAlive(spared, at);
+  void leaveNode(Step step, DemoNode node) throws InterruptedException {
+    long at = cluster.leave(node);
+    step.put("node", node.id());
+    step.awaitVerdict(SURVIVORS, node.id(), "LEFT", at);
+    Integer code = node.process().awaitExit(limit) ? node.process().exitCode() : null;
+    step.put("exitMs", now() - at);
+    boolean ended = code != null && TERMINATED.contains(code);
+    step.check(ended, node + " did not end by itself; exit code " + code);
+    clientsLost = step.awaitAlive(spared, at);
   }
 
   private void awaitAllAlive(Step step, long sinceMillis) throws InterruptedException {
-    int all = nodes.size();
+    int all = cluster.nodes().size();
     step.awaitViews(
         all + " nodes ALIVE and a usable view", v -> v.usable() && v.count("ALIVE") == all);
-    step.awaitAlive(spared, sinceMillis);
-  }
-
-  private List<String> homedAt(String node) throws InterruptedException {
-    for (String observer : stage.nodesUp()) {
-      Map<String, ClientRow> rows = stage.clients(observer).orElse(null);
-      if (rows != null) {
-        return fleet.stream()
-            .filter(id -> rows.containsKey(id) && rows.get(id).home().equals(node))
-            .toList();
-      }
-    }
-    return List.of();
+    clientsLost = step.awaitAlive(spared, sinceMillis);
   }
 
   /** Returns the highest incarnation known to any running node. */
-  private long incarnation(String node) throws InterruptedException {
+  private long incarnation(DemoNode node) throws InterruptedException {
     long highest = 0;
-    for (String observer : stage.nodesUp()) {
-      Optional<NodesView.Row> row = stage.nodes(observer).flatMap(view -> view.row(node));
+    for (DemoNode observer : cluster.nodesUp()) {
+      Optional<NodesView.Row> row = observer.api().nodes().flatMap(view -> view.row(node.id()));
       highest = Math.max(highest, row.map(NodesView.Row::incarnation).orElse(0L));
     }
     return highest;
+  }
+
+  private static long now() {
+    return System.currentTimeMillis();
   }
 }

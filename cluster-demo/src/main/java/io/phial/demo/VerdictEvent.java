@@ -13,18 +13,10 @@ import java.util.Optional;
  * @param from the verdict before, {@code UNKNOWN} for one newly seen
  * @param to the verdict now
  * @param reason one sentence
- * @param phi suspicion at that moment
  * @param judge the node that decided it; empty when that is not known
  */
 public record VerdictEvent(
-    long atMillis,
-    String kind,
-    String id,
-    String from,
-    String to,
-    String reason,
-    double phi,
-    String judge) {
+    long atMillis, String kind, String id, String from, String to, String reason, String judge) {
   /** The kind of an event about a node. */
   public static final String NODE = "node";
 
@@ -56,7 +48,6 @@ public record VerdictEvent(
             json.path("from").asText(""),
             json.get("to").textValue(),
             json.path("reason").asText(""),
-            json.path("phi").asDouble(0),
             json.path("judge").asText("")));
   }
 

@@ -2,47 +2,35 @@ package io.phial.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.demo.Faults.Fault;
 import io.phial.harness.Poll;
-import io.phial.harness.PortBlock;
-import io.vertx.core.Vertx;
 import java.io.IOException;
-import java.net.DatagramPacket;
 import java.net.DatagramSocket;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.time.Duration;
-import java.util.List;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class GossipRelayTest {
-  private static final InetAddress HOST = InetAddress.getLoopbackAddress();
-  private static final int LIMIT_MILLIS = 60_000;
+  private final Faults faults = new Faults();
+  @AutoClose private final DemoCluster cluster = new DemoCluster(ClusterSpec.defaults());
+  @AutoClose private final Network network = new Network(new SplittableRandom(1));
 
-  private final Vertx vertx = Vertx.vertx();
-  private final ActiveFaults faults = new ActiveFaults();
-
-  @AfterEach
-  void close() {
-    vertx.close().await();
+  @BeforeEach
+  void relay() throws Exception {
+    cluster.open();
+    GossipRelay.start(network, cluster.nodes(), faults);
   }
 
-  /** Relays the first two ports to the next two. */
-  private FaultyNetwork relay(int first) {
-    List<DemoNode> nodes =
-        List.of(
-            new DemoNode("n1", NodePorts.from(first), ""),
-            new DemoNode("n2", NodePorts.from(first + 1), ""));
-    FaultyNetwork network = new FaultyNetwork(vertx, nodes, faults, new SplittableRandom(1));
-    vertx.deployVerticle(context -> new GossipRelay(network, first + 2).start()).await();
-    return network;
+  private int port(String node) {
+    return cluster.node(node).ports().gossip();
   }
 
   private static boolean accepts(int port) {
-    try (Socket socket = new Socket(HOST, port)) {
+    try (Socket socket = new Socket(Sockets.HOST, port)) {
       return socket.isConnected();
     } catch (IOException e) {
       return false;
@@ -50,33 +38,27 @@ class GossipRelayTest {
   }
 
   @Test
-  void shouldCutOneWayAndShowThePublicAddressTheOtherWay() throws IOException {
-    faults.add(new Fault(Fault.Kind.CUT, "n1"), 0);
-    try (PortBlock ports = PortBlock.reserve(4, new SplittableRandom());
-        DatagramSocket n1 = new DatagramSocket(ports.first() + 2, HOST);
-        DatagramSocket n2 = new DatagramSocket(ports.first() + 3, HOST)) {
-      assertThat(relay(ports.first()).between(0, 1)).isEqualTo(Link.CUT_OFF);
-      DatagramPacket packet = new DatagramPacket(new byte[1], 1, HOST, ports.first());
-      n2.send(packet);
-      n1.setSoTimeout(LIMIT_MILLIS);
-      n1.receive(packet);
-      assertThat(packet.getPort()).isEqualTo(ports.first() + 1);
+  void shouldCutOneWayAndShowThePublicAddressTheOtherWay() throws Exception {
+    faults.add(new Fault(Faults.Kind.CUT, "n1"), 0);
+    try (DatagramSocket n1 = Sockets.udp(cluster.node("n1").hiddenPort());
+        DatagramSocket n2 = Sockets.udp(cluster.node("n2").hiddenPort())) {
+      Sockets.send(n1, port("n2"), new byte[1]);
+      Sockets.send(n2, port("n1"), new byte[1]);
+      assertThat(Sockets.receive(n1).getPort()).isEqualTo(port("n2"));
+      assertThat(Poll.until(Sockets.LIMIT, () -> network.lost.get() == 1)).isTrue();
     }
   }
 
   @Test
   void shouldCloseThePortBeforeItsConnectionsWhenTheNodeIsGone() throws Exception {
-    Duration limit = Duration.ofMillis(LIMIT_MILLIS);
-    try (PortBlock ports = PortBlock.reserve(4, new SplittableRandom());
-        DatagramSocket n1 = new DatagramSocket(ports.first() + 2, HOST);
+    int hidden = cluster.node("n1").hiddenPort();
+    try (DatagramSocket n1 = Sockets.udp(hidden);
         Socket peer = new Socket()) {
-      relay(ports.first());
       Socket accepted;
-      try (ServerSocket node = new ServerSocket(ports.first() + 2, 0, HOST)) {
-        node.setSoTimeout(LIMIT_MILLIS);
-        n1.send(new DatagramPacket(new byte[1], 1, HOST, ports.first() + 1));
-        assertThat(Poll.until(limit, () -> accepts(ports.first()))).isTrue();
-        peer.connect(new InetSocketAddress(HOST, ports.first()));
+      try (ServerSocket node = Sockets.tcp(hidden)) {
+        Sockets.send(n1, port("n2"), new byte[1]);
+        assertThat(Poll.until(Sockets.LIMIT, () -> accepts(port("n1")))).isTrue();
+        peer.connect(new InetSocketAddress(Sockets.HOST, port("n1")));
         peer.getOutputStream().write(7);
         // Skip the probes, which send nothing.
         for (accepted = node.accept();
@@ -86,9 +68,9 @@ class GossipRelayTest {
         }
       }
       accepted.close();
-      peer.setSoTimeout(LIMIT_MILLIS);
+      peer.setSoTimeout(Sockets.LIMIT_MILLIS);
       assertThat(peer.getInputStream().read()).isEqualTo(-1);
-      assertThat(accepts(ports.first())).isFalse();
+      assertThat(accepts(port("n1"))).isFalse();
     }
   }
 }

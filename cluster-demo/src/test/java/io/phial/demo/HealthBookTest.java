@@ -2,54 +2,28 @@ package io.phial.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.harness.Event;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class HealthBookTest {
   private final HealthBook book = new HealthBook();
 
-  private boolean isFalse(String kind, String id, String to, long at) {
-    VerdictEvent event = new VerdictEvent(at, kind, id, "ALIVE", to, "", 1, "n1");
-    return book.isFalseDead().test(new Sighting("n1", event, 0));
+  private boolean isFalse(String kind, String to, long at) {
+    return book.isFalseDead(new Sighting("n1", new VerdictEvent(at, kind, "x", "", to, "", ""), 0));
   }
 
   @Test
-  void shouldHoldEveryoneHealthyByDefault() {
-    assertThat(isFalse("client", "a", "DEAD", 5)).isTrue();
-    assertThat(isFalse("client", "a", "SUSPECT", 5)).isFalse();
-  }
-
-  @Test
-  void shouldAcceptDeadFromTheFaultToTheRecovery() {
-    book.ill("node", "n3", 100);
-    book.well("node", "n3", 200);
-
-    assertThat(isFalse("node", "n3", "DEAD", 99)).isTrue();
-    assertThat(isFalse("node", "n3", "DEAD", 100)).isFalse();
-    assertThat(isFalse("node", "n3", "DEAD", 199)).isFalse();
-    assertThat(isFalse("node", "n3", "DEAD", 200)).isTrue();
-  }
-
-  @Test
-  void shouldKeepNodesAndClientsOfOneNameApart() {
+  void shouldAcceptDeadOnlyFromEachFaultToItsRecovery() {
+    book.well("node", "x", 50);
     book.ill("node", "x", 100);
+    book.well("node", "x", 200);
+    book.ill("node", "x", 300);
 
-    assertThat(isFalse("client", "x", "DEAD", 150)).isTrue();
-  }
-
-  @Test
-  void shouldKnowASecondIllness() {
-    book.ill("node", "n3", 100);
-    book.well("node", "n3", 200);
-    book.ill("node", "n3", 300);
-
-    assertThat(isFalse("node", "n3", "DEAD", 250)).isTrue();
-    assertThat(isFalse("node", "n3", "DEAD", 9_999)).isFalse();
-  }
-
-  @Test
-  void shouldBearARecoveryOfTheHealthy() {
-    book.well("node", "n1", 100);
-
-    assertThat(book.wasIll("node", "n1", 50)).isFalse();
+    assertThat(List.of(100, 199, 9_999)).noneMatch(at -> isFalse("node", "DEAD", at));
+    assertThat(List.of(5, 99, 200, 250)).allMatch(at -> isFalse("node", "DEAD", at));
+    assertThat(isFalse("node", "SUSPECT", 5)).isFalse();
+    assertThat(isFalse("client", "DEAD", 150)).isTrue();
+    assertThat(book.events().map(Event::atMillis)).containsExactly(100L, 200L, 300L);
   }
 }

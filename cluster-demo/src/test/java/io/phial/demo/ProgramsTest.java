@@ -1,257 +1,140 @@
 package io.phial.demo;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.phial.core.wire.BeatCodec;
-import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.RegistrationMessage;
+import io.phial.core.wire.RegistrationMessage.Challenge;
+import io.phial.core.wire.RegistrationMessage.Hello;
+import io.phial.core.wire.RegistrationMessage.Welcome;
 import io.phial.core.wire.SessionKey;
-import io.phial.harness.ChildProcess;
-import io.phial.harness.Warden;
+import io.phial.harness.Cluster;
+import io.phial.harness.Isolation;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the Python and Java client programs against a fake server that uses the real codecs. */
+/** Tests the Python and Java client programs against fake nodes that use the real codecs. */
 @Timeout(120)
+@ParameterizedClass
+@ValueSource(strings = {"python3", ClusterSpec.NO_PYTHON})
 class ProgramsTest {
-  private static final int MILLIS_MAX = 30_000;
   private static final int INTERVAL_MILLIS = 200;
   private static final Duration QUICK = Duration.ofMillis(INTERVAL_MILLIS);
-  private static final String PYTHON = "python3";
+  private static final SessionKey KEY = new SessionKey(0x0123456789abcdefL, -2);
+  private static final long COOKIE = 0x5ca1ab1eL;
+  private static final int SESSION = 0x80000abc;
 
-  @TempDir private Path directory;
-  private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
-  private final List<ChildProcess> started = new ArrayList<>();
-  private Warden warden;
+  @Parameter String python;
+  @AutoClose private final DatagramSocket one = Sockets.udp(0);
+  @AutoClose private final DatagramSocket two = Sockets.udp(0);
+  @AutoClose private Cluster cluster;
+  private Programs programs;
+
+  ProgramsTest() throws IOException {}
 
   @BeforeEach
-  void startWarden() throws IOException {
-    warden = Warden.start();
+  void prepare(@TempDir Path directory) throws Exception {
+    cluster = Cluster.open(1, Isolation.PROCESSES, directory);
+    programs = new Programs(cluster, directory, python);
+    assumeTrue(programs.isPython || python.equals(ClusterSpec.NO_PYTHON), "no Python 3 here");
   }
 
-  @AfterEach
-  void endAll() throws InterruptedException {
-    for (ChildProcess child : started) {
-      child.kill();
-      child.end(Duration.ofSeconds(10));
-    }
-    warden.close();
-  }
-
-  private Programs programs(String python) throws Exception {
-    Programs programs = Programs.prepare(directory, python, warden);
-    assumeTrue(programs.isPython() || !python.equals(PYTHON), "there is no Python 3 here");
-    assertThat(programs.isPython()).isEqualTo(python.equals(PYTHON));
-    return programs;
-  }
-
-  private ChildProcess start(List<String> command) throws IOException {
-    Path log = directory.resolve("program.log");
-    ChildProcess child = ChildProcess.start("program", command, Map.of(), log, lines::add, warden);
-    started.add(child);
-    return child;
-  }
-
-  private static ServerSocket listen() throws IOException {
-    ServerSocket server = new ServerSocket();
-    server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-    server.setSoTimeout(MILLIS_MAX);
-    return server;
-  }
-
-  private static String read(Socket from, int length) throws IOException {
-    return new String(from.getInputStream().readNBytes(length), StandardCharsets.US_ASCII);
-  }
-
-  private static void write(Socket to, String text) throws IOException {
-    to.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {PYTHON, ClusterSpec.NO_PYTHON})
-  void shouldBeatOverPlainTcp(String python) throws Exception {
-    Programs programs = programs(python);
-    try (ServerSocket server = listen()) {
-      Endpoint node = new Endpoint(NodePorts.HOST, server.getLocalPort());
-      start(programs.seed(node, QUICK));
-      try (Socket client = server.accept()) {
-        client.setSoTimeout(MILLIS_MAX);
-        for (int i = 0; i < 3; i++) {
-          assertThat(read(client, 9)).isEqualTo("HEARTBEAT");
-          write(client, "ACK");
+  @Test
+  void shouldBeatOverPlainTcpAndTakeNothingButAck() throws Exception {
+    try (ServerSocket server = Sockets.tcp(0)) {
+      DemoClient client = programs.seed(Sockets.endpoint(server.getLocalPort()), QUICK);
+      try (Socket socket = server.accept()) {
+        assertThat(client.id()).isEqualTo("tcp:127.0.0.1:" + socket.getPort());
+        for (String answer : List.of("ACK", "ACK", "ACK\n")) {
+          assertThat(socket.getInputStream().readNBytes(9))
+              .asString(US_ASCII)
+              .isEqualTo("HEARTBEAT");
+          socket.getOutputStream().write(answer.getBytes(US_ASCII));
         }
-
-        assertThat(lines.poll(MILLIS_MAX, TimeUnit.MILLISECONDS))
-            .isEqualTo("connected from 127.0.0.1:" + client.getPort());
+        assertThat(client.process().awaitExit(Sockets.LIMIT)).isTrue();
+        assertThat(client.process().exitCode()).isOne();
       }
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {PYTHON, ClusterSpec.NO_PYTHON})
-  void shouldTakeNothingButAck(String python) throws Exception {
-    Programs programs = programs(python);
-    try (ServerSocket server = listen()) {
-      Endpoint node = new Endpoint(NodePorts.HOST, server.getLocalPort());
-      ChildProcess program = start(programs.seed(node, QUICK));
-      try (Socket client = server.accept()) {
-        assertThat(read(client, 9)).isEqualTo("HEARTBEAT");
-        write(client, "ACK\n");
+  @Test
+  void shouldRegisterBeatAndRegisterAgainWhenToldTo() throws IOException {
+    programs.udp("program-1", List.of(Sockets.endpoint(one.getLocalPort())), QUICK);
 
-        assertThat(program.awaitExit(Duration.ofMillis(MILLIS_MAX))).isTrue();
-        assertThat(program.exitCode()).isEqualTo(1);
+    Hello hello = register(0);
+    assertThat(hello.id()).isEqualTo("program-1");
+    assertThat(hello.intervalMillis()).isEqualTo(INTERVAL_MILLIS);
+    assertThat(hello.incarnation()).isGreaterThan(1_700_000_000_000L);
+    for (int counter = 1; counter <= 4; counter++) {
+      DatagramPacket beat = beatAfter(one, counter - 1);
+      assertThat(BeatCodec.counter(beat.getData())).isEqualTo(counter);
+      acknowledge(beat, 0);
+    }
+    assertThat(register(BeatCodec.REGISTER_AGAIN).id()).isEqualTo("program-1");
+  }
+
+  @Test
+  void shouldRepeatAnUnansweredBeatToTheNextNode() throws IOException {
+    var nodes = Stream.of(one, two).map(node -> Sockets.endpoint(node.getLocalPort())).toList();
+    programs.udp("program-1", nodes, QUICK);
+    register(0);
+    int unanswered = BeatCodec.counter(beatAfter(one, 0).getData());
+
+    // Without a round-trip estimate, the client waits longer and retries its latest beat.
+    assertThat(BeatCodec.counter(beatAfter(two, 0).getData())).isGreaterThanOrEqualTo(unanswered);
+  }
+
+  /** Completes a registration, acknowledging any earlier beats with these flags. */
+  private Hello register(int flags) throws IOException {
+    while (true) {
+      DatagramPacket packet = Sockets.receive(one);
+      if (!(RegistrationMessage.decode(packet.getData(), packet.getLength())
+          instanceof Hello hello)) {
+        acknowledge(packet, flags);
+      } else if (hello.cookie() != COOKIE) {
+        Sockets.send(one, packet.getPort(), new Challenge(hello.nonce(), COOKIE).encode());
+      } else {
+        Welcome welcome = new Welcome(hello.nonce(), SESSION, KEY, INTERVAL_MILLIS);
+        Sockets.send(one, packet.getPort(), welcome.encode());
+        return hello;
       }
     }
   }
 
-  /** A fake node for one UDP client. */
-  private static final class UdpNode implements AutoCloseable {
-    private static final SessionKey KEY = new SessionKey(0x0123456789abcdefL, -2);
-    private static final long COOKIE = 0x5ca1ab1eL;
-
-    final DatagramSocket socket;
-    final int session;
-    private DatagramPacket last = new DatagramPacket(new byte[0], 0);
-
-    UdpNode(int session) throws IOException {
-      this.session = session;
-      socket = new DatagramSocket(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      socket.setSoTimeout(MILLIS_MAX);
-    }
-
-    Endpoint endpoint() {
-      return new Endpoint(NodePorts.HOST, socket.getLocalPort());
-    }
-
-    byte[] receive() throws IOException {
-      last = new DatagramPacket(new byte[300], 300);
-      socket.receive(last);
-      return Arrays.copyOf(last.getData(), last.getLength());
-    }
-
-    void answer(byte[] bytes) throws IOException {
-      socket.send(new DatagramPacket(bytes, bytes.length, last.getSocketAddress()));
-    }
-
-    /** Completes a registration, tolerating retries, and returns the client's hello. */
-    RegistrationMessage.Hello register() throws IOException {
-      return register(0);
-    }
-
-    /** Completes a registration, acknowledging any earlier beats with these flags. */
-    RegistrationMessage.Hello register(int flags) throws IOException {
-      while (true) {
-        byte[] data = receive();
-        if (BeatCodec.kindOf(data, data.length) == BeatCodec.Kind.BEAT) {
-          acknowledge(BeatCodec.counter(data), flags);
-        } else if (RegistrationMessage.decode(data, data.length)
-            instanceof RegistrationMessage.Hello hello) {
-          boolean known = hello.cookie() == COOKIE;
-          answer(
-              known
-                  ? new RegistrationMessage.Welcome(hello.nonce(), session, KEY, INTERVAL_MILLIS)
-                      .encode()
-                  : new RegistrationMessage.Challenge(hello.nonce(), COOKIE).encode());
-          if (known) {
-            return hello;
-          }
-        } else {
-          throw new AssertionError("neither beat nor hello: " + Arrays.toString(data));
+  /** Receives authentic beats until the counter changes. */
+  private static DatagramPacket beatAfter(DatagramSocket node, int last) throws IOException {
+    while (true) {
+      DatagramPacket packet = Sockets.receive(node);
+      byte[] data = packet.getData();
+      if (BeatCodec.kindOf(data, data.length) == BeatCodec.Kind.BEAT) {
+        assertThat(BeatCodec.session(data)).isEqualTo(SESSION);
+        assertThat(BeatCodec.isAuthentic(BeatCodec.Kind.BEAT, KEY, data, data.length)).isTrue();
+        if (BeatCodec.counter(data) != last) {
+          return packet;
         }
       }
     }
-
-    /** Receives authentic beats until the counter changes, and returns the new counter. */
-    int beatAfter(int last) throws IOException {
-      while (true) {
-        byte[] data = receive();
-        BeatCodec.Kind kind = BeatCodec.kindOf(data, data.length);
-        if (kind == BeatCodec.Kind.BEAT) {
-          assertThat(BeatCodec.session(data)).isEqualTo(session);
-          assertThat(BeatCodec.isAuthentic(kind, KEY, data, data.length)).isTrue();
-          if (BeatCodec.counter(data) != last) {
-            return BeatCodec.counter(data);
-          }
-        }
-      }
-    }
-
-    void acknowledge(int counter, int flags) throws IOException {
-      answer(BeatCodec.ack(KEY, session, counter, flags, INTERVAL_MILLIS));
-    }
-
-    @Override
-    public void close() {
-      socket.close();
-    }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {PYTHON, ClusterSpec.NO_PYTHON})
-  void shouldRegisterAndBeatOverUdp(String python) throws Exception {
-    Programs programs = programs(python);
-    try (UdpNode node = new UdpNode(0x80000abc)) {
-      start(programs.udp("program-1", List.of(node.endpoint()), QUICK));
-
-      RegistrationMessage.Hello hello = node.register();
-      assertThat(hello.id()).isEqualTo("program-1");
-      assertThat(hello.intervalMillis()).isEqualTo(200);
-      assertThat(hello.incarnation()).isGreaterThan(1_700_000_000_000L);
-      for (int counter = 1; counter <= 4; counter++) {
-        assertThat(node.beatAfter(counter - 1)).isEqualTo(counter);
-        node.acknowledge(counter, 0);
-      }
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {PYTHON, ClusterSpec.NO_PYTHON})
-  void shouldRegisterAgainWhenToldTo(String python) throws Exception {
-    Programs programs = programs(python);
-    try (UdpNode node = new UdpNode(77)) {
-      start(programs.udp("program-1", List.of(node.endpoint()), QUICK));
-      node.register();
-
-      assertThat(node.register(BeatCodec.REGISTER_AGAIN).id()).isEqualTo("program-1");
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {PYTHON, ClusterSpec.NO_PYTHON})
-  void shouldRepeatAnUnansweredBeatToTheNextNode(String python) throws Exception {
-    Programs programs = programs(python);
-    try (UdpNode one = new UdpNode(77);
-        UdpNode two = new UdpNode(77)) {
-      start(programs.udp("program-1", List.of(one.endpoint(), two.endpoint()), QUICK));
-      one.register();
-      int unanswered = one.beatAfter(0);
-
-      // Without a round-trip estimate, the client waits longer and retries its latest beat.
-      int repeated = two.beatAfter(0);
-      assertThat(repeated).isGreaterThanOrEqualTo(unanswered);
-      two.acknowledge(repeated, 0);
-    }
+  private void acknowledge(DatagramPacket beat, int flags) throws IOException {
+    int counter = BeatCodec.counter(beat.getData());
+    Sockets.send(one, beat.getPort(), BeatCodec.ack(KEY, SESSION, counter, flags, INTERVAL_MILLIS));
   }
 }

@@ -18,7 +18,7 @@ class ScoreboardTest {
   }
 
   private void verdict(String to, long atMillis) {
-    board.onVerdict(new VerdictEvent(atMillis, VerdictEvent.CLIENT, "a", "", to, "", 0, "n1"));
+    board.onVerdict(new VerdictEvent(atMillis, VerdictEvent.CLIENT, "a", "", to, "", "n1"));
   }
 
   @Test

@@ -1,261 +1,109 @@
 package io.phial.demo;
 
+import static io.phial.demo.VerdictEvent.NODE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import io.phial.demo.Tour.Patience;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
+/** Tests the tour's checks against idle processes, prepared verdicts and fake APIs. */
+@Timeout(120)
 class TourTest {
-  private static final Patience NONE = new Patience(Duration.ZERO, Duration.ZERO, Duration.ZERO);
-  private static final String CLIENT = VerdictEvent.CLIENT;
-  private static final String NODE = VerdictEvent.NODE;
-  private static final String UDP_KILLED = Stage.Role.UDP_KILLED.name();
-  private static final String SEED_KILLED = Stage.Role.SEED_KILLED.name();
-  private static final String SEED_HUNG = Stage.Role.SEED_HUNG.name();
-  private static final String UDP_PAUSED = Stage.Role.UDP_PAUSED.name();
+  private static final long SOON = System.currentTimeMillis() + 3_600_000;
 
-  private final PuppetStage stage = new PuppetStage();
+  @AutoClose private final DemoCluster cluster = new DemoCluster(ClusterSpec.defaults());
+  private final List<FakeApi> apis = new ArrayList<>();
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
-  private String killed = "";
-  private String stopped = "";
-  private String spared = "";
+  private final Narrator narrator = new Narrator(new PrintStream(out, true, UTF_8), false);
+  private final Tour tour = new Tour(cluster, narrator, Duration.ZERO);
 
-  /** Scripts a cluster whose verdicts are all correct. */
   @BeforeEach
-  void recordAGoodRun() throws Exception {
-    chooseVictims();
-    stage.after(
-        "kill " + UDP_KILLED, s -> s.line(spared, 4_100, CLIENT, UDP_KILLED, "SUSPECT", "DEAD"));
-    stage.after(
-        "kill " + SEED_KILLED, s -> s.line(spared, 12, CLIENT, SEED_KILLED, "ALIVE", "DEAD"));
-    stage.after(
-        "hang " + SEED_HUNG, s -> s.line(spared, 2_300, CLIENT, SEED_HUNG, "SUSPECT", "DEAD"));
-    stage.after(
-        "pause " + UDP_PAUSED, s -> s.line(spared, 1_400, CLIENT, UDP_PAUSED, "ALIVE", "SUSPECT"));
-    stage.after(
-        "resume " + UDP_PAUSED, s -> s.line(spared, 9, CLIENT, UDP_PAUSED, "SUSPECT", "ALIVE"));
-    stage.after("kill " + killed, s -> onAll(s, killed, 400, "ALIVE", "DEAD"));
-    stage.after(
-        "restart " + killed,
-        s -> {
-          s.incarnation(killed, 2);
-          onAll(s, killed, 0, "DEAD", "ALIVE");
-        });
-    stage.after(
-        "hang " + stopped,
-        s -> {
-          onAll(s, stopped, 1_500, "ALIVE", "UNREACHABLE");
-          onAll(s, stopped, 5_100, "UNREACHABLE", "DEAD");
-        });
-    stage.after(
-        "resume " + stopped,
-        s -> {
-          s.incarnation(stopped, 9);
-          onAll(s, stopped, 600, "DEAD", "ALIVE");
-        });
-    stage.after("leave " + killed, s -> onAll(s, killed, 80, "ALIVE", "LEFT"));
-  }
-
-  /** Finds out which nodes the seed selects as fault targets. */
-  private void chooseVictims() throws InterruptedException {
-    List<String> ids = new java.util.ArrayList<>(stage.nodeIds());
-    java.util.Collections.shuffle(ids, new java.util.Random(1));
-    killed = ids.get(0);
-    stopped = ids.get(1);
-    spared = ids.get(2);
-  }
-
-  /** Emits the event on both other nodes, the second slightly later. */
-  private void onAll(PuppetStage s, String subject, long afterMillis, String from, String to) {
-    long after = afterMillis;
-    for (String observer : s.nodeIds()) {
-      if (!observer.equals(subject)) {
-        s.line(observer, after, NODE, subject, from, to);
-        after += 7;
-      }
+  void startIdleNodes() throws Exception {
+    cluster.open();
+    for (DemoNode node : cluster.nodes()) {
+      node.member.start(List.of("sleep", "600"));
+      apis.add(new FakeApi(node.ports().http()));
     }
+    apis.forEach(api -> api.clients("", 0, 2, false));
   }
 
-  private boolean play() throws InterruptedException {
-    PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
-    return new Tour(stage, ClusterSpec.defaults(), NONE, new Narrator(print, true)).play();
+  @AfterEach
+  void stopApis() {
+    apis.forEach(FakeApi::close);
   }
 
-  private List<String> lines() {
-    return out.toString(StandardCharsets.UTF_8).lines().toList();
+  private void say(String observer, String id, String verdict, long atMillis) {
+    var event = new VerdictEvent(atMillis, NODE, id, "ALIVE", verdict, "why", observer);
+    cluster.verdicts().add(Sighting.now(observer, event));
   }
 
-  private JsonNode summary() throws IOException {
-    return new ObjectMapper().readTree(lines().get(lines().size() - 1));
-  }
-
-  private JsonNode step(String name) throws IOException {
-    for (JsonNode step : summary().path("steps")) {
-      if (step.path("step").asText().equals(name)) {
-        return step;
-      }
-    }
-    throw new AssertionError("no step " + name + " in " + lines());
+  /** Runs this step and an empty one. Returns all output. */
+  private String play(boolean passes, Tour.Body body) throws InterruptedException {
+    tour.run("first", "do it", body);
+    tour.run("second", "do nothing", step -> {});
+    assertThat(tour.summarize()).as(() -> out.toString(UTF_8)).isEqualTo(passes);
+    return out.toString(UTF_8).replace('"', '\'');
   }
 
   @Test
-  void shouldPassWhenEverythingIsSaidByEveryone() throws Exception {
-    assertThat(play()).as(() -> String.join("\n", lines())).isTrue();
+  void shouldReportEachSurvivorAndTheSlowest() throws Exception {
+    say("n1", "n3", "LEFT", 1_507);
+    say("n2", "n3", "LEFT", 1_500);
 
-    assertThat(summary().path("ok").asBoolean()).isTrue();
-    assertThat(summary().path("falseDead").asInt()).isZero();
-    assertThat(summary().path("clientsLost").asInt()).isZero();
-    assertThat(summary().path("steps")).hasSize(10);
-    assertThat(lines()).hasSize(11);
+    assertThat(play(true, step -> step.awaitVerdict(Tour.SURVIVORS, "n3", "LEFT", 1_000)))
+        .contains("first: do it", "  n2: leftMs=500 leftReason=why")
+        .contains(
+            "{'ok':true,'falseDead':0,'clientsLost':0,'steps':[{'step':'first','ok':true,'leftMs':507");
   }
 
   @Test
-  void shouldPlayTheStepsInTheirOrder() throws Exception {
-    play();
+  void shouldFailWhenASurvivorSaidItOnlyBeforeTheFault() throws Exception {
+    cluster.health().ill(NODE, "n3", 0);
+    say("n1", "n3", "DEAD", SOON);
+    say("n2", "n3", "DEAD", 1);
 
-    assertThat(stage.faults())
-        .containsExactly(
-            "kill " + UDP_KILLED,
-            "kill " + SEED_KILLED,
-            "hang " + SEED_HUNG,
-            "pause " + UDP_PAUSED,
-            "resume " + UDP_PAUSED,
-            "kill " + killed,
-            "restart " + killed,
-            "hang " + stopped,
-            "resume " + stopped,
-            "leave " + killed);
+    assertThat(play(false, step -> tour.breakNode(step, cluster.node("n3"), false)))
+        .contains("FAILED: n2 did not see n3 DEAD within 0 s", "'notReached':['second']")
+        .doesNotContain("n1 did not");
   }
 
   @Test
-  void shouldReportTheWorstSurvivorAndEach() throws Exception {
-    play();
-
-    JsonNode stop = step("stop-node");
-    assertThat(stop.path("unreachableMs").asLong()).isEqualTo(1_507);
-    assertThat(stop.path("deadMs").asLong()).isEqualTo(5_107);
-    assertThat(stop.path("survivors").size()).isEqualTo(2);
-    assertThat(stop.path("survivors").path(spared).path("deadReason").asText())
-        .isEqualTo("recorded");
-    assertThat(step("kill-client").path("seedDeadMs").asLong()).isEqualTo(12);
-    assertThat(step("kill-client").path("deadMs").asLong()).isGreaterThanOrEqualTo(4_100);
-    assertThat(step("stop-client").path("suspectMs").asLong()).isEqualTo(1_400);
+  void shouldFailWhenTheHealthyAreDeclaredDead() throws Exception {
+    assertThat(play(false, step -> say("n1", "n2", "DEAD", SOON)))
+        .contains("FAILED: 1 false DEAD verdicts: n1 at", "'falseDead':1");
   }
 
   @Test
-  void shouldFailWhenOneSurvivorStaysSilent() throws Exception {
-    stage.after("kill " + killed, s -> s.line(spared, 400, NODE, killed, "ALIVE", "DEAD"));
+  void shouldFailWhenANodeDoesNotListAClient() throws Exception {
+    apis.get(1).clients("", 0, 1, false);
 
-    assertThat(play()).isFalse();
-    assertThat(step("kill-node").path("failures").toString())
-        .contains(stopped + " did not see " + killed + " DEAD within 0 s");
-    assertThat(summary().path("notReached").toString()).contains("stop-node", "heal");
-  }
-
-  @Test
-  void shouldNotTakeAVerdictFromBeforeTheFault() throws Exception {
-    stage.after(
-        "kill " + killed,
-        s -> {
-          s.line(spared, -1, NODE, killed, "ALIVE", "DEAD");
-          s.line(stopped, 400, NODE, killed, "ALIVE", "DEAD");
-        });
-
-    assertThat(play()).isFalse();
-    assertThat(step("kill-node").path("failures").toString())
-        .contains(spared + " did not see " + killed + " DEAD");
-  }
-
-  @Test
-  void shouldCountWhatTheResumedNodeSaysOfTheHealthy() throws Exception {
-    stage.after(
-        "resume " + stopped,
-        s -> {
-          s.incarnation(stopped, 9);
-          onAll(s, stopped, 600, "DEAD", "ALIVE");
-          s.line(stopped, 50, NODE, spared, "ALIVE", "DEAD");
-          s.line(stopped, 90, NODE, spared, "DEAD", "ALIVE");
-        });
-
-    assertThat(play()).isFalse();
-    assertThat(summary().path("falseDead").asInt()).isEqualTo(1);
-    assertThat(step("resume-node").path("accusedByResumed").asInt()).isEqualTo(1);
+    assertThat(play(false, step -> assertThat(step.awaitAlive(List.of("c0", "c1"), 0)).isOne()))
+        .contains("1 clients not ALIVE on all nodes: c1=not listed on n2");
   }
 
   @Test
   void shouldFailWhenTheResumedNodeKeepsItsIncarnation() throws Exception {
-    stage.after("resume " + stopped, s -> onAll(s, stopped, 600, "DEAD", "ALIVE"));
+    List.of("n1", "n2").forEach(observer -> say(observer, "n3", "ALIVE", SOON));
+    apis.forEach(api -> api.put("/v1/nodes", "{'nodes':[{'id':'n3','state':'ALIVE'}]}"));
 
-    assertThat(play()).isFalse();
-    assertThat(step("resume-node").path("failures").toString()).contains("new incarnation");
-  }
-
-  @Test
-  void shouldCountAHealthyClientThatIsDeclaredDead() throws Exception {
-    stage.after(
-        "kill " + killed,
-        s -> {
-          onAll(s, killed, 400, "ALIVE", "DEAD");
-          s.line(spared, 900, CLIENT, PuppetStage.FLEET_TCP, "SUSPECT", "DEAD");
-          s.line(spared, 990, CLIENT, PuppetStage.FLEET_TCP, "DEAD", "ALIVE");
-        });
-
-    assertThat(play()).isFalse();
-    assertThat(summary().path("falseDead").asInt()).isEqualTo(1);
-    assertThat(step("kill-node").path("clientsDead").asInt()).isEqualTo(1);
-  }
-
-  @Test
-  void shouldCountClientsThatAreLost() throws Exception {
-    stage.after(
-        "kill " + killed,
-        s -> {
-          onAll(s, killed, 400, "ALIVE", "DEAD");
-          s.forgetClient(PuppetStage.FLEET_UDP);
-        });
-
-    assertThat(play()).isFalse();
-    assertThat(summary().path("clientsLost").asInt()).isEqualTo(1);
-    assertThat(step("kill-node").path("failures").toString())
-        .contains("1 clients not ALIVE on all nodes: fleet-udp-0000=not listed on");
-  }
-
-  @Test
-  void shouldFailWhenAPausedClientIsDeclaredDeadWithinItsGrace() throws Exception {
-    stage.after(
-        "pause " + UDP_PAUSED, s -> s.line(spared, 1_400, CLIENT, UDP_PAUSED, "ALIVE", "DEAD"));
-
-    assertThat(play()).isFalse();
-    assertThat(summary().path("falseDead").asInt()).isEqualTo(1);
-    assertThat(step("stop-client").path("failures").toString()).contains("within its grace");
+    assertThat(play(false, step -> tour.resumeNode(step, cluster.node("n3"))))
+        .contains("expected n3 ALIVE with a new incarnation on n1");
   }
 
   @Test
   void shouldFailWhenALeavingNodeDoesNotEnd() throws Exception {
-    stage.exitCode(null);
+    cluster.node("n3").process().end(Duration.ZERO);
 
-    assertThat(play()).isFalse();
-    assertThat(step("leave-node").path("failures").toString()).contains("did not end by itself");
-  }
-
-  @Test
-  void shouldTellPeopleTheSameAndEndWithTheSummary() throws Exception {
-    PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
-    new Tour(stage, ClusterSpec.defaults(), NONE, new Narrator(print, false)).play();
-
-    assertThat(lines()).anyMatch(l -> l.contains("stop-node: SIGSTOP " + stopped));
-    assertThat(lines()).anyMatch(l -> l.contains(spared + ": ") && l.contains("deadMs=5100"));
-    assertThat(summary().path("ok").asBoolean()).isTrue();
+    assertThat(play(false, step -> tour.leaveNode(step, cluster.node("n3"))))
+        .contains("n3 did not end by itself; exit code 137");
   }
 }

@@ -10,27 +10,12 @@ class VerdictEventTest {
   @Test
   void shouldReadALineAsANodePrintsIt() {
     String line =
-        "{\"at\":1795000000123,\"kind\":\"node\",\"id\":\"n3\",\"from\":\"ALIVE\","
-            + "\"to\":\"UNREACHABLE\",\"reason\":\"silent for 1.4 s\",\"phi\":9.125}";
+        """
+        {"at":12,"kind":"node","id":"n3","from":"ALIVE","to":"DEAD","reason":"silent","zone":"z"}
+        """;
 
     assertThat(VerdictEvent.parse(line))
-        .contains(
-            new VerdictEvent(
-                1795000000123L,
-                "node",
-                "n3",
-                "ALIVE",
-                "UNREACHABLE",
-                "silent for 1.4 s",
-                9.125,
-                ""));
-  }
-
-  @Test
-  void shouldTakeKeysThatItDoesNotKnow() {
-    String line = "{\"at\":1,\"kind\":\"client\",\"id\":\"a\",\"to\":\"DEAD\",\"zone\":\"z\"}";
-
-    assertThat(VerdictEvent.parse(line)).map(e -> e.isAbout("client", "a")).contains(true);
+        .contains(new VerdictEvent(12, "node", "n3", "ALIVE", "DEAD", "silent", ""));
   }
 
   @ParameterizedTest

@@ -4,76 +4,44 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class VerdictLogTest {
-  private static final Duration AT_ONCE = Duration.ZERO;
-  private static final Duration LONG = Duration.ofSeconds(30);
-
   private final VerdictLog log = new VerdictLog();
 
-  private static Sighting sighting(String observer, String id, String to, long at) {
-    return new Sighting(
-        observer, new VerdictEvent(at, "node", id, "ALIVE", to, "", 1, observer), at);
+  private static Sighting sighting(String observer, long at) {
+    return new Sighting(observer, new VerdictEvent(at, "node", "n3", "", "DEAD", "", ""), at);
   }
 
   @Test
-  void shouldFindWhatWasSaidBefore() throws InterruptedException {
-    log.add(sighting("n1", "n3", "SUSPECT", 1));
-    log.add(sighting("n1", "n3", "DEAD", 2));
-    log.add(sighting("n2", "n3", "DEAD", 3));
+  void shouldTakeTheFirstMatchOfEachObserverThatHasOne() throws InterruptedException {
+    List.of(sighting("n1", 1), sighting("n1", 5), sighting("n1", 9), sighting("n2", 6))
+        .forEach(log::add);
 
-    assertThat(log.await(s -> s.event().to().equals("DEAD"), AT_ONCE))
-        .contains(sighting("n1", "n3", "DEAD", 2));
-  }
-
-  @Test
-  void shouldGiveUpWhenNobodySaysIt() throws InterruptedException {
-    log.add(sighting("n1", "n3", "SUSPECT", 1));
-
-    assertThat(log.await(s -> s.event().to().equals("DEAD"), AT_ONCE)).isEmpty();
-  }
-
-  @Test
-  void shouldTakeTheFirstOfEachObserver() throws InterruptedException {
-    log.add(sighting("n1", "n3", "DEAD", 5));
-    log.add(sighting("n1", "n3", "DEAD", 9));
-    log.add(sighting("n2", "n3", "DEAD", 6));
-
-    assertThat(log.awaitOnEach(List.of("n1", "n2"), e -> e.to().equals("DEAD"), LONG))
+    assertThat(log.awaitOnEach(List.of("n1", "n2", "n4"), e -> e.atMillis() > 1, Duration.ZERO))
         .extractingFromEntries(e -> e.getKey() + "@" + e.getValue().atMillis())
         .containsExactly("n1@5", "n2@6");
   }
 
   @Test
-  void shouldNameOnlyThoseThatSaidIt() throws InterruptedException {
-    log.add(sighting("n1", "n3", "DEAD", 5));
-
-    assertThat(log.awaitOnEach(List.of("n1", "n2"), e -> e.to().equals("DEAD"), AT_ONCE))
-        .containsOnlyKeys("n1");
-  }
-
-  @Test
   void shouldWakeWhoWaits() throws InterruptedException {
-    Thread speaker = new Thread(() -> log.add(sighting("n1", "n3", "DEAD", 5)));
-    speaker.start();
+    assertThat(log.await(s -> true, Duration.ZERO)).isEmpty();
+    new Thread(() -> log.add(sighting("n1", 5))).start();
 
-    assertThat(log.await(s -> s.event().id().equals("n3"), LONG)).isPresent();
-    speaker.join();
+    assertThat(log.await(s -> true, Duration.ofMinutes(2))).contains(sighting("n1", 5));
   }
 
   @Test
   void shouldForgetTheOlderHalfAtItsBound() throws InterruptedException {
-    for (int i = 0; i <= VerdictLog.SIGHTINGS_MAX; i++) {
-      log.add(sighting("n1", "n3", "SUSPECT", i));
-    }
+    int max = VerdictLog.SIGHTINGS_MAX;
+    IntStream.rangeClosed(0, max).forEach(i -> log.add(sighting("n1", i)));
 
-    assertThat(log.await(s -> true, AT_ONCE)).contains(log.since(0).get(0));
-    assertThat(log.position()).isEqualTo(VerdictLog.SIGHTINGS_MAX + 1L);
-    assertThat(log.since(log.position() - 1))
-        .containsExactly(sighting("n1", "n3", "SUSPECT", VerdictLog.SIGHTINGS_MAX));
-    assertThat(log.since(0)).hasSize(VerdictLog.SIGHTINGS_MAX / 2 + 1);
+    assertThat(log.await(s -> true, Duration.ZERO)).contains(log.since(0).get(0));
+    assertThat(log.position()).isEqualTo(max + 1L);
+    assertThat(log.since(max)).containsExactly(sighting("n1", max));
+    assertThat(log.since(0)).hasSize(max / 2 + 1);
   }
 }

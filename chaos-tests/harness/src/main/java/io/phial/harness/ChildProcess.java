@@ -174,36 +174,9 @@ public final class ChildProcess {
     }
   }
 
-  /** Closes its standard input. */
-  public void closeInput() {
-    try {
-      stdin.close();
-    } catch (IOException e) {
-      // The process has already exited.
-    }
-  }
-
   /** Waits for the process to exit. Returns false on timeout. */
   public boolean awaitExit(Duration limit) throws InterruptedException {
     return process.waitFor(limit.toNanos(), TimeUnit.NANOSECONDS);
-  }
-
-  /** Sends SIGTERM and resumes the process if it is paused. Does not wait. */
-  public void askToEnd() {
-    if (process.isAlive()) {
-      terminate();
-      if (paused) {
-        resumeQuietly();
-      }
-    }
-  }
-
-  private void resumeQuietly() {
-    try {
-      resume();
-    } catch (UncheckedIOException e) {
-      // The process or the shell has exited. A later kill works either way.
-    }
   }
 
   /** Waits for the process to exit, and kills it on timeout. */

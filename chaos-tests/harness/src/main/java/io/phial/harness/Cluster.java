@@ -14,6 +14,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,7 @@ public final class Cluster implements AutoCloseable {
   private final Warden warden;
   private final Timeline timeline = new Timeline();
   private final List<Member> members = new ArrayList<>();
+  private final List<ChildProcess> clients = new ArrayList<>();
   private final Map<Member, Fault> processFaults = new HashMap<>();
   private final Map<String, Fault> strains = new HashMap<>();
   private final AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
@@ -59,13 +61,19 @@ public final class Cluster implements AutoCloseable {
    */
   public static Cluster open(int size, Isolation isolation, Path directory)
       throws IOException, InterruptedException {
+    return open(size, "m", isolation, directory);
+  }
+
+  /** Like {@link #open(int, Isolation, Path)}, but the members' names start with this prefix. */
+  public static Cluster open(int size, String prefix, Isolation isolation, Path directory)
+      throws IOException, InterruptedException {
     if (size < 1 || size > NetLab.HOSTS_MAX) {
       throw new IllegalArgumentException(
           "members must be 1 to " + NetLab.HOSTS_MAX + ", was " + size);
     }
     Cluster cluster = new Cluster(directory, isolation, Warden.start());
     try {
-      cluster.createMembers(size);
+      cluster.createMembers(size, prefix);
     } catch (IOException | InterruptedException | RuntimeException e) {
       cluster.close();
       throw e;
@@ -73,7 +81,8 @@ public final class Cluster implements AutoCloseable {
     return cluster;
   }
 
-  private synchronized void createMembers(int size) throws IOException, InterruptedException {
+  private synchronized void createMembers(int size, String prefix)
+      throws IOException, InterruptedException {
     ports = PortBlock.reserve(size * Member.PORTS, new SplittableRandom());
     if (isolation != Isolation.PROCESSES) {
       lab = NetLab.open(size);
@@ -81,7 +90,7 @@ public final class Cluster implements AutoCloseable {
     }
     for (int i = 0; i < size; i++) {
       Host host = lab == null ? null : lab.hosts().get(i);
-      members.add(new Member(this, "m" + (i + 1), host, ports.first() + i * Member.PORTS));
+      members.add(new Member(this, prefix + (i + 1), host, ports.first() + i * Member.PORTS));
     }
   }
 
@@ -93,6 +102,21 @@ public final class Cluster implements AutoCloseable {
             List.of(java, "-cp", System.getProperty("java.class.path"), main.getName()));
     command.addAll(args);
     return command;
+  }
+
+  /**
+   * Starts a program that is no member, such as a client. Closing the cluster kills it.
+   *
+   * @param name its standard error goes to a log of this name
+   * @param lines gets each line of its standard output, on another thread
+   */
+  public synchronized ChildProcess startClient(
+      String name, List<String> command, Consumer<String> lines) throws IOException {
+    Path log = directory.resolve(name + ".log");
+    ChildProcess client = ChildProcess.start(name, command, Map.of(), log, lines, warden);
+    clients.removeIf(other -> !other.isRunning());
+    clients.add(client);
+    return client;
   }
 
   /** Returns all members in order. */
@@ -399,7 +423,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Kills all members and removes their containers and namespaces.
+   * Kills all members and clients, and removes their containers and namespaces.
    *
    * @throws IOException if a fault could not be healed or an output handler has thrown
    */
@@ -415,6 +439,9 @@ public final class Cluster implements AutoCloseable {
     try (warden) {
       for (Member member : members) {
         member.close();
+      }
+      for (ChildProcess client : clients) {
+        client.end(Duration.ZERO);
       }
     } catch (InterruptedException e) {
       wasInterrupted = true; // the warden ends the others

@@ -85,6 +85,19 @@ public final class Member {
   public synchronized void start(List<String> command, Map<String, String> environment)
       throws IOException {
     checkNotStarted();
+    relaunch(command, environment);
+  }
+
+  /**
+   * Like {@link #start(List, Map)}, but an earlier program may have run and exited.
+   *
+   * @throws IllegalStateException if a program still runs, or this member is a container
+   */
+  public synchronized void relaunch(List<String> command, Map<String, String> environment)
+      throws IOException {
+    if (isRunning() || container != null) {
+      throw new IllegalStateException(name + " is still running or is a container");
+    }
     this.command = onHost(command);
     this.environment = withClock(environment);
     launch();
@@ -242,6 +255,19 @@ public final class Member {
   public boolean isRunning() {
     ChildProcess child = process;
     return child != null && child.isRunning();
+  }
+
+  /**
+   * Returns the latest process, which may have exited. Signals to it are not on the timeline.
+   *
+   * @throws IllegalStateException before the start
+   */
+  public ChildProcess process() {
+    ChildProcess child = process;
+    if (child == null) {
+      throw new IllegalStateException(state());
+    }
+    return child;
   }
 
   /** Passes each line of standard output to a handler, on another thread. Call before the start. */

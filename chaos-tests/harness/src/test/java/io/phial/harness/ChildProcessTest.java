@@ -62,9 +62,9 @@ class ChildProcessTest {
     assertThat(nextLine()).isEqualTo("hello");
     assertThat(child.isRunning()).isTrue();
     assertThat(child.exitCode()).isNull();
-    child.closeInput();
+    child.terminate();
     assertThat(child.awaitExit(LIMIT)).isTrue();
-    assertThat(child.exitCode()).isZero();
+    assertThat(child.exitCode()).isEqualTo(143);
   }
 
   @Test
@@ -94,19 +94,9 @@ class ChildProcessTest {
   }
 
   @Test
-  void shouldEndWhatIsPaused() throws Exception {
-    ChildProcess child = start(PARROT);
-    child.pause();
-    child.askToEnd();
-    child.end(LIMIT);
-
-    assertThat(child.exitCode()).isEqualTo(143);
-  }
-
-  @Test
   void shouldKillWhatDoesNotEndInTime() throws Exception {
     ChildProcess child = start(STUBBORN);
-    child.askToEnd();
+    child.terminate();
     child.end(Duration.ofMillis(1));
 
     assertThat(child.exitCode()).isEqualTo(137);

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Assumptions;
@@ -65,6 +66,21 @@ class ClusterTest {
       await(server, 'S');
     }
     await(server, 'Z');
+  }
+
+  @Test
+  void shouldRelaunchOnlyAnEndedMemberAndKillClientsWhenClosed() throws Exception {
+    ChildProcess client;
+    try (Cluster cluster = Cluster.open(1, "n", Isolation.PROCESSES, directory)) {
+      client = cluster.startClient("client", WRAPPER, line -> {});
+      Member member = cluster.member("n1");
+      member.start(List.of("sleep", "300"));
+      assertThatThrownBy(() -> member.relaunch(WRAPPER, Map.of())).hasMessageContaining("running");
+      member.process().end(Duration.ZERO);
+      member.relaunch(WRAPPER, Map.of());
+      assertThat(member.isRunning()).isTrue();
+    }
+    assertThat(client.isRunning()).isFalse();
   }
 
   @Test

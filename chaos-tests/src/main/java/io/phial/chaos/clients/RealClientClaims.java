@@ -300,7 +300,7 @@ class RealClientClaims {
   void shouldSurviveFuzzing(Claims claims) throws Exception {
     // Disable packet loss, so that only fuzzing can cause a verdict.
     cluster.nodes().forEach(node -> cluster.link(node, Link.PERFECT));
-    List<String> healthy = new ArrayList<>(cluster.startFleet(20, 20).ids());
+    List<String> healthy = new ArrayList<>(cluster.startFleet(20, 20));
     stage.mosquitto("mosquitto_sub", "good-mqtt", "-k 5 -t none");
     stage.webSocket("good-ws", 1, "&interval=1s", true);
     healthy.addAll(List.of("good-mqtt", "good-ws"));

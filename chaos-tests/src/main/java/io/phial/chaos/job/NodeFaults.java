@@ -46,7 +46,7 @@ abstract class NodeFaults extends ClusterSuite {
     victims = new ArrayList<>(cluster.nodes());
     Collections.shuffle(victims, new Random(seed));
     int perTransport = claims.isQuick() ? 15 : 60;
-    fleet = cluster.startFleet(perTransport, perTransport).ids();
+    fleet = cluster.startFleet(perTransport, perTransport);
   }
 
   /** Waits for the fleet and these clients, then lets their estimates warm up. */
