@@ -495,9 +495,4 @@ public final class Shard {
   public boolean isSettling() {
     return clock.isSettling();
   }
-
-  /** Returns the bytes allocated for records and ids, including free space. */
-  public long bytesHeld() {
-    return clients.bytesHeld();
-  }
 }
