@@ -123,9 +123,10 @@ class CostClaims {
     List<Endpoint> server = List.of(new Endpoint(NodePorts.HOST, port));
     String options = "--protocol=" + protocol + " --interval=10m --starts-per-second=1500";
     // The first connections absorb one-time costs such as compiled code and buffer pools.
+    // With 20,000 open files, a node accepts about 18,800 connections in all.
     try (Program first =
-        Program.bench(cluster, 512, server, options + " --id-prefix=first- --clients=1000")) {
-      first.awaitRegistered(1_000, Duration.ofMinutes(2));
+        Program.bench(cluster, 512, server, options + " --id-prefix=first- --clients=700")) {
+      first.awaitRegistered(700, Duration.ofMinutes(2));
       long before = memory.call();
       options += " --id-prefix=idle- --clients=" + IDLE_CLIENTS;
       try (Program idle = Program.bench(cluster, 512, server, options)) {
