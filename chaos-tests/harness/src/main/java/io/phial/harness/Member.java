@@ -241,7 +241,7 @@ public final class Member {
     try {
       Files.writeString(log(), line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     } catch (IOException e) {
-      return; // the cluster has closed and its directory is gone
+      // The disk is full, or the cluster has closed. Losing the verdict too could hide a mistake.
     }
     try {
       output.accept(line);
