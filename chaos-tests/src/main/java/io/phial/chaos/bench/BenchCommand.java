@@ -7,6 +7,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -105,7 +106,15 @@ public final class BenchCommand implements Callable<Integer> {
   /** Reads on a daemon thread, because reading cannot be interrupted. */
   static Thread readLines(InputStream in, Consumer<String> onLine) {
     var lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).lines();
-    Thread reader = new Thread(() -> lines.forEach(onLine));
+    Thread reader =
+        new Thread(
+            () -> {
+              try {
+                lines.forEach(onLine);
+              } catch (UncheckedIOException e) {
+                // A broken stream is like one that has ended: callers see that the thread is gone.
+              }
+            });
     reader.setDaemon(true);
     reader.start();
     return reader;

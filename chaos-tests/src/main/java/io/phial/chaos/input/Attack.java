@@ -62,6 +62,7 @@ public final class Attack implements AutoCloseable {
       }
     } catch (IOException e) {
       // Resetting or refusing the connection is a valid response.
+      channel.close();
     }
   }
 
