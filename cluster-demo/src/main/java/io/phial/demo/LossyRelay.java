@@ -12,6 +12,8 @@ import java.util.random.RandomGenerator;
  * it gives each client a port of its own. Thread-safe.
  */
 public final class LossyRelay implements AutoCloseable {
+  private static final int MAPPINGS_MAX = 20_000;
+
   final Network network;
 
   private final int nodePort;
@@ -34,6 +36,10 @@ public final class LossyRelay implements AutoCloseable {
   }
 
   private void onClientDatagram(int client, byte[] data) {
+    if (mappings.size() >= MAPPINGS_MAX && !mappings.containsKey(client)) {
+      network.overflowed.incrementAndGet();
+      return;
+    }
     BiConsumer<Integer, byte[]> back = (node, answer) -> network.send(link, front, answer, client);
     Channel own = mappings.computeIfAbsent(client, port -> network.open(0, back));
     network.send(link, own, data, nodePort);
