@@ -30,6 +30,10 @@ import org.jspecify.annotations.Nullable;
  * about 110 bytes per connection, a tenth of what Netty needs for an idle one.
  */
 public final class PlainAndTlsListener {
+  // Replies are a few bytes each. Left alone, Linux lets the send buffer of a client that never
+  // reads grow to 4 MiB (tcp(7), tcp_wmem). It doubles this value for its own bookkeeping.
+  private static final int SEND_BUFFER_BYTES = 32_768;
+
   private final Vertx vertx;
   private final ServerSocketSetup sockets;
   private final String host;
@@ -82,6 +86,9 @@ public final class PlainAndTlsListener {
       // Accepted just before the listener closed.
       var unused = channel.close();
     } else {
+      if (channel.isOpen()) {
+        channel.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
+      }
       guard.limit(channel, false);
       connected.accept(channel);
     }

@@ -253,10 +253,13 @@ class MqttIngressTest {
   @Test
   void shouldStopReadingWhoNeverReadsItsAnswers() throws Exception {
     Client deaf = connect311("deaf", 2, "");
+    deaf.socket.setReceiveBufferSize(1 << 16);
     String pings = "c000".repeat(10_000);
     DeafPeer peer = DeafPeer.asking(() -> deaf.send(pings));
     Await.until(() -> sink.calls, List.of("connect deaf", "closed deaf"));
     assertThat(count("connections_expelled")).isEqualTo(1);
+    // Each answer has two bytes. Without a limit, Linux would hold 4 MiB of them.
+    assertThat(count("beats")).as("unread answers").isBetween(1_024.0, 250_000.0);
     peer.awaitEnd();
   }
 
