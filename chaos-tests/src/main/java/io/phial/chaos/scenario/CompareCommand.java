@@ -185,7 +185,7 @@ public final class CompareCommand implements Callable<Integer> {
     }
   }
 
-  /** Formats one column per detector, and one that names the best. */
+  /** Formats one column per detector, and one that names the best if there are several. */
   static String table(Map<String, Map<String, Double>> results) {
     List<List<String>> rows = new ArrayList<>(List.of(new ArrayList<>(List.of(""))));
     rows.get(0).addAll(results.keySet());
@@ -206,6 +206,9 @@ public final class CompareCommand implements Callable<Integer> {
       }
       row.add(first.size() == values.size() ? "tie" : String.join(", ", first));
       rows.add(row);
+    }
+    if (results.size() == 1) {
+      rows.forEach(row -> row.remove(row.size() - 1));
     }
     return TextTable.of(rows);
   }

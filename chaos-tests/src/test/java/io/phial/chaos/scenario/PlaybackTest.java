@@ -97,6 +97,7 @@ class PlaybackTest {
         CompareCommand.table(
             Map.of("slow", Map.of("time", Double.POSITIVE_INFINITY), "fast", Map.of("time", 1.0)));
     assertThat(table).contains("never", "1.00").endsWith(" fast\n");
+    assertThat(CompareCommand.table(Map.of("only", Map.of("time", 1.0)))).endsWith("1.00\n");
   }
 
   private static final class Puppet implements Backend {
