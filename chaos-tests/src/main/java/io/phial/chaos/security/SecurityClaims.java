@@ -80,7 +80,7 @@ class SecurityClaims {
   void shouldWithstandAttacks(Claims claims) throws Exception {
     Lab lab = lab(claims, 100);
     long begun = begin(claims, lab, "attacks");
-    long registrations = lab.sum("registrations");
+    List<Long> registrations = registrations(lab);
     List<String> found = new ArrayList<>(lab.attack("control"));
     found.addAll(lab.attack("intrude"));
     if (!claims.isQuick()) {
@@ -110,12 +110,30 @@ class SecurityClaims {
     claims.none(
         "false DEAD or LEFT verdicts and lost registrations of others under attack, with no token and with a shop/ token",
         "events",
-        falseVerdicts(claims, lab, begun) + lab.sum("registrations") - registrations);
+        falseVerdicts(claims, lab, begun) + registeredAgain(claims, lab, registrations));
     if (!claims.isQuick()) {
       long extra = underAttack - meanMillisToDead(lab, silence(lab, SILENCED));
       claims.atMost(
           "extra time to declare a silent bystander DEAD under attack", 1_000, "ms", extra);
     }
+  }
+
+  private static List<Long> registrations(Lab lab) {
+    return Lab.PROTOCOLS.stream().map(name -> lab.program(name).count("registrations")).toList();
+  }
+
+  /** Counts the registrations since {@code before}, and notes which fleets needed them. */
+  private static long registeredAgain(Claims claims, Lab lab, List<Long> before) {
+    List<Long> now = registrations(lab);
+    long sum = 0;
+    for (int i = 0; i < now.size(); i++) {
+      long added = now.get(i) - before.get(i);
+      if (added != 0) {
+        claims.note("new registrations of " + Lab.PROTOCOLS.get(i) + " clients: " + added);
+      }
+      sum += added;
+    }
+    return sum;
   }
 
   private static List<String> matching(List<String> lines, String prefix) {
