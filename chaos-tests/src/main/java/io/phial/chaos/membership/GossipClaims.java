@@ -114,6 +114,8 @@ class GossipClaims {
   @Test
   @Order(4)
   void killedNode(Claims claims) throws Exception {
+    // The previous test left n5 DEAD. A node that has only just returned notices a crash later.
+    Thread.sleep(SETTLE_MILLIS);
     long millis = cluster.millisUntil(cluster.others("n4"), "n4", "DEAD", cluster.kill("n4"));
     claims.atMost("killed node declared DEAD by all four survivors", 500, "ms", millis);
   }
