@@ -185,7 +185,7 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- grpc-java's modules require conflicting versions of both. The node also ships this protobuf version. -->
+      <!-- grpc-java's modules require conflicting versions of both. The node ships this protobuf version for its gRPC probes. -->
       <dependency>
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>

@@ -83,7 +83,6 @@ ports:
   # Standard protocols. 0 disables a port.
   websocket: 0       # 7071 is a good choice
   mqtt: 0            # 1883 is the standard port
-  grpc: 0            # 9090 is a good choice
 
 tls:
   # A kubernetes.io/tls Secret, for example from cert-manager. Nodes load a renewed certificate without a restart.
@@ -92,7 +91,7 @@ tls:
   # More host names or addresses for the generated certificate, such as a load balancer's.
   extraNames: []
   # TLS ports, in addition to the plain ones. 0 disables a port. UDP clients get their keys from the HTTPS port.
-  ports: {tcp: 7443, http: 8443, websocket: 0, mqtt: 0, grpc: 0}
+  ports: {tcp: 7443, http: 8443, websocket: 0, mqtt: 0}
 
 # One Service per client protocol, so you can expose each separately. A Service lists the enabled ports, or only the
 # TLS ports with plain: false. The chart omits a Service that has no ports.
@@ -102,7 +101,6 @@ services:
   api: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
   websocket: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
   mqtt: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
-  grpc: {enabled: true, type: ClusterIP, plain: true, annotations: {}}
 
 # Each node saves its client list so that it survives a restart of the whole cluster. By default, the list survives
 # container crashes. With a persistent volume, it also survives pod replacement. Decide before the first install:

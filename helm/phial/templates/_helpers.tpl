@@ -86,7 +86,7 @@ and the NetworkPolicy all use this list.
 {{- $ports := .Values.ports -}}
 {{- $tls := .Values.tls.ports -}}
 {{- $found := dict -}}
-{{- range list (list "tcp" "tcp") (list "udp" "udp") (list "api" "http") (list "websocket" "websocket") (list "mqtt" "mqtt") (list "grpc" "grpc") -}}
+{{- range list (list "tcp" "tcp") (list "udp" "udp") (list "api" "http") (list "websocket" "websocket") (list "mqtt" "mqtt") -}}
 {{- $service := index . 0 -}}
 {{- $name := index . 1 -}}
 {{- $open := list -}}

@@ -1,16 +1,9 @@
 package io.phial.chaos.clients;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.grpc.ManagedChannel;
-import io.grpc.health.v1.HealthCheckRequest;
-import io.grpc.health.v1.HealthCheckResponse;
-import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
-import io.grpc.health.v1.HealthGrpc;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.phial.chaos.input.MqttInput;
 import io.phial.chaos.job.Scrape;
 import io.phial.chaos.job.SeedTalk;
@@ -29,7 +22,6 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.URLEncoder;
@@ -37,9 +29,7 @@ import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
@@ -202,32 +192,11 @@ class RealClientClaims {
   }
 
   @Test
-  void shouldTellGrpcWatcherAboutKilledWebSocket(Claims claims) throws Exception {
+  void shouldDeclareKilledWebSocketDead(Claims claims) throws Exception {
     Program client = stage.webSocket("python-ws", 0, "&interval=1s", false);
-    InetSocketAddress address =
-        new InetSocketAddress(InetAddress.getLoopbackAddress(), stage.port(1, "grpc"));
-    ManagedChannel channel = NettyChannelBuilder.forAddress(address).usePlaintext().build();
-    try {
-      Iterator<HealthCheckResponse> watch =
-          HealthGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(1, TimeUnit.MINUTES)
-              .watch(HealthCheckRequest.newBuilder().setService("client/python-ws").build());
-      assertEquals(ServingStatus.SERVING, watch.next().getStatus());
-      long killed = client.process().kill();
-      while (watch.next().getStatus() != ServingStatus.NOT_SERVING) {
-        // Skip intermediate statuses.
-      }
-      claims.atMost(
-          "killed WebSocket client reported as NOT_SERVING to a grpc-java health watcher on another node",
-          6_500,
-          "ms",
-          System.currentTimeMillis() - killed);
-      long millis = stage.millisToDead("python-ws", killed);
-      claims.atMost(
-          "killed python3-websockets client declared DEAD on all nodes", 6_000, "ms", millis);
-    } finally {
-      channel.shutdownNow();
-    }
+    long millis = stage.millisToDead("python-ws", client.process().kill());
+    claims.atMost(
+        "killed python3-websockets client declared DEAD on all nodes", 6_000, "ms", millis);
   }
 
   @Test
@@ -334,7 +303,7 @@ class RealClientClaims {
       logged.stream().limit(5).forEach(claims::note);
       errors += metric(node, ERRORS) + logged.size();
     }
-    String after = " after fuzzing the UDP, TCP, WebSocket, MQTT, HTTP and gRPC ports";
+    String after = " after fuzzing the UDP, TCP, WebSocket, MQTT and HTTP ports";
     claims.none("healthy clients not ALIVE on all nodes" + after, "clients", lost);
     claims.none("nodes that fail to serve a plain TCP client" + after, "nodes", silent);
     claims.none("internal errors counted or logged by nodes after port fuzzing", "errors", errors);

@@ -37,8 +37,7 @@ final class Stage {
 
   Stage(long seed) throws IOException {
     String target = PROBED + " tcp://127.0.0.1:" + probedPort + " interval=500ms timeout=400ms";
-    List<String> settings =
-        List.of("mqtt.port=0", "websocket.port=0", "grpc.port=0", "probe.targets=" + target);
+    List<String> settings = List.of("mqtt.port=0", "websocket.port=0", "probe.targets=" + target);
     cluster = new DemoCluster(ClusterSpec.defaults().withSeed(seed).withSettings(settings));
   }
 
@@ -54,7 +53,7 @@ final class Stage {
             .formatted(probedPort));
   }
 
-  /** Returns the port that a node chose for websocket, mqtt or grpc. */
+  /** Returns the port that a node chose for websocket or mqtt. */
   int port(int node, String protocol) throws IOException {
     Matcher found =
         Pattern.compile("listening for clients .* " + protocol + "=(\\d+)")

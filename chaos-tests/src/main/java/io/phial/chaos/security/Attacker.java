@@ -1,15 +1,5 @@
 package io.phial.chaos.security;
 
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.StatusRuntimeException;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.health.v1.HealthCheckRequest;
-import io.grpc.health.v1.HealthGrpc;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.MetadataUtils;
 import io.phial.client.access.Credentials;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.KeyRing;
@@ -33,11 +23,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -156,7 +144,6 @@ public final class Attacker {
   private void intrude() throws IOException, InterruptedException {
     for (Wire wire : wires) {
       read(wire);
-      readGrpc(wire);
       breach(wire, "drain", Wire.isOk(wire.http("POST /v1/admin/drain")));
       String origin = "Origin: https://foreign.example\r\n";
       String headers = wire.http(Wire.HTTP, "GET /v1/clients", origin).toLowerCase(Locale.ROOT);
@@ -210,53 +197,6 @@ public final class Attacker {
     String answer = wire.http("GET /v1/" + path);
     breach(wire, path, answer.contains("bank") || (wire.token().isEmpty() && Wire.isOk(answer)));
     return answer;
-  }
-
-  private void readGrpc(Wire wire) throws IOException, InterruptedException {
-    var tls = TlsChannelCredentials.newBuilder().trustManager(files.resolve("ca.pem").toFile());
-    var security = wire.tls() ? tls.build() : InsecureChannelCredentials.create();
-    int port = Wire.GRPC + (wire.tls() ? Wire.TLS_OFFSET : 0);
-    ManagedChannel channel =
-        Grpc.newChannelBuilderForAddress(wire.node(), port, security)
-            .proxyDetector(to -> null)
-            .build();
-    Metadata headers = new Metadata();
-    if (!wire.token().isEmpty()) {
-      var key = Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
-      headers.put(key, "Bearer " + wire.token());
-    }
-    var health =
-        HealthGrpc.newBlockingStub(channel)
-            .withDeadlineAfter(1, TimeUnit.MINUTES)
-            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
-    for (String name : List.of("client/bank/tcp-0", "group/b*", "client/" + OWN)) {
-      var request = HealthCheckRequest.newBuilder().setService(name).build();
-      Poll.Question sees =
-          () ->
-              answer(() -> health.check(request).getStatus()).equals("SERVING")
-                  || answer(() -> health.watch(request).next().getStatus()).equals("SERVING");
-      if (name.endsWith(OWN) && !wire.token().isEmpty()) {
-        control(wire, "gRPC", sees);
-      } else {
-        breach(wire, "gRPC " + name, sees.ask());
-      }
-    }
-    // grpc-java has no List. The names arrive as unknown fields of Check's response.
-    var check = HealthGrpc.getCheckMethod();
-    var list = check.toBuilder().setFullMethodName("grpc.health.v1.Health/List").build();
-    var call = health.getChannel().newCall(list, health.getCallOptions());
-    String all =
-        answer(() -> ClientCalls.blockingUnaryCall(call, HealthCheckRequest.getDefaultInstance()));
-    breach(wire, "gRPC List", all.contains("bank"));
-    channel.shutdownNow();
-  }
-
-  private static String answer(Supplier<Object> call) {
-    try {
-      return call.get().toString();
-    } catch (StatusRuntimeException e) {
-      return "";
-    }
   }
 
   /** Tries the default names, and the secret one as if it had leaked. */

@@ -44,7 +44,6 @@ record Wire(String node, String token, SSLContext trust, boolean tls) {
   static final int HTTP = 8080;
   static final int WEBSOCKET = 7071;
   static final int MQTT = 1883;
-  static final int GRPC = 9090;
   static final int HEALTH = 8081;
   static final int GOSSIP = 7946;
   static final int HAZELCAST = 5701;
@@ -52,7 +51,7 @@ record Wire(String node, String token, SSLContext trust, boolean tls) {
 
   /** The plain ports that have a TLS twin, by the name of their settings. */
   static final Map<String, Integer> CLIENT_PORTS =
-      Map.of("tcp", BEATS, "http", HTTP, "websocket", WEBSOCKET, "mqtt", MQTT, "grpc", GRPC);
+      Map.of("tcp", BEATS, "http", HTTP, "websocket", WEBSOCKET, "mqtt", MQTT);
 
   static final int TLS_OFFSET = 10_000;
   private static final int REPLY_MILLIS = 10_000;

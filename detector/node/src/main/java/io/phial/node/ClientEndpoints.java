@@ -11,31 +11,22 @@ import java.util.stream.Stream;
  * each other. Later versions may append ports.
  */
 public record ClientEndpoints(
-    String host,
-    int webSocket,
-    int mqtt,
-    int grpc,
-    int tcp,
-    int tcpTls,
-    int webSocketTls,
-    int mqttTls) {
-  private static final int WORDS_MIN = 4;
-  private static final int PORTS = 7;
+    String host, int webSocket, int mqtt, int tcp, int tcpTls, int webSocketTls, int mqttTls) {
+  private static final int WORDS_MIN = 3;
+  private static final int PORTS = 6;
 
   public Buffer encode() {
-    Stream<Object> words =
-        Stream.of(host, webSocket, mqtt, grpc, tcp, tcpTls, webSocketTls, mqttTls);
+    Stream<Object> words = Stream.of(host, webSocket, mqtt, tcp, tcpTls, webSocketTls, mqttTls);
     return Buffer.buffer(words.map(String::valueOf).collect(Collectors.joining(" ")));
   }
 
   public static ClientEndpoints decode(Buffer text) {
     String[] words = text.toString(StandardCharsets.UTF_8).split(" ", -1);
     if (words.length < WORDS_MIN) {
-      throw new IllegalArgumentException("ports must be 4 words or more, was " + words.length);
+      throw new IllegalArgumentException("ports must be 3 words or more, was " + words.length);
     }
     int[] port = new int[PORTS];
     Arrays.setAll(port, i -> i + 1 < words.length ? Integer.parseInt(words[i + 1]) : 0);
-    return new ClientEndpoints(
-        words[0], port[0], port[1], port[2], port[3], port[4], port[5], port[6]);
+    return new ClientEndpoints(words[0], port[0], port[1], port[2], port[3], port[4], port[5]);
   }
 }

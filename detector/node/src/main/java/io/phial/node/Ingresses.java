@@ -6,8 +6,6 @@ import io.phial.core.wire.ValueSeal;
 import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.BeatSink;
 import io.phial.node.access.SessionlessBeatSink;
-import io.phial.node.access.grpc.GrpcHealthServer;
-import io.phial.node.access.grpc.GrpcOptions;
 import io.phial.node.access.http.HttpIngress;
 import io.phial.node.access.mqtt.MqttIngress;
 import io.phial.node.access.mqtt.MqttIngressOptions;
@@ -28,7 +26,6 @@ import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
-import io.phial.node.events.StatusFeed;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -69,7 +66,6 @@ final class Ingresses {
   private final HttpIngress http;
   private final @Nullable WebSocketIngress webSocket;
   private final @Nullable MqttIngress mqtt;
-  private final @Nullable GrpcHealthServer grpc;
   private final @Nullable Prober prober;
   private Future<List<ClientEndpoints>> others = Future.succeededFuture(List.of());
 
@@ -86,7 +82,6 @@ final class Ingresses {
     this.bus = cluster.bus();
     BeatSink beats = clients.beats();
     SessionlessBeatSink sessionless = clients.sessionlessBeats();
-    StatusFeed status = clients.status();
     sockets =
         ServerSocketSetup.of(vertx, protocols.sockets(), meters)
             .withTlsWeight(config.clients().tlsWeight());
@@ -119,11 +114,6 @@ final class Ingresses {
             ? null
             : new MqttIngress(
                 vertx, options(m), sockets, m.tlsPort(), authenticator, beats, meters);
-    ClientProtocolSettings.Grpc g = protocols.grpc();
-    grpc =
-        isOff(g.port(), g.tlsPort())
-            ? null
-            : new GrpcHealthServer(vertx, options(g), sockets, authenticator, status, meters);
     ClientProtocolSettings.Probes probes = protocols.probes();
     prober = probes.targets().isEmpty() ? null : new Prober(vertx, probes, sessionless, meters);
   }
@@ -135,8 +125,7 @@ final class Ingresses {
     int loops = config.probes().targets().isEmpty() ? 0 : 1;
     loops += config.broker() == null ? 0 : 1;
     loops += isOff(config.webSocket().port(), config.webSocket().tlsPort()) ? 0 : 1;
-    loops += isOff(config.mqtt().port(), config.mqtt().tlsPort()) ? 0 : 1;
-    return loops + (isOff(config.grpc().port(), config.grpc().tlsPort()) ? 0 : 1);
+    return loops + (isOff(config.mqtt().port(), config.mqtt().tlsPort()) ? 0 : 1);
   }
 
   /** Beats over HTTP share the port of the API. */
@@ -163,9 +152,6 @@ final class Ingresses {
     if (mqtt != null) {
       opening.add(StartException.naming("mqtt.port", protocols.mqtt().port(), mqtt.start()));
     }
-    if (grpc != null) {
-      opening.add(StartException.naming("grpc.port", protocols.grpc().port(), grpc.start()));
-    }
     if (prober != null) {
       opening.add(prober.start());
     }
@@ -180,11 +166,9 @@ final class Ingresses {
                 "udp=" + udpPort(),
                 "websocket=" + ports.webSocket(),
                 "mqtt=" + ports.mqtt(),
-                "grpc=" + ports.grpc(),
                 "tcp-tls=" + ports.tcpTls(),
                 "websocket-tls=" + ports.webSocketTls(),
-                "mqtt-tls=" + ports.mqttTls(),
-                "grpc-tls=" + (grpc == null ? 0 : grpc.tlsPort()))
+                "mqtt-tls=" + ports.mqttTls())
             .filter(port -> !port.endsWith("=0"))
             .collect(Collectors.joining(" "));
     LOG.info("listening for clients on {} {}", config.node().bind(), open);
@@ -195,7 +179,6 @@ final class Ingresses {
         config.node().advertise(),
         webSocket == null ? 0 : webSocket.port(),
         mqtt == null ? 0 : mqtt.port(),
-        grpc == null ? 0 : grpc.port(),
         tcp.port(),
         tcp.tlsPort(),
         webSocket == null ? 0 : webSocket.tlsPort(),
@@ -242,9 +225,6 @@ final class Ingresses {
     }
     if (mqtt != null) {
       stopping.add(mqtt.stop(toMqtt(known)));
-    }
-    if (grpc != null) {
-      stopping.add(grpc.stop());
     }
     if (prober != null) {
       stopping.add(prober.stop());
@@ -312,10 +292,6 @@ final class Ingresses {
         ws.interval().toNanos(),
         payloadBytesMax(),
         BEAT_GAP_NANOS);
-  }
-
-  private GrpcOptions options(ClientProtocolSettings.Grpc g) {
-    return new GrpcOptions(bind, g.port(), g.tlsPort(), g.connectionsMax(), g.watchesMax());
   }
 
   private MqttIngressOptions options(ClientProtocolSettings.Mqtt m) {

@@ -4,12 +4,6 @@ import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.Grpc;
-import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.health.v1.HealthCheckRequest;
-import io.grpc.health.v1.HealthGrpc;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -37,7 +31,6 @@ class ClientCertificatesTest {
   private static final int TCP_PORT = NodeFixture.freePort();
   private static final int WEBSOCKET_PORT = NodeFixture.freePort();
   private static final int MQTT_PORT = NodeFixture.freePort();
-  private static final int GRPC_PORT = NodeFixture.freePort();
   private static final String SHOP =
       "/CN=a -addext subjectAltName=URI:phial:beat:shop/,URI:phial:read:shop/";
 
@@ -59,8 +52,6 @@ class ClientCertificatesTest {
             Integer.toString(WEBSOCKET_PORT),
             "mqtt.tls-port",
             Integer.toString(MQTT_PORT),
-            "grpc.tls-port",
-            Integer.toString(GRPC_PORT),
             "http.cors-origins",
             "*",
             "tls.cert",
@@ -123,10 +114,10 @@ class ClientCertificatesTest {
         .containsExactly("HTTP/1.1 200", "ACK", "HTTP/1.1 101", "CONNACK 0");
     assertThat(beatEverywhere("bank"))
         .containsExactly("HTTP/1.1 403", "ERR", "HTTP/1.1 403", "CONNACK 5");
-    assertThat(checkOverGrpc("client/shop/h")).endsWith("SERVING");
+    assertThat(http(PORT, "GET /v1/clients/shop/0", "x: y")).endsWith("200");
     assertThat(http(PORT, "POST /v1/admin/drain", "x: y")).endsWith("403");
     signIn(SHOP.replace("shop", "bank"));
-    assertThat(checkOverGrpc("client/shop/h")).isEqualTo("NOT_FOUND");
+    assertThat(http(PORT, "GET /v1/clients/shop/0", "x: y")).endsWith("404");
   }
 
   @Test
@@ -135,7 +126,6 @@ class ClientCertificatesTest {
     certify("client", "-CA fake.pem -CAkey fake.key -subj " + SHOP);
 
     assertThat(beatEverywhere("shop")).containsOnly("");
-    assertThat(checkOverGrpc("client/shop/h")).isIn("UNAVAILABLE", "UNKNOWN", "INTERNAL");
   }
 
   @Test
@@ -193,25 +183,6 @@ class ClientCertificatesTest {
       return new String(socket.getInputStream().readNBytes(replyBytes), StandardCharsets.US_ASCII);
     } catch (SSLException | SocketException refused) {
       return "";
-    }
-  }
-
-  private static String checkOverGrpc(String service) throws Exception {
-    var tls =
-        TlsChannelCredentials.newBuilder()
-            .trustManager(file("server.pem"))
-            .keyManager(file("client.pem"), file("client.key"))
-            .build();
-    ManagedChannel channel = Grpc.newChannelBuilderForAddress("localhost", GRPC_PORT, tls).build();
-    try {
-      return HealthGrpc.newBlockingStub(channel)
-          .check(HealthCheckRequest.newBuilder().setService(service).build())
-          .getStatus()
-          .name();
-    } catch (StatusRuntimeException e) {
-      return e.getStatus().getCode().name();
-    } finally {
-      channel.shutdownNow();
     }
   }
 

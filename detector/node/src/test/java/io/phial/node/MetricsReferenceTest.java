@@ -96,8 +96,7 @@ class MetricsReferenceTest {
 
   private static Map<String, String> allFeatures(Path directory) throws Exception {
     Map<String, String> settings = new HashMap<>(certificate(directory));
-    List.of("websocket.port", "mqtt.port", "grpc.port", "tcp.tls-port")
-        .forEach(port -> settings.put(port, "0"));
+    List.of("websocket.port", "mqtt.port", "tcp.tls-port").forEach(port -> settings.put(port, "0"));
     settings.put("cluster.view", "hazelcast");
     settings.put("hazelcast.port", Integer.toString(freePort()));
     settings.put("health.port", Integer.toString(freePort()));

@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
 class PortsFuzzTest {
   private static final int TRIES = 300;
   private static final NodeConfig CONFIG =
-      config("n1", Map.of("mqtt.port", "0", "websocket.port", "0", "grpc.port", "0"));
+      config("n1", Map.of("mqtt.port", "0", "websocket.port", "0"));
   private static PhialNode node;
   private static final List<Phial> WITNESSES = new ArrayList<>();
   private static final ListAppender<ILoggingEvent> LOG = new ListAppender<>();
@@ -94,9 +94,6 @@ class PortsFuzzTest {
         logged.stream()
             .filter(event -> event.getLevel() == Level.ERROR || event.getThrowableProxy() != null)
             .map(event -> event + " " + cause(event))
-            // Vert.x 5.2.3 logs this line when it fails to reset an HTTP/2 stream that it no longer
-            // tracks. No connection is affected by this bug.
-            .filter(text -> !text.contains("Http2Stream.onException"))
             .toList();
     assertThat(errors).isEmpty();
     assertThat(get(node, "/metrics").body().lines())
@@ -140,11 +137,6 @@ class PortsFuzzTest {
   @Property(tries = TRIES)
   void shouldBearAnythingOverHttp(@ForAll long seed) throws IOException {
     talk(node.info().http().port(), Protocol.HTTP.said(seed));
-  }
-
-  @Property(tries = TRIES)
-  void shouldBearAnythingOverGrpc(@ForAll long seed) throws IOException {
-    talk(node.ports().grpc(), Protocol.GRPC.said(seed));
   }
 
   @Property(tries = TRIES)

@@ -9,35 +9,25 @@ import static io.phial.node.NodeFixture.told;
 import static io.phial.node.NodeFixture.until;
 import static io.phial.node.NodeFixture.untilLast;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
-import io.grpc.MethodDescriptor;
-import io.grpc.StatusRuntimeException;
-import io.grpc.health.v1.HealthCheckRequest;
-import io.grpc.health.v1.HealthCheckResponse;
+import io.grpc.Server;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
-import io.grpc.health.v1.HealthGrpc;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.ClientCalls;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.services.HealthStatusManager;
 import io.phial.node.config.NodeConfig;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -65,8 +55,6 @@ class RealClientsTest {
               "0",
               "http.port",
               Integer.toString(HTTP_PORT),
-              "grpc.port",
-              Integer.toString(GRPC_PORT),
               "clients.grace-intervals",
               "2",
               "probe.targets",
@@ -79,7 +67,9 @@ class RealClientsTest {
                   + String.format(
                       Locale.ROOT, "probed-404 http://127.0.0.1:%d/no interval=1s,", HTTP_PORT)
                   + String.format(
-                      Locale.ROOT, "probed-grpc grpc://127.0.0.1:%d interval=1s", GRPC_PORT)));
+                      Locale.ROOT,
+                      "probed-grpc grpc://127.0.0.1:%d/orders interval=200ms",
+                      GRPC_PORT)));
   private static PhialNode node;
 
   @BeforeAll
@@ -239,83 +229,32 @@ class RealClientsTest {
   }
 
   @Test
-  void shouldAnswerGrpcJava() throws Exception {
-    ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", GRPC_PORT).usePlaintext().build();
+  void shouldProbeAGrpcJavaServer() throws Exception {
+    HealthStatusManager health = new HealthStatusManager();
+    Server server =
+        NettyServerBuilder.forAddress(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), GRPC_PORT))
+            .addService(health.getHealthService())
+            .build()
+            .start();
     try {
-      HealthGrpc.HealthBlockingStub health =
-          HealthGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
-      until("ready", () -> check(health, "") == ServingStatus.SERVING);
-      assertThatThrownBy(() -> check(health, "client/grpc-watched"))
-          .isInstanceOf(StatusRuntimeException.class)
-          .hasMessageContaining("NOT_FOUND");
-      Iterator<HealthCheckResponse> one = health.watch(request("client/grpc-watched"));
-      Iterator<HealthCheckResponse> group = health.watch(request("group/grpc-"));
-      assertThat(one.next().getStatus()).isEqualTo(ServingStatus.SERVICE_UNKNOWN);
-      assertThat(group.next().getStatus()).isEqualTo(ServingStatus.SERVICE_UNKNOWN);
-      beat("grpc-watched?interval=200ms");
-      assertThat(one.next().getStatus()).isEqualTo(ServingStatus.SERVING);
-      assertThat(group.next().getStatus()).isEqualTo(ServingStatus.SERVING);
-      assertThat(one.next().getStatus()).isEqualTo(ServingStatus.NOT_SERVING);
-      assertThat(group.next().getStatus()).isEqualTo(ServingStatus.NOT_SERVING);
-      assertThat(check(health, "client/grpc-watched")).isEqualTo(ServingStatus.NOT_SERVING);
-      assertThat(list(channel)).contains("client/grpc-watched");
+      health.setStatus("orders", ServingStatus.SERVING);
+      untilLast(node, "probed-grpc", "ALIVE");
+      health.setStatus("orders", ServingStatus.NOT_SERVING);
+      untilLast(node, "probed-grpc", "DEAD");
+      health.setStatus("orders", ServingStatus.SERVING);
+      untilLast(node, "probed-grpc", "ALIVE");
+      // The server as a whole is still SERVING, but answers NOT_FOUND for this service.
+      health.clearStatus("orders");
+      untilLast(node, "probed-grpc", "DEAD");
     } finally {
-      channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
+      server.shutdownNow().awaitTermination();
     }
-  }
-
-  // grpc-java has no stub for List yet.
-  private static String list(ManagedChannel channel) {
-    MethodDescriptor.Marshaller<byte[]> bytes =
-        new MethodDescriptor.Marshaller<>() {
-          @Override
-          public InputStream stream(byte[] value) {
-            return new ByteArrayInputStream(value);
-          }
-
-          @Override
-          public byte[] parse(InputStream stream) {
-            try {
-              return stream.readAllBytes();
-            } catch (IOException e) {
-              throw new UncheckedIOException(e);
-            }
-          }
-        };
-    MethodDescriptor<byte[], byte[]> method =
-        MethodDescriptor.newBuilder(bytes, bytes)
-            .setType(MethodDescriptor.MethodType.UNARY)
-            .setFullMethodName("grpc.health.v1.Health/List")
-            .build();
-    return new String(
-        ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, new byte[0]),
-        StandardCharsets.ISO_8859_1);
-  }
-
-  private static void beat(String idAndQuery) throws Exception {
-    String[] parts = idAndQuery.split("\\?", 2);
-    URI uri =
-        URI.create(
-            "http://127.0.0.1:" + HTTP_PORT + "/v1/clients/" + parts[0] + "/beat?" + parts[1]);
-    HttpRequest put = HttpRequest.newBuilder(uri).PUT(HttpRequest.BodyPublishers.noBody()).build();
-    HttpResponse<String> answer =
-        HttpClient.newHttpClient().send(put, HttpResponse.BodyHandlers.ofString());
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-  }
-
-  private static HealthCheckRequest request(String service) {
-    return HealthCheckRequest.newBuilder().setService(service).build();
-  }
-
-  private static ServingStatus check(HealthGrpc.HealthBlockingStub health, String service) {
-    return health.check(request(service)).getStatus();
   }
 
   @Test
   void shouldProbeWhatDoesNotBeat() throws Exception {
     untilLast(node, "probed-http", "ALIVE");
-    untilLast(node, "probed-grpc", "ALIVE");
     untilLast(node, "probed-tcp", "DEAD");
     try (ServerSocket target = new ServerSocket(TARGET_PORT)) {
       assertThat(target.isBound()).isTrue();

@@ -1,7 +1,6 @@
 package io.phial.testkit;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -108,35 +107,8 @@ final class Conversations {
     return Mqtt.joined(ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), http2(4, 0, 0, new byte[0]));
   }
 
-  /** gRPC health service calls and HTTP/2 control frames. */
-  static List<byte[]> http2Frames() {
-    List<byte[]> frames = new ArrayList<>();
-    for (String method : List.of("Check", "Watch", "List")) {
-      // POST and http by their numbers in the static table, the rest in plain text (RFC 7541).
-      byte[] head =
-          Mqtt.joined(
-              new byte[] {(byte) 0x83, (byte) 0x86},
-              field(":path", "/grpc.health.v1.Health/" + method),
-              field("content-type", "application/grpc"),
-              field("te", "trailers"));
-      String service = "client/fuzz";
-      byte[] message =
-          ascii("\0\0\0\0" + (char) (service.length() + 2) + "\n" + (char) service.length());
-      frames.add(
-          Mqtt.joined(http2(1, 4, 1, head), http2(0, 1, 1, Mqtt.joined(message, ascii(service)))));
-    }
-    frames.add(http2(6, 0, 0, new byte[8]));
-    frames.add(http2(8, 0, 0, new byte[] {0, 0, 1, 0}));
-    frames.add(http2(3, 0, 1, new byte[4]));
-    return frames;
-  }
-
   private static byte[] http2(int type, int flags, int stream, byte[] payload) {
     byte[] head = {0, 0, (byte) payload.length, (byte) type, (byte) flags, 0, 0, 0, (byte) stream};
     return Mqtt.joined(head, payload);
-  }
-
-  private static byte[] field(String name, String value) {
-    return ascii("\0" + (char) name.length() + name + (char) value.length() + value);
   }
 }

@@ -15,9 +15,7 @@ public enum Protocol {
   /** Versions 3.1.1 and 5. */
   MQTT,
   /** Requests and an occasional HTTP/2 preface. */
-  HTTP,
-  /** Health service calls. */
-  GRPC;
+  HTTP;
 
   /** The prefix of the generated client ids. */
   public static final String ID_PREFIX = "fuzz-";
@@ -50,7 +48,6 @@ public enum Protocol {
         Fuzz fuzz = new Fuzz(seed);
         yield new byte[][] {fuzz.bytes(requests), fuzz.bytes(requests)};
       }
-      case GRPC -> behind(seed, Conversations.http2Preface(), Conversations.http2Frames());
     };
   }
 

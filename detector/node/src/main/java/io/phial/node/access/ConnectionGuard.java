@@ -38,7 +38,7 @@ public final class ConnectionGuard {
   private final int tlsWeight;
 
   /**
-   * Creates the guard of an HTTP or gRPC port. It counts a TLS connection like a plain one.
+   * Creates the guard of an HTTP port. It counts a TLS connection like a plain one.
    *
    * @param expelled counts untrusted connections that were evicted or sent too much
    * @param throttled counts pauses and resets of trusted connections that sent too much
@@ -238,14 +238,6 @@ public final class ConnectionGuard {
     if (caller != null) {
       caller.isTrusted = true;
       caller.proceed();
-    }
-  }
-
-  /** Reports that a connection uses at least this much memory, however little it has sent. */
-  public void usesMemory(Channel channel, int bytes) {
-    UntrustedConnection caller = untrusted(channel);
-    if (caller != null && caller.weightBytes > 0) {
-      pool.grow(caller, Math.max(0, bytes - caller.weightBytes));
     }
   }
 

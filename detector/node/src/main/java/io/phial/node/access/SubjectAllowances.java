@@ -32,7 +32,7 @@ final class SubjectAllowances {
     return new SubjectAllowances(128, 1_000, 1_000, throttled);
   }
 
-  /** For HTTP and gRPC, where a few connections of a proxy may carry the storm of a whole fleet. */
+  /** For HTTP, where a few connections of a proxy may carry the storm of a whole fleet. */
   static SubjectAllowances ofRequests(Counter throttled) {
     return new SubjectAllowances(25, 5_000, 50_000, throttled);
   }

@@ -20,7 +20,7 @@ final class ThrottledConnection extends ChannelDuplexHandler {
   // Netty keeps reading after the peer has closed, even if it was told to stop.
   private static final int DEBT_MESSAGES_MAX = 512;
 
-  // On HTTP and gRPC, this is the subject of the latest request.
+  // On HTTP, this is the subject of the latest request.
   String subject;
 
   private final SubjectAllowances subjects;

@@ -1,10 +1,7 @@
 package io.phial.node.clients;
 
-import io.phial.core.registry.Verdict;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsQuery;
-import io.phial.node.api.HealthReport;
-import io.phial.node.auth.Rights;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.events.VerdictEvent;
@@ -18,26 +15,13 @@ import org.jspecify.annotations.Nullable;
  * verdicts from queries to all nodes.
  */
 final class ClusterStatusFeed implements StatusFeed {
-  private static final int UNKNOWN_CLIENTS_MAX = 100;
 
   private final EventJournal journal;
   private final ClusterQueries queries;
-  private final Rights rights;
 
   ClusterStatusFeed(EventJournal journal, ClusterQueries queries) {
-    this(journal, queries, Rights.ALL);
-  }
-
-  private ClusterStatusFeed(EventJournal journal, ClusterQueries queries, Rights rights) {
-    this.rights = rights;
     this.journal = journal;
     this.queries = queries;
-  }
-
-  @Override
-  public StatusFeed within(List<String> prefixes) {
-    return new ClusterStatusFeed(
-        journal, queries, new Rights("", List.of(), prefixes, false, Long.MAX_VALUE));
   }
 
   @Override
@@ -69,42 +53,13 @@ final class ClusterStatusFeed implements StatusFeed {
   }
 
   @Override
-  public Subscription subscribe(Runnable wake) {
-    return journal.subscribe(wake)::close;
-  }
-
-  @Override
   public Future<Present> page(String after, int limit) {
     return present(new ClientsQuery(null, limit, after, false));
   }
 
-  @Override
-  public Future<Present> alive(String prefix) {
-    return present(new ClientsQuery(Verdict.ALIVE, 1, "", false, prefix))
-        .compose(
-            heard ->
-                heard.statuses().isEmpty() && heard.isWhole()
-                    ? presumedAlive(prefix)
-                    : Future.succeededFuture(heard));
-  }
-
-  @Override
-  public Future<Present> first(String prefix) {
-    return present(new ClientsQuery(null, 1, "", false, prefix));
-  }
-
-  private Future<Present> presumedAlive(String prefix) {
-    return present(new ClientsQuery(Verdict.UNKNOWN, UNKNOWN_CLIENTS_MAX, "", false, prefix))
-        .map(
-            page ->
-                new Present(
-                    page.statuses().stream().filter(one -> !one.neverAnswered()).limit(1).toList(),
-                    page.isWhole()));
-  }
-
   private Future<Present> present(ClientsQuery query) {
     return queries
-        .clients(query.within(rights))
+        .clients(query)
         .map(
             answer ->
                 new Present(
@@ -114,19 +69,11 @@ final class ClusterStatusFeed implements StatusFeed {
 
   @Override
   public Future<Present> one(String id) {
-    if (!rights.mayRead(id)) {
-      return Future.succeededFuture(new Present(List.of(), true));
-    }
     return queries.find(id).map(found -> new Present(statuses(found.row()), found.isWhole()));
   }
 
   private static List<Status> statuses(@Nullable ClientRow row) {
     return row == null ? List.of() : List.of(status(row));
-  }
-
-  @Override
-  public Future<Boolean> ready() {
-    return queries.ready().map(HealthReport::isOk);
   }
 
   private static Status status(ClientRow row) {

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  * @param sockets TLS for client connections
  * @param webSocket the WebSocket server
  * @param mqtt the MQTT server
- * @param grpc the gRPC health service
  * @param probes probes of services that send no heartbeats
  * @param broker the connector to an MQTT broker; null if none is configured
  */
@@ -20,7 +19,6 @@ public record ClientProtocolSettings(
     Sockets sockets,
     WebSocket webSocket,
     Mqtt mqtt,
-    Grpc grpc,
     Probes probes,
     @Nullable BrokerSettings broker) {
   /** The value that disables a port. */
@@ -76,24 +74,6 @@ public record ClientProtocolSettings(
     /** Maximum packet size. */
     public int messageBytesMax() {
       return 8192;
-    }
-  }
-
-  /**
-   * The gRPC health service.
-   *
-   * @param port 0 for any free one, {@link #OFF} for none
-   * @param tlsPort like {@code port}, for TLS
-   */
-  public record Grpc(int port, int tlsPort) {
-    /** Maximum number of open connections. */
-    public int connectionsMax() {
-      return DerivedLimits.byProcessors(256);
-    }
-
-    /** Maximum number of open Watch calls. */
-    public int watchesMax() {
-      return DerivedLimits.byProcessors(1024);
     }
   }
 

@@ -84,7 +84,6 @@ final class ConfigRules {
             Settings.TCP_TLS_PORT,
             Settings.HTTP_TLS_PORT,
             Settings.WEBSOCKET_TLS_PORT,
-            Settings.GRPC_TLS_PORT,
             Settings.MQTT_TLS_PORT)) {
       if (of(port) != ClientProtocolSettings.OFF && !(cert && key)) {
         violated(port, "off when tls.cert and tls.key are not given");
@@ -167,12 +166,10 @@ final class ConfigRules {
             Settings.HTTP_PORT,
             Settings.WEBSOCKET_PORT,
             Settings.MQTT_PORT,
-            Settings.GRPC_PORT,
             Settings.HEALTH_PORT,
             Settings.TCP_TLS_PORT,
             Settings.HTTP_TLS_PORT,
             Settings.WEBSOCKET_TLS_PORT,
-            Settings.GRPC_TLS_PORT,
             Settings.MQTT_TLS_PORT));
     distinct(List.of(gossipBindPort(), Settings.UDP_PORT));
   }
@@ -368,7 +365,6 @@ final class ConfigRules {
         new ClientProtocolSettings.WebSocket(
             of(Settings.WEBSOCKET_PORT), of(Settings.WEBSOCKET_TLS_PORT)),
         new ClientProtocolSettings.Mqtt(of(Settings.MQTT_PORT), of(Settings.MQTT_TLS_PORT)),
-        new ClientProtocolSettings.Grpc(of(Settings.GRPC_PORT), of(Settings.GRPC_TLS_PORT)),
         new ClientProtocolSettings.Probes(
             of(Settings.PROBE_TARGETS),
             DerivedLimits.concurrentProbes(of(Settings.PROBE_TARGETS).size())),

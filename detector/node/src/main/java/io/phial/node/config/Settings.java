@@ -198,13 +198,6 @@ public final class Settings {
   static final Setting<Boolean> BROKER_DISCOVERY =
       option("mqtt.broker.discovery", ValueTypes.truth(), "false")
           .help("Announce each client to Home Assistant as a connectivity sensor.");
-  static final Setting<Integer> GRPC_PORT =
-      option("grpc.port", ValueTypes.port(), "off")
-          .help("Port of the gRPC health service, such as 9090.");
-
-  static final Setting<Integer> GRPC_TLS_PORT =
-      option("grpc.tls-port", ValueTypes.port(), "off")
-          .help("Port for gRPC over TLS. Needs `tls.cert` and `tls.key`.");
 
   static final Setting<String> TLS_CERT =
       option("tls.cert", ValueTypes.path(), "")

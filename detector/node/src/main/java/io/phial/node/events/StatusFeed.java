@@ -1,6 +1,5 @@
 package io.phial.node.events;
 
-import io.phial.core.registry.VerdictChange;
 import io.vertx.core.Future;
 import java.util.List;
 
@@ -15,20 +14,7 @@ public interface StatusFeed {
    * @param phi suspicion
    * @param reason one sentence
    */
-  record Status(String id, String verdict, long atEpochMillis, double phi, String reason) {
-    /** True for a probed client that is listed only because its probes fail. */
-    public boolean neverAnswered() {
-      return reason.startsWith(VerdictChange.NEVER_ANSWERED);
-    }
-
-    /**
-     * Maps UNKNOWN to ALIVE for subscribers that will only see changes. A client is UNKNOWN after a
-     * takeover, and its next beat produces no event.
-     */
-    public Status lasting() {
-      return verdict.equals("UNKNOWN") ? new Status(id, "ALIVE", atEpochMillis, phi, reason) : this;
-    }
-  }
+  record Status(String id, String verdict, long atEpochMillis, double phi, String reason) {}
 
   /**
    * Changes in order.
@@ -48,21 +34,11 @@ public interface StatusFeed {
    */
   record Present(List<Status> statuses, boolean isWhole) {}
 
-  /** A handle that removes its listener when closed. */
-  @FunctionalInterface
-  interface Subscription extends AutoCloseable {
-    @Override
-    void close();
-  }
-
   /** Returns the position of the next change. */
   long position();
 
   /** Reads up to {@code max} changes from a position. */
   Changes read(long from, int max);
-
-  /** Adds a callback for every change. It runs on any thread and must not block. */
-  Subscription subscribe(Runnable wake);
 
   /**
    * Lists the cluster's clients with ids after the given one. A short page marks the end.
@@ -71,23 +47,6 @@ public interface StatusFeed {
    */
   Future<Present> page(String after, int limit);
 
-  /**
-   * Finds the first ALIVE client with this id prefix, or else an UNKNOWN one that was alive before.
-   */
-  Future<Present> alive(String prefix);
-
-  /** Finds the first client with this id prefix, whatever its verdict. */
-  Future<Present> first(String prefix);
-
   /** Looks up one client. The result is empty if no responding node knows it. */
   Future<Present> one(String id);
-
-  /**
-   * Returns a feed whose lookups find only the ids that start with these prefixes. Changes are not
-   * filtered.
-   */
-  StatusFeed within(List<String> prefixes);
-
-  /** Whether this node is ready for clients. */
-  Future<Boolean> ready();
 }

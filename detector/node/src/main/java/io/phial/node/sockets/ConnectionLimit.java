@@ -5,7 +5,6 @@ import io.vertx.core.net.SocketAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 
 /**
  * Limits the connections of one HTTP port by closing the one that has been idle longest, of the
@@ -124,10 +123,5 @@ public final class ConnectionLimit {
   /** Returns the limit. */
   public int connectionsMax() {
     return connectionsMax;
-  }
-
-  /** Returns the connections with a long-running call. */
-  public Set<HttpConnection> held() {
-    return Set.copyOf(held.keySet());
   }
 }

@@ -2,8 +2,6 @@ package io.phial.node.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.node.access.grpc.GrpcHealthServer;
-import io.phial.node.access.grpc.GrpcOptions;
 import io.phial.node.access.mqtt.MqttIngress;
 import io.phial.node.access.mqtt.MqttIngressOptions;
 import io.phial.node.access.tcp.TcpIngress;
@@ -191,46 +189,6 @@ class TrustedFloodTest {
     while (throttled("http") < 2) {
       assertThat(head(send(socket, request))).contains(" 200 ");
     }
-  }
-
-  @Test
-  void shouldPauseAFloodOverGrpc() throws Exception {
-    var server =
-        new GrpcHealthServer(
-            vertx,
-            new GrpcOptions(HOST, 0, OFF, 32, 8),
-            ServerSocketSetup.plain(),
-            authenticator,
-            new FakeFeed(),
-            metrics.registry());
-    Await.completed(server.start());
-    port = server.port();
-    String headers =
-        field(":method", "POST")
-            + field(":scheme", "http")
-            + field(":authority", "node")
-            + field(":path", "/grpc.health.v1.Health/Check")
-            + field("content-type", "application/grpc")
-            + field("authorization", "Bearer shop");
-    Socket socket = open(String.join("\r\n", "PRI * HTTP/2.0", "", "SM", "", ""));
-    // SETTINGS, HEADERS and DATA make one call.
-    send(socket, frame(4, 0, 0, "") + frame(1, 4, 1, headers) + frame(0, 1, 1, "\0".repeat(5)));
-    Await.until(() -> metrics.registry().counter("phial_grpc_answered").count(), 1.0);
-    String unknownType = frame(99, 0, 0, "x".repeat(16_000));
-    while (throttled("grpc") == 0) {
-      send(socket, unknownType);
-    }
-  }
-
-  /** Encodes a header without indexing (RFC 7541, section 6.2.2). */
-  private static String field(String name, String value) {
-    return "\0" + (char) name.length() + name + (char) value.length() + value;
-  }
-
-  /** Encodes an HTTP/2 frame (RFC 9113, section 4.1). */
-  private static String frame(int type, int flags, int stream, String payload) {
-    String length = "\0" + (char) (payload.length() >> 8) + (char) (payload.length() & 0xFF);
-    return length + (char) type + (char) flags + "\0\0\0" + (char) stream + payload;
   }
 
   @Test

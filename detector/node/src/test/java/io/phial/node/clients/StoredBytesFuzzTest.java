@@ -99,7 +99,7 @@ class StoredBytesFuzzTest {
 
   @Property(tries = 10_000)
   void shouldReadShortAnswersOfNodesOrRefuseThem(@ForAll long seed) {
-    ClientEndpoints reach = new ClientEndpoints("10.0.0.1", 1, 2, 3, 4, 5, 6, 7);
+    ClientEndpoints reach = new ClientEndpoints("10.0.0.1", 1, 2, 3, 4, 5, 6);
     List<byte[]> valid =
         List.of(
             reach.encode().getBytes(),

@@ -3,13 +3,11 @@ package io.phial.node.clients;
 import static io.phial.node.clients.ShardsFixture.idOf;
 import static io.phial.node.clients.ShardsFixture.node;
 import static io.phial.node.clients.ShardsFixture.tcp;
-import static io.phial.node.clients.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.placement.View;
-import io.phial.core.registry.Verdict;
 import io.phial.node.NodeFixture;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.RecordingStore;
@@ -113,16 +111,6 @@ class WholeAnswersTest {
     assertWhole(false);
     second.takeover.onView(null, view);
     assertWhole(true);
-  }
-
-  @Test
-  void shouldCountAClientThatWasTakenOverAmongTheLiving() {
-    first.adopt(view);
-    store.records.put(theirs, ShardsFixture.record(udp(theirs), "n2", Verdict.ALIVE));
-    first.adopt(ShardsFixture.view("n1"));
-    Status unheard = answer(status.alive(theirs)).statuses().get(0);
-    assertThat(unheard.verdict()).isEqualTo("UNKNOWN");
-    assertThat(unheard.lasting().verdict()).isEqualTo("ALIVE");
   }
 
   @Test

@@ -9,7 +9,6 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.SessionlessBeatSink;
-import io.phial.node.access.grpc.HealthClient;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
 import io.phial.node.sockets.ConnectFailures;

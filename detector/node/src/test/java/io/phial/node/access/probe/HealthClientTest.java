@@ -1,9 +1,12 @@
-package io.phial.node.access.grpc;
+package io.phial.node.access.probe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.health.v1.HealthCheckResponse;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.phial.node.access.Await;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
@@ -15,8 +18,11 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class HealthClientTest {
+  private static final HealthCheckResponse SERVING =
+      HealthCheckResponse.newBuilder().setStatus(ServingStatus.SERVING).build();
+
   private final Vertx vertx = Vertx.vertx();
-  private final HealthClient client = new HealthClient(vertx);
+  private final HealthClient client = new HealthClient(vertx, 30_000);
   private final Set<HttpConnection> gone = ConcurrentHashMap.newKeySet();
 
   @AfterEach
@@ -32,7 +38,7 @@ class HealthClientTest {
           .setChunked(true)
           .putHeader("content-type", "application/grpc+proto")
           .putTrailer("grpc-status", "0")
-          .end(HealthMessages.framed(HealthMessages.response(ServingStatus.SERVING)));
+          .end(HealthMessages.framed(Buffer.buffer(SERVING.toByteArray())));
     }
   }
 

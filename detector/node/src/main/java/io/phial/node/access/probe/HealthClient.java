@@ -1,4 +1,4 @@
-package io.phial.node.access.grpc;
+package io.phial.node.access.probe;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.vertx.core.Future;
@@ -19,20 +19,15 @@ import java.util.concurrent.TimeUnit;
  * connection, because a pooled one could point to a dead host long after another host took its
  * address. Thread-safe.
  */
-public final class HealthClient {
+final class HealthClient {
   private static final int ANSWER_BYTES_MAX = 1024;
   // Closes connections to servers that accept but never respond.
   private static final int IDLE_SECONDS_MAX = 120;
 
   private final HttpClientAgent client;
 
-  /** Creates a client without connecting. */
-  public HealthClient(Vertx vertx) {
-    this(vertx, HttpClientOptions.DEFAULT_CONNECT_TIMEOUT);
-  }
-
   /** Creates a client that abandons connection attempts after this time. */
-  public HealthClient(Vertx vertx, int connectMillis) {
+  HealthClient(Vertx vertx, int connectMillis) {
     client =
         vertx.createHttpClient(
             new HttpClientOptions()
@@ -47,7 +42,7 @@ public final class HealthClient {
    *
    * @param service empty for the whole server
    */
-  public Future<Boolean> isServing(String host, int port, String service, long timeoutMillis) {
+  Future<Boolean> isServing(String host, int port, String service, long timeoutMillis) {
     HttpConnectOptions to =
         new HttpConnectOptions().setHost(host).setPort(port).setConnectTimeout(timeoutMillis);
     return client
@@ -63,7 +58,7 @@ public final class HealthClient {
     RequestOptions options =
         new RequestOptions()
             .setMethod(HttpMethod.POST)
-            .setURI(HealthMessages.PATH + "Check")
+            .setURI(HealthMessages.CHECK_PATH)
             .putHeader("content-type", "application/grpc+proto")
             .putHeader("te", "trailers");
     return connection
@@ -91,8 +86,7 @@ public final class HealthClient {
             && body.getByte(0) == 0;
     try {
       return whole
-          && HealthMessages.statusOf(body.getBuffer(HealthMessages.PREFIX_BYTES, body.length()))
-              == ServingStatus.SERVING;
+          && HealthMessages.isServing(body.getBuffer(HealthMessages.PREFIX_BYTES, body.length()));
     } catch (InvalidProtocolBufferException e) {
       return false;
     }
