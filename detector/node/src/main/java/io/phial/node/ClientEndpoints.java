@@ -12,7 +12,6 @@ import java.util.stream.Stream;
  */
 public record ClientEndpoints(
     String host, int webSocket, int mqtt, int tcp, int tcpTls, int webSocketTls, int mqttTls) {
-  private static final int WORDS_MIN = 3;
   private static final int PORTS = 6;
 
   public Buffer encode() {
@@ -22,11 +21,11 @@ public record ClientEndpoints(
 
   public static ClientEndpoints decode(Buffer text) {
     String[] words = text.toString(StandardCharsets.UTF_8).split(" ", -1);
-    if (words.length < WORDS_MIN) {
-      throw new IllegalArgumentException("ports must be 3 words or more, was " + words.length);
+    if (words.length <= PORTS) {
+      throw new IllegalArgumentException("ports must be 7 words or more, was " + words.length);
     }
     int[] port = new int[PORTS];
-    Arrays.setAll(port, i -> i + 1 < words.length ? Integer.parseInt(words[i + 1]) : 0);
+    Arrays.setAll(port, i -> Integer.parseInt(words[i + 1]));
     return new ClientEndpoints(words[0], port[0], port[1], port[2], port[3], port[4], port[5]);
   }
 }

@@ -25,7 +25,7 @@ public record ClientsQuery(
     boolean local,
     String prefix,
     List<String> readable) {
-  /** Replaces nulls with empty strings. Older nodes send no prefix. */
+  /** Replaces nulls with empty strings. */
   public ClientsQuery {
     after = after == null ? "" : after;
     prefix = prefix == null ? "" : prefix;

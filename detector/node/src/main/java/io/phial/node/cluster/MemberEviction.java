@@ -60,7 +60,7 @@ final class MemberEviction {
     return suspected;
   }
 
-  /** Returns a member's incarnation at its join; 0 for older versions, which do not report it. */
+  /** Returns a member's incarnation at its join; 0 if the member does not report it. */
   private static long incarnationOf(Member member) {
     String told = member.getAttribute(HazelcastSettings.INCARNATION_ATTRIBUTE);
     return told == null ? 0 : Long.parseLong(told);

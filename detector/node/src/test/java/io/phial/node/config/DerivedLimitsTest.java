@@ -4,8 +4,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class DerivedLimitsTest {
+  @ParameterizedTest
+  @CsvSource({"0,100", "1,100", "4,400", "8589934591,1000"})
+  void shouldScaleWithinBounds(long units, int limit) {
+    assertThat(DerivedLimits.scaled(100, units)).isEqualTo(limit);
+  }
+
+  @Test
+  void shouldDeriveLimitsFromSettings() throws ConfigException {
+    Map<String, String> flags =
+        Map.of(
+            "clients.registrations-per-second-max",
+            "50000",
+            "member.stability",
+            "10s",
+            "http.event-keep-alive",
+            "5m",
+            "profiles.iot.payload-bytes-max",
+            "1000");
+    NodeConfig config = ConfigLoader.load(null, Map.of(), flags).config();
+    assertThat(config.udp().registrationsPerSecondMax()).isEqualTo(50_000);
+    assertThat(config.clients().tenantPerSecondMax()).isEqualTo(50_000);
+    assertThat(config.cluster().operationTimeout()).hasSeconds(15);
+    assertThat(config.http().idleTimeout()).hasMinutes(10);
+    assertThat(config.protocols().payloads().bytesMax()).isEqualTo(1000);
+  }
+
   @Test
   void shouldNotCallNodesUnreachableSoonerWhenTheyAreSuspectedSooner() throws Exception {
     assertThat(CoreOptionsMapper.member(with("member.suspect-phi", "1").members()).unreachablePhi())
