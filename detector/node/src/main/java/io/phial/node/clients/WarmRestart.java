@@ -22,7 +22,9 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -68,6 +70,8 @@ final class WarmRestart {
   private final JobSnapshots jobs;
   private final AtomicBoolean writing = new AtomicBoolean();
   private final Counter failed;
+  private final Counter lost;
+  private final Set<Path> reported = ConcurrentHashMap.newKeySet();
   private volatile SavedNodeState memory = SavedNodeState.NONE;
   private volatile String era = "";
   private Round round = new Round();
@@ -116,11 +120,12 @@ final class WarmRestart {
     this.enabled = !dataDir.isEmpty();
     Path directory = Path.of(enabled ? dataDir : ".");
     this.nodesFile = new SnapshotFile(directory.resolve("nodes.snapshot"), Placement.NODES_MAX + 1);
-    this.clientsFile =
-        new SnapshotFile(directory.resolve("clients.snapshot"), config.clients().max());
+    // After a takeover, a node holds up to half as many clients again. See IdQuotas.
+    int recordsMax = config.clients().max() + config.clients().max() / 2;
+    this.clientsFile = new SnapshotFile(directory.resolve("clients.snapshot"), recordsMax);
     this.failed = Counter.builder("phial.snapshots.failed").register(meters);
-    SnapshotFile jobsFile =
-        new SnapshotFile(directory.resolve("jobs.snapshot"), config.clients().max());
+    this.lost = Counter.builder("phial.snapshots.records.lost").register(meters);
+    SnapshotFile jobsFile = new SnapshotFile(directory.resolve("jobs.snapshot"), recordsMax);
     this.jobs = new JobSnapshots(vertx, clients, selfId, jobsFile, this::onFailure);
   }
 
@@ -145,14 +150,18 @@ final class WarmRestart {
   }
 
   private SavedNodeState readNodes() {
-    try {
-      return nodesFile.exists()
-          ? SavedNodeState.decode(nodesFile.read().entries())
-          : SavedNodeState.NONE;
-    } catch (IOException e) {
-      LOG.warn("ignoring the node snapshot: {}", e.toString());
-      return SavedNodeState.NONE;
-    }
+    List<SavedNodeState> parts = read(nodesFile, WarmRestart::decodeNode);
+    SavedNodeState own = parts.isEmpty() ? SavedNodeState.NONE : parts.get(0);
+    return new SavedNodeState(
+        own.incarnation(),
+        own.era(),
+        parts.stream().flatMap(part -> part.nodes().stream()).toList());
+  }
+
+  /** Decodes one entry alone: the first has the incarnation and era, and any other has one node. */
+  private static SavedNodeState decodeNode(int index, byte[] entry) throws IOException {
+    return SavedNodeState.decode(
+        index == 0 ? List.of(entry) : List.of(SavedNodeState.NONE.encode().get(0), entry));
   }
 
   /** The nodes of the snapshot that this node was started with. */
@@ -270,30 +279,57 @@ final class WarmRestart {
   }
 
   private List<ClientRecord> readClients() {
+    long oldest = System.currentTimeMillis() - TimeUnit.DAYS.toMillis(AGE_DAYS_MAX);
+    SnapshotFile.Decoder<ClientRecord> unlessExpired =
+        (index, entry) -> {
+          ClientRecord record = SharedValueDecoder.decode(entry);
+          return record.lastSeenEpochMillis() >= oldest || record.spec().isJob() ? record : null;
+        };
+    // Jobs get the room first, because they may not beat again for a long time.
+    List<ClientRecord> savedJobs = read(jobs.file(), unlessExpired);
+    int room = clientsFile.entriesMax() - savedJobs.size();
+    List<ClientRecord> records =
+        new ArrayList<>(read(new SnapshotFile(clientsFile.path(), room), unlessExpired));
     // Jobs come last, so that they replace older records with the same id.
-    List<ClientRecord> records = new ArrayList<>(read(clientsFile));
-    records.addAll(read(jobs.file()));
+    records.addAll(savedJobs);
     return records;
   }
 
-  private static List<ClientRecord> read(SnapshotFile file) {
+  private <T> List<T> read(SnapshotFile file, SnapshotFile.Decoder<T> decoder) {
     if (!file.exists()) {
       return List.of();
     }
-    List<ClientRecord> records = new ArrayList<>();
-    long oldest = System.currentTimeMillis() - TimeUnit.DAYS.toMillis(AGE_DAYS_MAX);
-    try {
-      for (byte[] entry : file.read().entries()) {
-        ClientRecord record = SharedValueDecoder.decode(entry);
-        if (record.lastSeenEpochMillis() >= oldest || record.spec().isJob()) {
-          records.add(record);
-        }
-      }
-    } catch (IOException | IllegalArgumentException e) {
-      LOG.warn("ignoring the client snapshot {}: {}", file.path(), e.toString());
-      return List.of();
+    SnapshotFile.Content<T> content = file.read(decoder);
+    // A restore that waits for the store reads the same file again.
+    if (!content.isWhole() && reported.add(file.path())) {
+      report(file, content);
     }
-    return records;
+    return content.entries();
+  }
+
+  private void report(SnapshotFile file, SnapshotFile.Content<?> content) {
+    lost.increment((double) content.unreadable() + content.surplus());
+    if (content.damage() != null) {
+      LOG.warn(
+          "the snapshot {} is damaged ({}): read {} records and lost at least {}",
+          file.path(),
+          content.damage(),
+          content.entries().size(),
+          content.unreadable());
+    }
+    if (content.surplus() > 0) {
+      LOG.warn(
+          "skipped {} records of the snapshot {}, because clients.max and the heap leave room for {}",
+          content.surplus(),
+          file.path(),
+          file.entriesMax());
+    }
+    try {
+      LOG.warn("kept a copy of the snapshot as {}", file.keep());
+    } catch (IOException e) {
+      failed.increment();
+      LOG.warn("cannot keep a copy of the snapshot {}: {}", file.path(), e.toString());
+    }
   }
 
   /** Starts saving once per checkpoint period. */

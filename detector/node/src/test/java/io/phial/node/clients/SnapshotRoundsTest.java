@@ -73,7 +73,7 @@ class SnapshotRoundsTest {
           round();
           return Files.exists(file);
         });
-    return new SnapshotFile(file, 100).read().entries().size();
+    return new SnapshotFile(file, 100).read((index, entry) -> entry).entries().size();
   }
 
   @Test

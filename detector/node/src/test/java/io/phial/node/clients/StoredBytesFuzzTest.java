@@ -154,7 +154,7 @@ class StoredBytesFuzzTest {
   }
 
   @Property(tries = 500)
-  void shouldReadASnapshotFileOrRefuseIt(@ForAll long seed) throws IOException {
+  void shouldReadAnyDamagedSnapshotFile(@ForAll long seed) throws IOException {
     Path path = Files.createTempFile("phial-fuzz", ".snapshot");
     try {
       SnapshotFile file = new SnapshotFile(path, 1_000_000);
@@ -164,7 +164,7 @@ class StoredBytesFuzzTest {
           damaged,
           bytes -> {
             Files.write(path, bytes);
-            file.read();
+            file.read((index, entry) -> SharedValueDecoder.decode(entry));
           },
           IOException.class);
     } finally {
