@@ -32,15 +32,31 @@ public final class Slots {
     return session & MASK;
   }
 
-  /** Returns the next session in the same slot. Skips 0, which means no session. */
-  public static int sessionAfter(int session) {
-    int next = session + COUNT;
-    return next == 0 ? COUNT : next;
+  /**
+   * Whether a session belongs to a job. The top bit says so, because the node that receives a job's
+   * beat must not acknowledge it before it is confirmed.
+   */
+  public static boolean isJobSession(int session) {
+    return session < 0;
   }
 
-  /** Returns the previous session in the same slot. */
+  /** Returns a session in a slot, made from random bits. The result may be 0. */
+  public static int session(int slot, boolean isJob, int randomBits) {
+    return (isJob ? Integer.MIN_VALUE : 0) | (randomBits * COUNT & Integer.MAX_VALUE) | slot;
+  }
+
+  /** Returns the next session of the same slot and kind. Skips 0, which means no session. */
+  public static int sessionAfter(int session) {
+    return step(session, COUNT);
+  }
+
+  /** Returns the previous session of the same slot and kind. */
   public static int sessionBefore(int session) {
-    int before = session - COUNT;
-    return before == 0 ? -COUNT : before;
+    return step(session, -COUNT);
+  }
+
+  private static int step(int session, int distance) {
+    int next = (session & Integer.MIN_VALUE) | (session + distance & Integer.MAX_VALUE);
+    return next == 0 ? distance & Integer.MAX_VALUE : next;
   }
 }

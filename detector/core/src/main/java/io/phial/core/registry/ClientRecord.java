@@ -7,13 +7,15 @@ import java.util.List;
  * beat only for jobs.
  *
  * @param spec what the client declared
- * @param home the id of the node that judges it
+ * @param home the id of the node that judged it
  * @param verdict the last published verdict
  * @param lastSeenEpochMillis time of the last beat before this record was written
  * @param estimator the exported arrival estimate, at most 40 bytes; empty when there is none
  * @param quietUntilEpochMillis end of the announced silence, or 0 if there is none
  * @param sequence the last sequence number in the client's session, 1 to 65535; 0 if unknown
  * @param history the last published verdicts, oldest first; may be empty
+ * @param statedEpochMillis time of a recent statement, which older reports must not undo; or 0
+ * @param silenceMillis the silence that the next owner goes on counting after a planned move; or 0
  */
 public record ClientRecord(
     ClientSpec spec,
@@ -23,7 +25,33 @@ public record ClientRecord(
     byte[] estimator,
     long quietUntilEpochMillis,
     int sequence,
-    List<PastVerdict> history) {
+    List<PastVerdict> history,
+    long statedEpochMillis,
+    long silenceMillis) {
+
+  /** Creates a record without a recent statement or a silence. */
+  public ClientRecord(
+      ClientSpec spec,
+      String home,
+      Verdict verdict,
+      long lastSeenEpochMillis,
+      byte[] estimator,
+      long quietUntilEpochMillis,
+      int sequence,
+      List<PastVerdict> history) {
+    this(
+        spec,
+        home,
+        verdict,
+        lastSeenEpochMillis,
+        estimator,
+        quietUntilEpochMillis,
+        sequence,
+        history,
+        0,
+        0);
+  }
+
   /** Creates a record without a sequence number or history. */
   public ClientRecord(
       ClientSpec spec,
@@ -43,15 +71,28 @@ public record ClientRecord(
 
   /** Returns a copy with the given history. */
   public ClientRecord withHistory(List<PastVerdict> value) {
+    return with(verdict, value, statedEpochMillis, silenceMillis);
+  }
+
+  /** Returns a copy with the parts that the owner keeps beside the client's row. */
+  public ClientRecord with(Verdict to, List<PastVerdict> past, long stated, long silence) {
     return new ClientRecord(
         spec,
         home,
-        verdict,
+        to,
         lastSeenEpochMillis,
         estimator,
         quietUntilEpochMillis,
         sequence,
-        value);
+        past,
+        stated,
+        silence);
+  }
+
+  /** Returns the time of the last beat, statement or verdict that this record knows of. */
+  public long changedEpochMillis() {
+    long decided = history.isEmpty() ? 0 : history.get(history.size() - 1).atEpochMillis();
+    return Math.max(decided, Math.max(lastSeenEpochMillis, statedEpochMillis));
   }
 
   /** Returns whether this record of a job has a later beat than the other, or the job's end. */
@@ -63,6 +104,6 @@ public record ClientRecord(
 
   /** Returns whether the client is DEAD or LEFT. */
   public boolean isOver() {
-    return verdict == Verdict.DEAD || verdict == Verdict.LEFT;
+    return verdict.isOver();
   }
 }

@@ -43,6 +43,9 @@ final class HistoryCodec {
    * @throws IllegalArgumentException when a length or code is out of bounds
    */
   static List<PastVerdict> read(ByteBuffer in) {
+    if (!in.hasRemaining()) {
+      return List.of();
+    }
     int count = atMost("history length", in.get() & 0xFF, PastVerdict.HISTORY_MAX);
     PastVerdict[] history = new PastVerdict[count];
     for (int i = 0; i < count; i++) {

@@ -76,10 +76,6 @@ public record IntervalPreferences(
         | (viaBroker ? VIA_BROKER : 0);
   }
 
-  static boolean isMarks(int marks) {
-    return (marks & ~(CHOSEN | FOLLOWS | BACKGROUND | VIA_BROKER)) == 0;
-  }
-
   static IntervalPreferences of(int marks, int declaredMillis, int natLimitSeconds) {
     return new IntervalPreferences(
         (marks & CHOSEN) != 0,

@@ -49,11 +49,12 @@ public final class SessionAllocator {
       // A retransmitted hello gets the same reply.
       int next = shard.isSessionUsed(row) ? Slots.sessionAfter(session) : session;
       boolean isFree = next == session || shard.rowOfSession(next) == Shard.NONE;
-      if (session != 0 && isFree && isSameLife(shard.verdict(row), known, spec.incarnation())) {
+      boolean fits = session != 0 && Slots.isJobSession(session) == spec.isJob();
+      if (fits && isFree && isSameLife(shard.verdict(row), known, spec.incarnation())) {
         return new Given(next, session);
       }
     }
-    int fresh = unused(shard, Slots.slotOf(spec.id()));
+    int fresh = unused(shard, spec);
     return new Given(fresh, fresh);
   }
 
@@ -71,9 +72,9 @@ public final class SessionAllocator {
         : incarnation == 0 || incarnation == known.incarnation();
   }
 
-  private int unused(Shard shard, int slot) {
+  private int unused(Shard shard, ClientSpec spec) {
     for (int i = 0; i < TRIES_MAX; i++) {
-      int session = (random.nextInt() << 12) | slot;
+      int session = Slots.session(Slots.slotOf(spec.id()), spec.isJob(), random.nextInt());
       // The successor of a session in use may already be assigned to the same client.
       if (session != 0
           && shard.rowOfSession(session) == Shard.NONE

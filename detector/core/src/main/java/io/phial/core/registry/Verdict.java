@@ -16,6 +16,11 @@ public enum Verdict {
   /** The client said goodbye. */
   LEFT;
 
+  /** Returns whether this is DEAD or LEFT, which silence cannot change. */
+  public boolean isOver() {
+    return this == DEAD || this == LEFT;
+  }
+
   boolean mayBecome(Verdict to) {
     return switch (this) {
       case UNKNOWN -> to != UNKNOWN;

@@ -3,8 +3,8 @@ package io.phial.core.wire;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Reads and writes the short ASCII strings and varints used in frames. */
-final class WirePrimitives {
+/** Reads and writes the strings and varints of our formats. Stateless and thread-safe. */
+public final class WirePrimitives {
   private WirePrimitives() {}
 
   /** True for 1 to 64 characters of [A-Za-z0-9._-]. */
@@ -69,7 +69,7 @@ final class WirePrimitives {
   }
 
   /** Writes a number of 0 or more in groups of 7 bits, lowest first. */
-  static void writeNumber(long value, ByteBuffer out) {
+  public static void writeNumber(long value, ByteBuffer out) {
     if (value < 0) {
       throw new IllegalArgumentException("number must be 0 or more, was " + value);
     }
@@ -82,7 +82,7 @@ final class WirePrimitives {
   }
 
   /** Reads a number; refuses more than 63 bits and anything above the bound. */
-  static long readNumber(ByteBuffer in, long max) throws MalformedFrameException {
+  public static long readNumber(ByteBuffer in, long max) throws MalformedFrameException {
     long value = 0;
     for (int shift = 0; shift < 63; shift += 7) {
       need(in, 1);
@@ -98,6 +98,39 @@ final class WirePrimitives {
     throw new MalformedFrameException("number too long");
   }
 
+  /** Writes bytes after their length. */
+  public static void writeBytes(byte[] bytes, ByteBuffer out) {
+    writeNumber(bytes.length, out);
+    out.put(bytes);
+  }
+
+  /** Reads what {@link #writeBytes} wrote, without copying it. */
+  public static ByteBuffer readSlice(ByteBuffer in) throws MalformedFrameException {
+    int length = (int) readNumber(in, Integer.MAX_VALUE);
+    need(in, length);
+    ByteBuffer slice = in.slice(in.position(), length);
+    in.position(in.position() + length);
+    return slice;
+  }
+
+  /** Reads what {@link #writeBytes} wrote. */
+  public static byte[] readBytes(ByteBuffer in) throws MalformedFrameException {
+    ByteBuffer slice = readSlice(in);
+    byte[] bytes = new byte[slice.remaining()];
+    slice.get(bytes);
+    return bytes;
+  }
+
+  /** Writes any text in UTF-8, after its length. */
+  public static void writeString(String text, ByteBuffer out) {
+    writeBytes(text.getBytes(StandardCharsets.UTF_8), out);
+  }
+
+  /** Reads what {@link #writeString} wrote. */
+  public static String readString(ByteBuffer in) throws MalformedFrameException {
+    return new String(readBytes(in), StandardCharsets.UTF_8);
+  }
+
   static void need(ByteBuffer in, int bytes) throws MalformedFrameException {
     if (in.remaining() < bytes) {
       throw new MalformedFrameException("truncated");
@@ -105,7 +138,7 @@ final class WirePrimitives {
   }
 
   /** Reads one unsigned byte. */
-  static int readByte(ByteBuffer in) throws MalformedFrameException {
+  public static int readByte(ByteBuffer in) throws MalformedFrameException {
     need(in, 1);
     return in.get() & 0xFF;
   }

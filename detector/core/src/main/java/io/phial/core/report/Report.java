@@ -1,0 +1,166 @@
+package io.phial.core.report;
+
+import io.phial.core.registry.ClientSpec;
+
+/**
+ * One piece of evidence for a client's owner. Every protocol produces these and nothing else.
+ * Immutable; callers must not modify a payload afterwards.
+ *
+ * <p>A plain beat may be lost, because the next one repairs it. A <i>statement</i> may not: the
+ * access node keeps it until the owner has applied it and the store has it.
+ */
+public sealed interface Report {
+  /** The slot of a report that is about no single client. */
+  int NO_SLOT = -1;
+
+  /** Returns whom the report is about. */
+  Sender from();
+
+  /** Returns the slot whose owner gets the report, or {@link #NO_SLOT}. */
+  default int slot() {
+    return from().slot();
+  }
+
+  /** Returns whether the access node keeps the report after its sender has stopped waiting. */
+  default boolean isKept() {
+    return true;
+  }
+
+  /** A report that carries all that its client declares. */
+  sealed interface Declaring extends Report {
+    /** Returns what the client declares, with its profile applied. */
+    ClientSpec spec();
+
+    @Override
+    default Sender from() {
+      return new Sender.Named(spec().id());
+    }
+  }
+
+  /** A report for a node as a whole. */
+  sealed interface ForNode extends Report {
+    @Override
+    default Sender from() {
+      return new Sender.Named("");
+    }
+
+    @Override
+    default int slot() {
+      return NO_SLOT;
+    }
+
+    @Override
+    default boolean isKept() {
+      return false;
+    }
+  }
+
+  /**
+   * A connection names its client, or declares other values. Counts as a beat.
+   *
+   * @param openNanos for how long the connection has been open; of two, the younger one wins
+   * @param isRepeat true if the client did nothing, and the owner may just not know the connection
+   */
+  record Open(
+      Sender.Connected from,
+      ClientSpec spec,
+      ConnectionDetails details,
+      long openNanos,
+      boolean isRepeat)
+      implements Report {}
+
+  /** A datagram client asks for a session. Counts as a beat. */
+  record Register(ClientSpec spec, Caller caller) implements Declaring {
+    @Override
+    public boolean isKept() {
+      return false;
+    }
+  }
+
+  /**
+   * A beat of a registered client. A job's beat is a statement.
+   *
+   * @param payload empty to keep the previous one
+   */
+  record Beat(Sender from, byte[] payload) implements Report {}
+
+  /**
+   * A beat that registers its client if necessary, as over HTTP or from a probe.
+   *
+   * @param spec an interval of 0 keeps what was declared before
+   * @param protocol one lower-case word
+   * @param payload empty to keep the previous one
+   * @param quietMillis as in {@link Quiet}, or 0 for none
+   */
+  record DeclaredBeat(
+      ClientSpec spec, Caller caller, String protocol, byte[] payload, int quietMillis)
+      implements Declaring {
+    @Override
+    public boolean isKept() {
+      return spec.isJob() || quietMillis > 0;
+    }
+  }
+
+  /** Replaces the payload of a connected client. Not a beat. */
+  record Payload(Sender from, byte[] payload) implements Report {}
+
+  /** A beat that shows a connected client to use this interval, above 0, instead of its own. */
+  record Interval(Sender from, int millis) implements Report {}
+
+  /**
+   * A beat that announces a silence. Until it ends, neither silence nor a closed connection causes
+   * a verdict. The next beat ends it.
+   *
+   * @param millis 0 to 24 h
+   */
+  record Quiet(Sender from, int millis) implements Report {}
+
+  /** A busy node told the client to come back after this time. No beat is due before then. */
+  record Deferred(Sender from, int millis) implements Report {}
+
+  /** A connection ended without a goodbye or a failure. */
+  record Closed(Sender from, Cause cause) implements Report {
+    /** Why a connection ended. The order gives the codes on the wire, so only append. */
+    public enum Cause {
+      /** It broke or the client closed it. */
+      LOST,
+      /** The client was sent to another node. Only its silence counts. */
+      REDIRECTED,
+      /** The node is stopping, or an anonymous client has named itself. */
+      RELEASED
+    }
+  }
+
+  /** The client stops on purpose. The reason may be empty. */
+  record Goodbye(Sender from, String reason) implements Report {}
+
+  /** The client's agent says that the program has died. The reason may be empty. */
+  record Failure(Sender from, String reason) implements Report {}
+
+  /** A probe failed. Lists the client if it is new. */
+  record ProbeFailed(ClientSpec spec, String cause) implements Declaring {}
+
+  /**
+   * A client published a message at the MQTT broker.
+   *
+   * @param mayRegister false if the message says nothing about a client that is not listed
+   */
+  record BrokerMessage(ClientSpec spec, boolean mayRegister) implements Declaring {}
+
+  /**
+   * The MQTT broker published a client's last will.
+   *
+   * @param isRetained true if the will is of unknown age
+   */
+  record Will(Sender from, boolean isRetained) implements Report {}
+
+  /**
+   * The state of the connection to the MQTT broker.
+   *
+   * @param generation changes whenever messages may have been missed
+   */
+  record BrokerState(boolean isConnected, long generation) implements ForNode {}
+
+  /** A new owner asks a node to reply once it has saved the slots that it lost up to this view. */
+  record Handover(long epoch) implements ForNode {}
+}
