@@ -1,10 +1,8 @@
 package io.phial.node;
 
+import io.netty.channel.Channel;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberState;
-import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Frame;
-import io.phial.node.clients.ClientMonitor;
 import io.phial.node.cluster.ClusterStore;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.ViewStoreKind;
@@ -67,8 +65,8 @@ final class MembershipEventHandler implements GossipLoop.Listener {
   }
 
   @Override
-  public void onOtherFrame(Endpoint from, Frame frame) {
-    clients.onForwarded(from, frame);
+  public void onStream(Channel channel, byte[] unread) {
+    clients.routing().onStream(channel, unread);
   }
 
   // Peers declared this node dead and took over its clients, so its state is stale.
@@ -80,7 +78,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
     rejoining = true;
     pauseOrResume();
     view.slots().outdate();
-    clients.forgetAll();
+    clients.routing().onOwnDeath();
     events.onOwnDeath();
     store
         .rejoin()
@@ -95,7 +93,7 @@ final class MembershipEventHandler implements GossipLoop.Listener {
     view.reload();
   }
 
-  // While it rejoins, this node cannot find out whether a lost client has connected elsewhere.
+  // While it rejoins, this node does not know which slots it owns.
   private synchronized void pauseOrResume() {
     boolean pause = members.all().impaired() || rejoining;
     if (pause != paused) {

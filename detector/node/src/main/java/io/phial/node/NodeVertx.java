@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 final class NodeVertx {
   private static final Logger LOG = LoggerFactory.getLogger(NodeVertx.class);
 
-  /** One each for TCP, gossip and the view, and one for the API, timers and the bus. */
-  private static final int LOOPS_BESIDE_SHARDS = 4;
+  /** One each for TCP, routing, gossip and the view, and one for the API, timers and the bus. */
+  private static final int LOOPS_BESIDE_SHARDS = 5;
 
   private static final int NAME_SECONDS_MAX = 5;
 

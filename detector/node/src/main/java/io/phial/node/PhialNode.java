@@ -8,7 +8,6 @@ import io.phial.node.api.HealthApi;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.AccessControl;
 import io.phial.node.auth.Authenticator;
-import io.phial.node.clients.ClientMonitor;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.NodeConfig;
@@ -76,7 +75,18 @@ public final class PhialNode implements NodeHandle {
     health =
         new HealthApi(
             vertx, bind, config.health().port(), clients.queries(), authenticator, metrics);
-    ingresses = new Ingresses(vertx, config, clients, cluster, authenticator, meters);
+    ingresses =
+        new Ingresses(
+            vertx,
+            config,
+            clients.routing(),
+            clients.secrets(),
+            view.slots(),
+            clients.status(),
+            clients.queries()::nodeUrls,
+            cluster.bus(),
+            authenticator,
+            meters);
     ingresses.attachTo(api);
     admin = new AdminApi(config.log().level());
     api.admin(admin);
@@ -96,6 +106,12 @@ public final class PhialNode implements NodeHandle {
         .compose(found -> cluster.store().start())
         .compose(started -> gossip.confirmId())
         .compose(unique -> clients.restore())
+        .andThen(
+            restored -> {
+              if (restored.succeeded()) {
+                ingresses.startBroker();
+              }
+            })
         .compose(restored -> join());
   }
 
@@ -104,12 +120,13 @@ public final class PhialNode implements NodeHandle {
     ingresses.drain(clients.queries().peers());
     return clients
         .save()
-        .eventually(clients::leaveBroker)
+        .eventually(ingresses::leaveBroker)
         .eventually(view::drain)
         // From here on, closing sockets must not look like dying clients.
-        .andThen(drained -> clients.forgetAll())
+        .andThen(drained -> clients.routing().releaseAll())
         .eventually(view::stop)
         .eventually(ingresses::stop)
+        .eventually(clients.routing()::stop)
         .eventually(gossip::leave)
         .eventually(clients::stopRecording)
         .eventually(api::stop)
@@ -174,7 +191,7 @@ public final class PhialNode implements NodeHandle {
 
   private Future<Void> join() {
     gossip.join(cluster.store()::members, cluster.store()::memberIds, clients::isAnyHeardWithin);
-    return view.start(clients::onView);
+    return view.start(clients.routing()::onView);
   }
 
   /** Returns the client ports. Valid after the start. */
@@ -187,6 +204,6 @@ public final class PhialNode implements NodeHandle {
   }
 
   void forgetClients() {
-    clients.forgetAll();
+    clients.routing().releaseAll();
   }
 }

@@ -18,6 +18,11 @@ public record View(long epoch, List<NodeInfo> nodes, short[] owners) {
     return nodes.get(owners[slot]);
   }
 
+  /** Returns whether a node takes part. */
+  public boolean contains(String nodeId) {
+    return nodes.stream().anyMatch(node -> node.id().equals(nodeId));
+  }
+
   /** Returns a copy with the given epoch. */
   public View withEpoch(long other) {
     return new View(other, nodes, owners);

@@ -34,6 +34,9 @@ final class BeatHandler {
   private @Nullable ArrivalListener arrivals;
   private long repeated;
 
+  /** The age of the late beat that is being applied; -1 at all other times. */
+  private long lateNanos = -1;
+
   BeatHandler(
       PauseAwareClock clock, ClientTable clients, ClientJudge judge, IntervalAdjuster pacing) {
     this.pacing = pacing;
@@ -86,6 +89,21 @@ final class BeatHandler {
       tell(arrivals, row, sequence);
     }
     return take(row, sequence);
+  }
+
+  /** Implements {@link Shard#onLateBeat}. */
+  boolean onLateBeat(int row, int sequence, long ageNanos, long nowNanos) {
+    clock.input(nowNanos);
+    records.check(row);
+    if (recorded.contains(row) && isAccepted(row, sequence)) {
+      traces.onBeat(row);
+    }
+    lateNanos = ageNanos;
+    try {
+      return onAnyBeat(row, sequence);
+    } finally {
+      lateNanos = -1;
+    }
   }
 
   void listen(ArrivalListener listener) {
@@ -180,7 +198,7 @@ final class BeatHandler {
     CalibratedModel model = cohorts.model(row, flags);
     long localNanos = clock.localNanos();
     boolean quiet = model.lastArrivalNanos(page, at) - localNanos > 0;
-    if (RowFlags.isQuickBeat(flags) && !clock.isSettling() && !quiet) {
+    if (RowFlags.isQuickBeat(flags) && !clock.isSettling() && !quiet && lateNanos < 0) {
       page[at + RowStorage.COUNTERS] = counted(counters, sequence);
       counter.onUsualBeat(flags);
       learn(row, model, beats, true);
@@ -315,7 +333,9 @@ final class BeatHandler {
     ArrivalModel model = judge.model(row);
     long localNanos = clock.localNanos();
     long gap = localNanos - model.lastArrivalNanos(page, at);
-    if (clock.isSettling()
+    if (lateNanos >= 0) {
+      model.onQueued(page, at, localNanos - Math.min(lateNanos, gap), beats);
+    } else if (clock.isSettling()
         || clients.is(row, RowFlags.CLOSED)
         || clients.jobs().intervalNanos(row) > 0) {
       model.onQueued(page, at, localNanos, beats);
@@ -355,7 +375,11 @@ final class BeatHandler {
   /** Restarts a job's schedule now, or at the end of the silence that it just announced. */
   void countForJob(int row) {
     long quietNanos = Math.max(0, judge.lastArrivalNanos(row) - clock.localNanos());
-    clients.jobs().beat(row, clock.nowNanos() + quietNanos);
+    Job job = clients.jobs().of(row);
+    // A late beat neither moves the deadline by its delay nor moves it back.
+    long sinceNanos = job == null ? 0 : clock.nowNanos() - job.lastNanos;
+    long ageNanos = Math.max(0, Math.min(lateNanos, sinceNanos));
+    clients.jobs().beat(row, clock.nowNanos() + quietNanos - ageNanos);
   }
 
   /** Marks the client ALIVE after any sign of life. */

@@ -29,6 +29,7 @@ final class ClientJudge {
   private final ClientTraces traces;
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
   private boolean impaired;
+  private long holdNanos;
 
   ClientJudge(
       ShardOptions options,
@@ -130,6 +131,26 @@ final class ClientJudge {
     impaired = value;
   }
 
+  void hold(long nanos) {
+    holdNanos = nanos;
+  }
+
+  /** Returns the time up to which all beats have arrived. Later deadlines must wait. */
+  long horizonNanos() {
+    return clock.localNanos() - holdNanos;
+  }
+
+  /** Implements {@link Shard#onAccessNodeLost}. */
+  void accessNodeLost(int row, String node) {
+    long silenceNanos = clock.localNanos() - lastArrivalNanos(row);
+    if (verdict(row) == Verdict.ALIVE && !isJob(row) && silenceNanos >= 0) {
+      model(row).shift(records.page(row), records.at(row), silenceNanos);
+      clients.set(row, RowFlags.UNHEARD, true);
+      String reason = ClientReasonText.accessNodeLost(node);
+      change(row, Verdict.UNKNOWN, Evidence.TAKEOVER, reason, clock.localNanos(), clock.nowNanos());
+    }
+  }
+
   /** Counts a row after it was added or its spec changed. */
   void added(int row) {
     cohorts.assign(row);
@@ -147,21 +168,17 @@ final class ClientJudge {
   }
 
   private void become(int row, Verdict verdict, Evidence evidence) {
-    boolean before = isRetired(verdict(row));
-    clients.jobs().changed(row);
+    boolean before = verdict(row).isOver();
+
     count(row, -1);
     records.flags(row, RowFlags.with(records.flags(row), verdict, evidence));
     count(row, 1);
     if (before) {
       retired.remove(row);
     }
-    if (isRetired(verdict)) {
+    if (verdict.isOver()) {
       retired.add(row);
     }
-  }
-
-  private static boolean isRetired(Verdict verdict) {
-    return verdict == Verdict.DEAD || verdict == Verdict.LEFT;
   }
 
   /** A row is about to be freed. */
@@ -170,7 +187,7 @@ final class ClientJudge {
     cohorts.remove(row);
     count(row, -1);
     wheel.remove(row);
-    if (isRetired(verdict(row))) {
+    if (verdict(row).isOver()) {
       retired.remove(row);
     }
   }
@@ -179,7 +196,7 @@ final class ClientJudge {
   void moved(int from, int to) {
     cohorts.moved(from, to);
     wheel.moved(from, to);
-    if (isRetired(verdict(to))) {
+    if (verdict(to).isOver()) {
       retired.moved(from, to);
     }
   }
@@ -193,7 +210,7 @@ final class ClientJudge {
   void restored(int row, Verdict verdict, Evidence evidence, long localNanos) {
     become(row, verdict, evidence);
     clients.set(row, RowFlags.UNHEARD, true);
-    if (isRetired(verdict)) {
+    if (verdict.isOver()) {
       retire(row, localNanos);
     } else {
       arm(row);
@@ -213,18 +230,18 @@ final class ClientJudge {
   /** Handles an expired deadline. Returns true if the caller should free the row. */
   boolean onDue(int row, long localNanos, long nowNanos) {
     Verdict verdict = verdict(row);
-    if (isRetired(verdict)) {
+    if (verdict.isOver()) {
       return true;
     }
     boolean closed = clients.is(row, RowFlags.CLOSED);
     if (!(closed && verdict == Verdict.SUSPECT)) {
-      long due = closed ? localNanos : dueNanos(row, verdict);
-      if (due - localNanos > 0) {
+      long due = closed ? horizonNanos() : dueNanos(row, verdict);
+      if (due - horizonNanos() > 0) {
         schedule(row, verdict, due);
         return false;
       }
     }
-    long held = impaired ? HELD_TICKS * options.tickNanos() : unsettledNanos(row, localNanos);
+    long held = impaired ? HELD_TICKS * options.tickNanos() : 0;
     if (held <= 0 && verdict == Verdict.SUSPECT) {
       held = commonCause.delayNanos(row, intervalNanos(row), lastArrivalNanos(row), localNanos);
     }
@@ -239,13 +256,6 @@ final class ClientJudge {
     return false;
   }
 
-  /** Returns how long to delay a verdict because a partition may only just have healed. */
-  private long unsettledNanos(int row, long localNanos) {
-    long last = lastArrivalNanos(row);
-    boolean unseen = clients.is(row, RowFlags.UNHEARD) || sight.isUnseen(last);
-    return unseen && !isJob(row) ? sight.countsFrom(localNanos) - localNanos : 0;
-  }
-
   /** True if a partition or takeover could explain the client's silence. */
   boolean isOutOfSight(int row) {
     if (isReported(row)) {
@@ -253,9 +263,10 @@ final class ClientJudge {
     }
     Job job = clients.jobs().of(row);
     if (job != null) {
-      return sight.isOutOfSight(job.lastNanos - clock.stalledNanos());
+      return sight.isOutOfSight(job.lastNanos - clock.stalledNanos(), clock.localNanos());
     }
-    return clients.is(row, RowFlags.UNHEARD) || sight.isOutOfSight(lastArrivalNanos(row));
+    return clients.is(row, RowFlags.UNHEARD)
+        || sight.isOutOfSight(lastArrivalNanos(row), clock.localNanos());
   }
 
   private boolean isReported(int row) {
@@ -282,7 +293,7 @@ final class ClientJudge {
   /** The connection ended without a goodbye. */
   void closed(int row, long localNanos, long nowNanos) {
     Verdict verdict = verdict(row);
-    if (isRetired(verdict)) {
+    if (verdict.isOver()) {
       return;
     }
     boolean anonymous = clients.is(row, RowFlags.ANONYMOUS);
@@ -343,7 +354,7 @@ final class ClientJudge {
       // The node that judged the client or forwarded its beats is gone. Allow time to notice the
       // failure and to reconnect.
       grace += options.reconnectGraceNanos();
-      last = sight.countsFrom(last);
+      last = sight.countsFrom(last, interval);
     }
     long due;
     if (verdict == Verdict.SUSPECT) {
@@ -413,7 +424,7 @@ final class ClientJudge {
             ? numbers(row, localNanos).phi()
             : model.phi(records.page(row), records.at(row), localNanos);
     become(row, to, evidence);
-    if (isRetired(to)) {
+    if (to.isOver()) {
       retire(row, localNanos);
     } else if (to == Verdict.SUSPECT && evidence == Evidence.CONNECTION_CLOSED) {
       records.deadline(row, localNanos + options.reconnectGraceNanos());

@@ -125,6 +125,10 @@ final class ClientReasonText {
     return "; no beat received since " + (takenOver ? "the takeover" : "a node became unreachable");
   }
 
+  static String accessNodeLost(String node) {
+    return "was connected to node " + node + ", which is gone; the grace period starts now";
+  }
+
   static String takeover(String home, Verdict verdict) {
     return "taken over from node "
         + home

@@ -3,6 +3,8 @@ package io.phial.core.registry;
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.SessionMasterSecret;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /** Stores a shard's clients and indexes them by id and by session. */
 final class ClientTable {
@@ -22,6 +24,9 @@ final class ClientTable {
   private final RowIndex bySession;
   private final ColdFieldArena.Moved idMoved = this::idMoved;
   private int compacted;
+
+  /** Grows only when a row gets an attachment. */
+  private @Nullable Object[] attachments = new Object[0];
 
   // Never read. Stops the JIT from eliminating the prefetching reads.
   @SuppressWarnings("UnusedVariable")
@@ -75,6 +80,19 @@ final class ClientTable {
 
   TraceTable traces() {
     return traces;
+  }
+
+  @Nullable Object attachment(int row) {
+    return row < attachments.length ? attachments[row] : null;
+  }
+
+  void attach(int row, @Nullable Object value) {
+    if (row >= attachments.length && value != null) {
+      attachments = Arrays.copyOf(attachments, row + row / 8 + 64);
+    }
+    if (row < attachments.length) {
+      attachments[row] = value;
+    }
   }
 
   RowStorage records() {
@@ -180,6 +198,7 @@ final class ClientTable {
   void remove(int row) {
     capacity.onRemoved(row, id(row));
     changeSession(row, 0);
+    attach(row, null);
     jobs.remove(row);
     traces.remove(row);
     int reference = records.idReference(row);
@@ -194,6 +213,8 @@ final class ClientTable {
   private int move(int from) {
     int to = records.allocate();
     records.copy(from, to);
+    attach(to, attachment(from));
+    attach(from, null);
     jobs.moved(from, to);
     traces.moved(from, to);
     capacity.onMoved(from, to);

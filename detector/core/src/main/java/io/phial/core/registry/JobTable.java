@@ -2,7 +2,6 @@ package io.phial.core.registry;
 
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
@@ -21,29 +20,20 @@ public final class JobTable {
   private final BitSet rows = new BitSet();
   private final Map<Integer, Job> jobs = new HashMap<>();
   private final Set<Integer> unsaved = new LinkedHashSet<>();
-  private Runnable listener = () -> {};
 
   JobTable() {}
-
-  /** Sets the listener for beats, verdicts and removals of jobs. It must not call the shard. */
-  public void onChange(Runnable value) {
-    listener = value;
-  }
 
   /** Visits the row of every job. */
   public void forEachRow(IntConsumer visitor) {
     rows.stream().forEach(visitor);
   }
 
-  /** Visits jobs that beat since their last visit, oldest first. Returns true if more are left. */
-  public boolean takeUnsaved(int countMax, IntConsumer visitor) {
-    Iterator<Integer> waiting = unsaved.iterator();
-    for (int i = 0; i < countMax && waiting.hasNext(); i++) {
-      int row = waiting.next();
-      waiting.remove();
-      visitor.accept(row);
+  /** Visits jobs that beat since their last visit, oldest first. */
+  public void takeUnsaved(IntConsumer visitor) {
+    if (!unsaved.isEmpty()) {
+      unsaved.forEach(visitor::accept);
+      unsaved.clear();
     }
-    return waiting.hasNext();
   }
 
   /** Returns whether the row belongs to a job. */
@@ -91,13 +81,6 @@ public final class JobTable {
     if (job != null) {
       job.beat(atNanos);
       unsaved.add(row);
-      listener.run();
-    }
-  }
-
-  void changed(int row) {
-    if (contains(row)) {
-      listener.run();
     }
   }
 
@@ -117,7 +100,6 @@ public final class JobTable {
       rows.clear(row);
       jobs.remove(row);
       unsaved.remove(row);
-      listener.run();
     }
   }
 }

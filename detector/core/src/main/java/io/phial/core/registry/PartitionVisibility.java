@@ -9,8 +9,8 @@ package io.phial.core.registry;
  *   <li>A beat has arrived since the latest partition began. The client is judged normally.
  *   <li>No beat has arrived and a node is still unreachable. The client gets the same grace period
  *       as after a takeover, and its verdict is partial.
- *   <li>No beat has arrived and a node has returned. The grace period restarts after that node has
- *       had time to rejoin.
+ *   <li>No beat has arrived and a node has returned. While that node rejoins, verdicts stay
+ *       partial, and the client gets up to one more interval.
  * </ul>
  *
  * <p>All times use the shard's {@link PauseAwareClock}. The end of an announced silence counts as a
@@ -51,13 +51,14 @@ final class PartitionVisibility {
     return wasCut && lastNanos - cutNanos < 0;
   }
 
-  /** True if the client may be alive on the other side of an ongoing partition. */
-  boolean isOutOfSight(long lastNanos) {
-    return isOpen && isUnseen(lastNanos);
+  /** True if the client may be alive behind a node that is unreachable or still rejoining. */
+  boolean isOutOfSight(long lastNanos, long localNanos) {
+    return (isOpen || (hasFloor && floorNanos - localNanos > 0)) && isUnseen(lastNanos);
   }
 
   /** Returns the time from which an unseen client's silence counts. */
-  long countsFrom(long lastNanos) {
-    return hasFloor && floorNanos - lastNanos > 0 ? floorNanos : lastNanos;
+  long countsFrom(long lastNanos, long intervalNanos) {
+    return lastNanos
+        + (hasFloor ? Math.max(0, Math.min(floorNanos - lastNanos, intervalNanos)) : 0);
   }
 }

@@ -163,7 +163,9 @@ final class RegistrationHandler {
     if (row != NONE) {
       start(row, spec);
       long quietNanos = quietNanos(record.quietUntilEpochMillis(), nowEpochMillis);
-      restoreEstimate(row, record, PhaseSpreader.ofId(spec.id(), spreadNanos) + quietNanos);
+      long laterNanos = PhaseSpreader.ofId(spec.id(), spreadNanos) + quietNanos;
+      restoreEstimate(
+          row, record, record.silenceMillis() > 0 ? -carriedNanos(row, record) : laterNanos);
       // The record's number stops replays, but the client may have sent higher ones since. Without
       // a number, assume that it has used its session.
       records.sequence(row, record.sequence());
@@ -174,6 +176,18 @@ final class RegistrationHandler {
       restoreVerdict(row, record);
     }
     return row;
+  }
+
+  /**
+   * Returns the silence that still counts after a planned move. If each move restarted the grace
+   * period, a node that comes and goes would hide deaths. At least one more beat may arrive in
+   * time.
+   */
+  private long carriedNanos(int row, ClientRecord record) {
+    double intervals = Math.max(0, judge.profile(row).missedBeatsMin() - 1);
+    long nanosMax =
+        (long) (intervals * record.spec().intervalNanos()) + options.reconnectGraceNanos() * 5 / 3;
+    return Math.min(record.silenceMillis() * 1_000_000, nanosMax);
   }
 
   private void restoreSchedule(int row, ClientRecord record, long nowEpochMillis) {

@@ -2,6 +2,7 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the clients of one event loop and is the only writer of their records. Not thread-safe. A
@@ -27,6 +28,9 @@ public final class Shard {
 
   /** The longest silence a client can announce, in nanoseconds. Longer ones are capped. */
   public static final long QUIET_NANOS_MAX = BeatHandler.QUIET_NANOS_MAX;
+
+  /** See {@link #silenceNanos}. */
+  public static final long SILENCE_UNKNOWN = Long.MAX_VALUE;
 
   private static final int DUE_PER_TICK = 20_000;
 
@@ -169,6 +173,16 @@ public final class Shard {
   }
 
   /**
+   * As {@link #onBeat}, for a beat that was delayed between nodes or by a stall. It counts from the
+   * time when it was read and does not train phi.
+   *
+   * @param ageNanos the time since then, 0 or more
+   */
+  public boolean onLateBeat(int row, int sequence, long ageNanos, long nowNanos) {
+    return beats.onLateBeat(row, sequence, ageNanos, nowNanos);
+  }
+
+  /**
    * Records a packet from a client whose interval is a keep-alive, an upper bound on its silence. A
    * packet within the interval counts as a beat but does not affect the estimated interval.
    */
@@ -288,12 +302,56 @@ public final class Shard {
     clients.remove(row);
   }
 
+  /** Returns the object that the caller attached to a client, or null. */
+  public @Nullable Object attachment(int row) {
+    return clients.attachment(row);
+  }
+
+  /** Attaches an object to a client until it is dropped, or removes it. */
+  public void attach(int row, @Nullable Object value) {
+    records.check(row);
+    clients.attach(row, value);
+  }
+
+  /**
+   * Gives a client time to reconnect because the node that held its connection is gone. As after a
+   * takeover, an ALIVE client is UNKNOWN until it beats.
+   */
+  public void onAccessNodeLost(int row, String node, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    judge.accessNodeLost(row, node);
+  }
+
+  /**
+   * Makes each verdict wait this long after its deadline, because beats from that time may still be
+   * on their way. 0 ends the wait.
+   */
+  public void holdVerdicts(long nanos) {
+    judge.hold(nanos);
+  }
+
+  /**
+   * Returns the time since this shard last heard a client, or {@link #SILENCE_UNKNOWN} during an
+   * announced silence and until the first beat after a takeover.
+   */
+  public long silenceNanos(int row, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    Job job = clients.jobs().of(row);
+    long nanos =
+        job != null ? nowNanos - job.lastNanos : clock.localNanos() - judge.lastArrivalNanos(row);
+    return nanos < 0 || (job == null && clients.is(row, RowFlags.UNHEARD))
+        ? SILENCE_UNKNOWN
+        : nanos;
+  }
+
   /** Processes expired deadlines. Call every {@link ShardOptions#tickNanos}. */
   public void onTick(long nowNanos) {
     if (clock.tick(nowNanos)) {
       jobStalls.onTick();
       broker.onTick();
-      wheel.advance(clock.localNanos(), DUE_PER_TICK, onDue);
+      wheel.advance(judge.horizonNanos(), DUE_PER_TICK, onDue);
     }
     clients.compact(onMoved);
   }
@@ -455,8 +513,8 @@ public final class Shard {
   }
 
   /**
-   * Records that a node is reachable again. Clients that have been silent since the latest
-   * partition get the settling time plus a full grace period before they become DEAD.
+   * Records that a node is reachable again. Verdicts about clients that have been silent since the
+   * latest partition stay partial for the settling time.
    *
    * @param settleNanos time the node may need to resume forwarding beats, 0 or more
    * @param whole true if all nodes are now reachable

@@ -22,7 +22,7 @@ public record VerdictChange(
     String reason,
     long atNanos) {
   /** Begins every reason of a probed client that has never answered. */
-  public static final String NEVER_ANSWERED = "no probe has succeeded yet";
+  static final String NEVER_ANSWERED = "no probe has succeeded yet";
 
   /**
    * Returns whether this change only reflects the takeover of a healthy client: ALIVE to UNKNOWN,

@@ -1,11 +1,17 @@
 package io.phial.core.report;
 
 import io.phial.core.placement.Slots;
+import io.phial.core.wire.ClientIds;
 
 /** Names the client of a report, in the way that its protocol does. Immutable. */
 public sealed interface Sender {
   /** Returns the client's slot. */
   int slot();
+
+  /** Returns whether only a connection identifies the client. Its access node then judges it. */
+  default boolean isAnonymous() {
+    return this instanceof Connected from && from.id().startsWith(ClientIds.ANONYMOUS_PREFIX);
+  }
 
   /** A client that sends its id with each message. */
   record Named(String id) implements Sender {

@@ -4,7 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A message between nodes. */
-public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, ClientFrame, Envelope {
+public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, Frame.Hello, StreamPacket {
   /** Maximum rumours per frame. */
   int RUMOURS_MAX = 64;
 
@@ -131,6 +131,13 @@ public sealed interface Frame permits Frame.Spoken, Frame.ShortBeat, ClientFrame
    * @param answer true when the receiver's roster is wanted in return
    */
   record Sync(Speaker from, boolean answer, List<RosterSyncEntry> states) implements Spoken {}
+
+  /**
+   * Shows that a connection comes from a node of this cluster, and keeps it open.
+   *
+   * @param carriesStream true if only {@link StreamPacket}s follow
+   */
+  record Hello(boolean carriesStream) implements Frame {}
 
   /** The sender's goodbye. */
   record Leave(Speaker from) implements Spoken {}

@@ -29,21 +29,13 @@ final class FrameBodyCodec {
   private static final int JOIN_REPLY = 5;
   private static final int SYNC = 6;
   private static final int LEAVE = 7;
-  private static final int FORWARDED_BEATS = 8;
-  private static final int UNKNOWN_SESSIONS = 9;
 
+  private static final int HELLO = 8;
+  private static final int STREAM_PACKET = 9;
   private static final int CALL = 10;
   private static final int DIGEST = 11;
-  private static final int FORWARDED_WORD = 12;
-  private static final int NEW_INTERVALS = 13;
-  private static final int FORWARDED_SILENCE = 14;
   private static final int INQUIRY = 15;
   private static final int INQUIRY_REPLY = 16;
-  private static final int BROKER_REPORT = 17;
-  private static final int BROKER_ACK = 18;
-  static final int ENVELOPE = 19;
-  private static final int RECEIPT = 20;
-  private static final int TICKETED = 21;
 
   // A short beat packs its flags and health into the low bits of the type.
   private static final int SHORT_BEAT = 0x80;
@@ -98,36 +90,10 @@ final class FrameBodyCodec {
       out.putLong(digest.digest());
     } else if (frame instanceof Leave leave) {
       writeHead(LEAVE, leave.from(), out);
-    } else if (frame instanceof Envelope envelope) {
-      envelope.write(out.put((byte) ENVELOPE));
+    } else if (frame instanceof Frame.Hello hello) {
+      out.put((byte) HELLO).put((byte) (hello.carriesStream() ? 1 : 0));
     } else {
-      writeClientFrame(frame, out);
-    }
-  }
-
-  private static void writeClientFrame(Frame frame, ByteBuffer out) {
-    if (frame instanceof ForwardedBeats beats) {
-      writeForwarded(beats, out);
-    } else if (frame instanceof ForwardedBeatWithPayload word) {
-      writeWord(word, out);
-    } else if (frame instanceof ForwardedSilenceAnnouncement silence) {
-      out.put((byte) FORWARDED_SILENCE);
-      WirePrimitives.writeId(silence.sender(), out);
-      out.putInt(silence.session()).putChar(silence.sequence()).putInt(silence.silenceMillis());
-    } else if (frame instanceof TicketedFrame ticketed) {
-      ticketed.write(out.put((byte) TICKETED));
-    } else if (frame instanceof UnknownSessions unknown) {
-      writeUnknown(unknown, out);
-    } else if (frame instanceof NewIntervals told) {
-      writeIntervals(told, out);
-    } else if (frame instanceof BrokerReport report) {
-      report.write(out.put((byte) BROKER_REPORT));
-    } else if (frame instanceof BrokerReport.Ack ack) {
-      ack.write(out.put((byte) BROKER_ACK));
-    } else if (frame instanceof Envelope.Receipt receipt) {
-      receipt.write(out.put((byte) RECEIPT));
-    } else {
-      throw new IllegalStateException("frame has no type: " + frame);
+      ((StreamPacket) frame).write(out.put((byte) STREAM_PACKET));
     }
   }
 
@@ -146,28 +112,11 @@ final class FrameBodyCodec {
       case JOIN_REPLY -> new JoinReply(readSpeaker(in), readStates(in));
       case SYNC -> new Sync(readSpeaker(in), readByte(in) != 0, readStates(in));
       case LEAVE -> new Leave(readSpeaker(in));
-      case FORWARDED_BEATS -> readForwarded(in);
-      case UNKNOWN_SESSIONS -> readUnknown(in);
-      case FORWARDED_WORD -> readWord(in);
-      case NEW_INTERVALS -> readIntervals(in);
-      case FORWARDED_SILENCE -> readSilence(in);
-      case TICKETED -> TicketedFrame.read(readTicketedContent(in), in);
-      case BROKER_REPORT -> BrokerReport.read(in);
-      case BROKER_ACK -> BrokerReport.Ack.read(in);
-      case ENVELOPE -> Envelope.read(in);
-      case RECEIPT -> Envelope.Receipt.read(in);
+      case HELLO -> new Frame.Hello(readByte(in) != 0);
+      case STREAM_PACKET -> StreamPacket.read(in);
       case CALL -> new Call(readSpeaker(in), readByte(in) != 0);
       case DIGEST -> readDigest(in);
       default -> throw new MalformedFrameException(Kind.UNKNOWN, "unknown frame type");
-    };
-  }
-
-  private static ClientFrame readTicketedContent(ByteBuffer in) throws MalformedFrameException {
-    return switch (readByte(in)) {
-      case FORWARDED_BEATS -> readForwarded(in);
-      case FORWARDED_WORD -> readWord(in);
-      case FORWARDED_SILENCE -> readSilence(in);
-      default -> throw new MalformedFrameException("only forwarded datagrams have tickets");
     };
   }
 
@@ -343,117 +292,6 @@ final class FrameBodyCodec {
       states.add(new RosterSyncEntry(node, birth, incarnation, standing, evidence));
     }
     return List.copyOf(states);
-  }
-
-  /** Sender, count, then sessions (4 bytes), sequences (2), and one bit each for goodbyes. */
-  private static void writeForwarded(ForwardedBeats beats, ByteBuffer out) {
-    out.put((byte) FORWARDED_BEATS);
-    WirePrimitives.writeId(beats.sender(), out);
-    WirePrimitives.writeNumber(beats.count(), out);
-    byte[] bits = new byte[(beats.count() + 7) / 8];
-    for (int i = 0; i < beats.count(); i++) {
-      out.putInt(beats.sessions()[i]).putChar(beats.sequences()[i]);
-      bits[i / 8] |= (byte) (beats.goodbyes()[i] ? 1 << i % 8 : 0);
-    }
-    out.put(bits);
-  }
-
-  private static ForwardedBeats readForwarded(ByteBuffer in) throws MalformedFrameException {
-    String sender = WirePrimitives.readId(in);
-    int count = (int) WirePrimitives.readNumber(in, ForwardedBeats.BEATS_MAX);
-    WirePrimitives.need(in, count * 6 + (count + 7) / 8);
-    int[] sessions = new int[count];
-    char[] sequences = new char[count];
-    for (int i = 0; i < count; i++) {
-      sessions[i] = in.getInt();
-      sequences[i] = in.getChar();
-    }
-    byte[] bits = new byte[(count + 7) / 8];
-    in.get(bits);
-    boolean[] goodbyes = new boolean[count];
-    for (int i = 0; i < count; i++) {
-      goodbyes[i] = (bits[i / 8] >> i % 8 & 1) != 0;
-    }
-    return new ForwardedBeats(sender, sessions, sequences, goodbyes);
-  }
-
-  private static void writeWord(ForwardedBeatWithPayload word, ByteBuffer out) {
-    out.put((byte) FORWARDED_WORD);
-    WirePrimitives.writeId(word.sender(), out);
-    out.putInt(word.session()).putChar(word.sequence());
-    out.put((byte) word.payload().length).put(word.payload());
-  }
-
-  private static ForwardedBeatWithPayload readWord(ByteBuffer in) throws MalformedFrameException {
-    String sender = WirePrimitives.readId(in);
-    WirePrimitives.need(in, 7);
-    int session = in.getInt();
-    char sequence = in.getChar();
-    int length = in.get() & 0xFF;
-    if (length < 1 || length > BeatCodec.PAYLOAD_BYTES_MAX) {
-      throw new MalformedFrameException(Kind.MALFORMED, "payload must be 1 to 64 bytes");
-    }
-    WirePrimitives.need(in, length);
-    byte[] payload = new byte[length];
-    in.get(payload);
-    return new ForwardedBeatWithPayload(sender, session, sequence, payload);
-  }
-
-  private static ForwardedSilenceAnnouncement readSilence(ByteBuffer in)
-      throws MalformedFrameException {
-    String sender = WirePrimitives.readId(in);
-    WirePrimitives.need(in, 10);
-    int session = in.getInt();
-    char sequence = in.getChar();
-    int millis = in.getInt();
-    if (millis < 0 || millis > BeatCodec.SILENCE_MILLIS_MAX) {
-      throw new MalformedFrameException("silence must be at most 24 h");
-    }
-    return new ForwardedSilenceAnnouncement(sender, session, sequence, millis);
-  }
-
-  private static void writeUnknown(UnknownSessions unknown, ByteBuffer out) {
-    out.put((byte) UNKNOWN_SESSIONS);
-    WirePrimitives.writeId(unknown.sender(), out);
-    WirePrimitives.writeNumber(unknown.sessions().length, out);
-    for (int session : unknown.sessions()) {
-      out.putInt(session);
-    }
-  }
-
-  private static UnknownSessions readUnknown(ByteBuffer in) throws MalformedFrameException {
-    String sender = WirePrimitives.readId(in);
-    int count = (int) WirePrimitives.readNumber(in, UnknownSessions.SESSIONS_MAX);
-    WirePrimitives.need(in, count * 4);
-    int[] sessions = new int[count];
-    for (int i = 0; i < count; i++) {
-      sessions[i] = in.getInt();
-    }
-    return new UnknownSessions(sender, sessions);
-  }
-
-  private static void writeIntervals(NewIntervals told, ByteBuffer out) {
-    out.put((byte) NEW_INTERVALS);
-    WirePrimitives.writeId(told.sender(), out);
-    WirePrimitives.writeNumber(told.sessions().length, out);
-    for (int i = 0; i < told.sessions().length; i++) {
-      out.putInt(told.sessions()[i]).putChar(told.sequences()[i]).putChar(told.codes()[i]);
-    }
-  }
-
-  private static NewIntervals readIntervals(ByteBuffer in) throws MalformedFrameException {
-    String sender = WirePrimitives.readId(in);
-    int count = (int) WirePrimitives.readNumber(in, NewIntervals.SESSIONS_MAX);
-    WirePrimitives.need(in, count * 8);
-    int[] sessions = new int[count];
-    char[] sequences = new char[count];
-    char[] codes = new char[count];
-    for (int i = 0; i < count; i++) {
-      sessions[i] = in.getInt();
-      sequences[i] = in.getChar();
-      codes[i] = in.getChar();
-    }
-    return new NewIntervals(sender, sessions, sequences, codes);
   }
 
   private static int health(int health) {

@@ -16,9 +16,7 @@ public final class GossipBandwidthLimit {
     /** Rumours and joins. Sent if the budget covers them. */
     RUMOURS,
     /** Rosters. Sent if half of the budget would remain. */
-    EXCHANGE,
-    /** Forwarded client traffic. Limited elsewhere and not counted here. */
-    CLIENTS
+    EXCHANGE
   }
 
   private static final double NANOS_PER_SECOND = 1e9;
@@ -49,7 +47,7 @@ public final class GossipBandwidthLimit {
     if (frame instanceof Frame.JoinReply || frame instanceof Frame.Sync) {
       return Share.EXCHANGE;
     }
-    return frame instanceof ClientFrame || frame instanceof Envelope ? Share.CLIENTS : Share.BEATS;
+    return Share.BEATS;
   }
 
   /**
@@ -63,12 +61,12 @@ public final class GossipBandwidthLimit {
     refill(nowNanos);
     boolean goes =
         switch (share) {
-          case BEATS, CLIENTS -> true;
+          case BEATS -> true;
           case RUMOURS -> left >= bytes;
           // A full bucket admits any roster, so that large ones are not starved.
           case EXCHANGE -> left - bytes >= bytesPerSecond / 2 || left >= bytesPerSecond;
         };
-    if (goes && share != Share.CLIENTS) {
+    if (goes) {
       left -= bytes;
     }
     return goes;

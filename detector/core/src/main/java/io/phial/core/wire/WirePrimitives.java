@@ -131,6 +131,12 @@ public final class WirePrimitives {
     return new String(readBytes(in), StandardCharsets.UTF_8);
   }
 
+  /** Reads a number of eight bytes. */
+  public static long readLong(ByteBuffer in) throws MalformedFrameException {
+    need(in, Long.BYTES);
+    return in.getLong();
+  }
+
   static void need(ByteBuffer in, int bytes) throws MalformedFrameException {
     if (in.remaining() < bytes) {
       throw new MalformedFrameException("truncated");

@@ -94,7 +94,9 @@ final class ClusterSeal {
   byte[] pack(ClientRecord record) {
     String id = record.spec().id();
     byte[] bytes = ClientRecordCodec.encode(record);
-    return pack(HazelcastSettings.CLIENTS_MAP, id, RecordFilter.version(record), bytes);
+    // When stores merge, the later beat or statement wins.
+    long version = Math.max(record.lastSeenEpochMillis(), record.statedEpochMillis());
+    return pack(HazelcastSettings.CLIENTS_MAP, id, version, bytes);
   }
 
   /** Reads a client record. On failure, counts it and returns empty. */

@@ -52,23 +52,19 @@ public interface ClusterStore extends SharedLog {
    */
   void retireRecords(Collection<ClientRecord> records);
 
-  /** Queues records to be removed. */
-  void removeRecords(Collection<String> ids);
-
-  /** Cancels a client's queued change, because another node has a newer record. */
-  void withdrawRecord(String id);
-
   /** Returns the number of queued record changes, which other nodes may not see yet. */
   int recordsWaiting();
 
-  /** One client's record. */
-  Future<Optional<ClientRecord>> readRecord(String id);
-
   /**
-   * Reads all records in the given slots, plus those of clients connected to the given nodes.
-   * Datagram clients match by slot only, regardless of the home in their record.
+   * Writes a client's queued change first. Completes when the store has it, however long that is.
    */
-  Future<List<ClientRecord>> readRecords(BitSet slots, Collection<String> homes);
+  Future<Void> whenWritten(String id);
+
+  /** As {@link #whenWritten(String)}, for all clients in the given slots. */
+  Future<Void> whenWritten(BitSet slots);
+
+  /** Reads all records in the given slots. */
+  Future<List<ClientRecord>> readRecords(BitSet slots);
 
   /**
    * Evicts a node that gossip declared dead. If the node has already restarted and joined the store

@@ -6,11 +6,13 @@ import com.hazelcast.config.Config;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.map.IMap;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.wire.CurrentKeyRing;
 import io.phial.node.cluster.ClusterException.Reason;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.net.InetSocketAddress;
@@ -235,14 +237,18 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   }
 
   @Override
-  public void removeRecords(Collection<String> ids) {
-    ids.forEach(id -> enqueue(id, RecordChange.REMOVE));
-    writer.kick();
+  public Future<Void> whenWritten(String id) {
+    return Future.fromCompletionStage(queue.whenWritten(id));
   }
 
   @Override
-  public void withdrawRecord(String id) {
-    queue.forget(id);
+  public Future<Void> whenWritten(BitSet slots) {
+    return Future.fromCompletionStage(
+        CompletableFuture.allOf(
+            queue.pending().keySet().stream()
+                .filter(id -> slots.get(Slots.slotOf(id)))
+                .map(queue::whenWritten)
+                .toArray(CompletableFuture[]::new)));
   }
 
   @Override
@@ -255,23 +261,8 @@ public final class HazelcastCluster implements ClusterStore, NodeBus {
   }
 
   @Override
-  public Future<Optional<ClientRecord>> readRecord(String id) {
-    RecordChange pending = queue.pending(id);
-    return operations.run(
-        "read record",
-        joined ->
-            pending == null
-                ? joined.clients().getAsync(id)
-                : CompletableFuture.<byte @Nullable []>completedFuture(null),
-        bytes ->
-            pending != null
-                ? pending.record()
-                : Optional.ofNullable(bytes).flatMap(packed -> seal.record(id, packed)));
-  }
-
-  @Override
-  public Future<List<ClientRecord>> readRecords(BitSet slots, Collection<String> homes) {
-    RecordFilter filter = new RecordFilter(slots, homes);
+  public Future<List<ClientRecord>> readRecords(BitSet slots) {
+    RecordFilter filter = new RecordFilter(slots);
     return operations.run(
         "read records", joined -> reader.read(joined.scan(), filter), records -> records);
   }

@@ -2,8 +2,11 @@ package io.phial.node.cluster;
 
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Queues the latest unwritten change per client id. Above {@code capacity} ids, the oldest change
@@ -17,6 +20,11 @@ final class RecordQueue {
   private final LinkedHashMap<String, RecordChange> waiting = new LinkedHashMap<>();
   private Map<String, RecordChange> underWay = Map.of();
 
+  /** The waiting changes that somebody awaits. They go first, and are never dropped. */
+  private final Map<String, CompletableFuture<Void>> awaited = new LinkedHashMap<>();
+
+  private final Map<String, CompletableFuture<Void>> awaitedUnderWay = new HashMap<>();
+
   RecordQueue(int capacity) {
     this.capacity = capacity;
   }
@@ -25,32 +33,52 @@ final class RecordQueue {
   synchronized int offer(String id, RecordChange change) {
     int dropped = 0;
     if (waiting.size() >= capacity && !waiting.containsKey(id)) {
-      waiting.remove(waiting.keySet().iterator().next());
-      dropped = 1;
+      Optional<String> oldest =
+          waiting.keySet().stream().filter(other -> !awaited.containsKey(other)).findFirst();
+      oldest.ifPresent(waiting::remove);
+      dropped = oldest.isPresent() ? 1 : 0;
     }
     waiting.put(id, change);
     return dropped;
   }
 
-  /** Takes the oldest changes. Returns none while another batch is in flight. */
+  /** Completes when the id's latest change is written; never, if the queue is cleared first. */
+  synchronized CompletableFuture<Void> whenWritten(String id) {
+    if (!waiting.containsKey(id) && !underWay.containsKey(id)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return (waiting.containsKey(id) ? awaited : awaitedUnderWay)
+        .computeIfAbsent(id, key -> new CompletableFuture<>());
+  }
+
+  /** Takes the awaited changes, then the oldest. Returns none while another batch is in flight. */
   synchronized Map<String, RecordChange> take(int max) {
     if (!underWay.isEmpty() || waiting.isEmpty()) {
       return Map.of();
     }
     Map<String, RecordChange> batch = new LinkedHashMap<>();
-    var each = waiting.entrySet().iterator();
-    while (batch.size() < max && each.hasNext()) {
-      var change = each.next();
-      batch.put(change.getKey(), change.getValue());
-      each.remove();
+    for (String id :
+        Stream.concat(awaited.keySet().stream(), waiting.keySet().stream())
+            .distinct()
+            .limit(max)
+            .toList()) {
+      batch.put(id, waiting.remove(id));
+      Optional.ofNullable(awaited.remove(id))
+          .ifPresent(written -> awaitedUnderWay.put(id, written));
     }
     underWay = batch;
     return batch;
   }
 
   /** Marks the batch in flight as written. */
-  synchronized void done() {
-    underWay = Map.of();
+  void done() {
+    List<CompletableFuture<Void>> written;
+    synchronized (this) {
+      underWay = Map.of();
+      written = List.copyOf(awaitedUnderWay.values());
+      awaitedUnderWay.clear();
+    }
+    written.forEach(each -> each.complete(null));
   }
 
   /**
@@ -64,38 +92,33 @@ final class RecordQueue {
       if (waiting.containsKey(change.getKey())) {
         continue;
       }
-      if (waiting.size() >= capacity) {
+      if (waiting.size() >= capacity && !awaitedUnderWay.containsKey(change.getKey())) {
         dropped++;
       } else {
         waiting.put(change.getKey(), change.getValue());
       }
     }
+    awaitedUnderWay.forEach(
+        (id, earlier) -> {
+          // A later change of the id includes this one.
+          CompletableFuture<Void> later = awaited.putIfAbsent(id, earlier);
+          if (later != null) {
+            var unused = later.thenRun(() -> earlier.complete(null));
+          }
+        });
+    awaitedUnderWay.clear();
     underWay = Map.of();
     return dropped;
-  }
-
-  /** Cancels an id's queued change. A change in flight will not be retried. */
-  synchronized void forget(String id) {
-    waiting.remove(id);
-    if (underWay.containsKey(id)) {
-      // Copy the batch, because the writer is reading it.
-      underWay = new LinkedHashMap<>(underWay);
-      underWay.remove(id);
-    }
   }
 
   /** Discards all changes and returns their number. */
   synchronized int clear() {
     int size = size();
     waiting.clear();
+    awaited.clear();
+    awaitedUnderWay.clear();
     underWay = Map.of();
     return size;
-  }
-
-  /** The pending change of an id, or null when there is none. */
-  synchronized @Nullable RecordChange pending(String id) {
-    RecordChange change = waiting.get(id);
-    return change != null ? change : underWay.get(id);
   }
 
   /** Returns a copy of all pending changes. */

@@ -66,7 +66,6 @@ final class RecordScan {
       for (CompletableFuture<Set<Map.Entry<String, byte[]>>> part : parts) {
         for (Map.Entry<String, byte[]> entry : part.join()) {
           seal.record(entry.getKey(), entry.getValue())
-              .filter(filter::matches)
               .ifPresent(record -> found.put(entry.getKey(), record));
         }
       }

@@ -7,6 +7,7 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.node.cluster.ClusterException.Reason;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
@@ -128,20 +129,21 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
 
   @Override
   public void retireRecords(Collection<ClientRecord> over) {
-    removeRecords(over.stream().map(record -> record.spec().id()).toList());
-  }
-
-  @Override
-  public void removeRecords(Collection<String> ids) {
     synchronized (this) {
-      ids.forEach(id -> records.remove(Slots.slotOf(id), id));
+      over.forEach(record -> records.remove(Slots.slotOf(record.spec().id()), record.spec().id()));
     }
-    meters.recordsWritten.increment(ids.size());
+    meters.recordsWritten.increment(over.size());
   }
 
-  /** Does nothing, because writes are never queued. */
   @Override
-  public void withdrawRecord(String id) {}
+  public Future<Void> whenWritten(String id) {
+    return Future.succeededFuture();
+  }
+
+  @Override
+  public Future<Void> whenWritten(BitSet slots) {
+    return Future.succeededFuture();
+  }
 
   @Override
   public int recordsWaiting() {
@@ -149,33 +151,15 @@ public final class SingleNodeCluster implements ClusterStore, NodeBus {
   }
 
   @Override
-  public Future<Optional<ClientRecord>> readRecord(String id) {
-    return operate(
-        "read record",
-        () ->
-            Optional.ofNullable(records.get(Slots.slotOf(id), id)).map(SharedValueDecoder::decode));
+  public Future<List<ClientRecord>> readRecords(BitSet slots) {
+    return operate("read records", () -> find(slots));
   }
 
-  @Override
-  public Future<List<ClientRecord>> readRecords(BitSet slots, Collection<String> homes) {
-    return operate("read records", () -> find(slots, homes));
-  }
-
-  private List<ClientRecord> find(BitSet slots, Collection<String> homes) {
+  private List<ClientRecord> find(BitSet slots) {
     List<ClientRecord> found = new ArrayList<>();
-    for (int slot = 0; slot < Slots.COUNT; slot++) {
-      boolean isWanted = slots.get(slot);
-      if (isWanted || !homes.isEmpty()) {
-        records.forEach(
-            slot,
-            bytes -> {
-              ClientRecord record = SharedValueDecoder.decode(bytes);
-              if (isWanted || RecordFilter.isAtHome(record, homes)) {
-                found.add(record);
-              }
-            });
-      }
-    }
+    slots.stream()
+        .forEach(
+            slot -> records.forEach(slot, bytes -> found.add(SharedValueDecoder.decode(bytes))));
     return found;
   }
 

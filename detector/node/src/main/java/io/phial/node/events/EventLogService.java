@@ -1,6 +1,10 @@
 package io.phial.node.events;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.owner.Takeover;
+import io.phial.core.registry.Evidence;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Verdict;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.ClusterStore;
 import io.phial.node.config.NodeConfig;
@@ -14,13 +18,14 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientOptions;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 import java.util.zip.CRC32;
 
@@ -83,17 +88,39 @@ public final class EventLogService {
     nodes = new NodeVerdictReconciler(id, follower::nodeVerdict, e -> offer(e, false));
   }
 
+  /** Returns the last event of each client in this node's copy of the log. Reads all of it. */
+  public Map<String, Takeover.LastEvent> lastEvents() {
+    Map<String, Takeover.LastEvent> last = new HashMap<>();
+    for (EventJournal.Item item : journal.read(0, config.events().capacity()).items()) {
+      VerdictEvent event = item.event();
+      if (event != null && event.origin() != null && event.kind() == VerdictEvent.Kind.CLIENT) {
+        Verdict to = Verdict.valueOf(event.to());
+        Evidence evidence =
+            to == Verdict.LEFT
+                ? Evidence.GOODBYE
+                : to == Verdict.ALIVE ? Evidence.BEAT : Evidence.SILENCE;
+        PastVerdict verdict = new PastVerdict(event.atEpochMillis(), to, evidence, event.reason());
+        last.merge(
+            event.id(),
+            new Takeover.LastEvent(event.origin().judge(), verdict),
+            (a, b) -> a.verdict().atEpochMillis() > b.verdict().atEpochMillis() ? a : b);
+      }
+    }
+    return last;
+  }
+
   /** This node's copy of the log. */
   public EventJournal journal() {
     return journal;
   }
 
   /**
-   * Starts to read and write the log and to call webhooks.
+   * Starts to read and write the log and to call webhooks. Call it before the store starts.
    *
    * @param status used to check verdicts that may be stale after a partition
    */
   public void start(StatusFeed status) {
+    broadcast.listen(events -> loop.runOnContext(v -> onNews(events)));
     int clientsMax = config.clients().max();
     var repair =
         new StaleVerdictRepair(
@@ -104,21 +131,6 @@ public final class EventLogService {
           vertx.setPeriodic(TICK_MILLIS, id -> tick(repair));
           vertx.setPeriodic(READ_MILLIS, id -> follower.poll());
           startWebhooks(config.webhooks());
-        });
-  }
-
-  /**
-   * Listens to the verdicts of other nodes. Call it before the store starts.
-   *
-   * @param listener receives the deciding node's id and its verdict about a client
-   */
-  public void listen(BiConsumer<String, VerdictEvent> listener) {
-    broadcast.listen(
-        (node, events) -> {
-          events.stream()
-              .filter(event -> event.kind() == VerdictEvent.Kind.CLIENT)
-              .forEach(event -> listener.accept(node, event));
-          loop.runOnContext(v -> onNews(events));
         });
   }
 

@@ -1,6 +1,7 @@
 package io.phial.node.gossip;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.Channel;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberEvent;
 import io.phial.core.member.MemberOptions;
@@ -112,8 +113,13 @@ public final class GossipLoop extends VerticleBase {
     /** A new snapshot is available. */
     void onSnapshot(Snapshot snapshot);
 
-    /** A frame arrived that is not about membership. */
-    void onOtherFrame(Endpoint from, Frame frame);
+    /**
+     * Another node has opened a connection for its stream. The listener takes it over.
+     *
+     * @param channel without handlers, and still on the gossip event loop
+     * @param unread what has arrived behind the first frame
+     */
+    void onStream(Channel channel, byte[] unread);
   }
 
   private final NodeConfig config;
@@ -159,12 +165,10 @@ public final class GossipLoop extends VerticleBase {
 
   @Override
   public Future<?> start() {
-    String id = self.id();
     GossipSeal seal = new GossipSeal(config.cluster().name(), config.gossip(), keys, registry);
     GossipMeters meters = meters();
     transport =
-        new GossipTransport(
-            vertx, context, id, config.gossip(), seal, meters, new TransportListener());
+        new GossipTransport(vertx, context, config.gossip(), seal, meters, new TransportListener());
     return transport
         .start(new Endpoint(config.node().bind(), config.gossip().bindPort()))
         .onSuccess(
@@ -256,11 +260,6 @@ public final class GossipLoop extends VerticleBase {
     return snapshot;
   }
 
-  /** Sends a datagram for another component. Thread-safe. */
-  void send(Endpoint to, Frame frame) {
-    require().forward(to, frame);
-  }
-
   private GossipTransport require() {
     GossipTransport opened = transport;
     if (opened == null) {
@@ -276,7 +275,7 @@ public final class GossipLoop extends VerticleBase {
         id -> {
           if (joined) {
             guarded(() -> membership.onTick(System.nanoTime()));
-            guarded(() -> require().router().onTick(System.nanoTime()));
+
           } else {
             start.onTick(System.nanoTime());
           }
@@ -310,7 +309,7 @@ public final class GossipLoop extends VerticleBase {
     snapshotNanos = now;
     turnedAway = membership.turnedAway();
     List<Member> members = membership.members(now);
-    require().router().onMembers(members);
+
     snapshot =
         new Snapshot(
             members,
@@ -334,9 +333,12 @@ public final class GossipLoop extends VerticleBase {
         } else {
           start.onFrame(from, frame, System.nanoTime());
         }
-      } else {
-        listener.onOtherFrame(from, frame);
       }
+    }
+
+    @Override
+    public void onStream(Channel channel, byte[] unread) {
+      listener.onStream(channel, unread);
     }
 
     @Override

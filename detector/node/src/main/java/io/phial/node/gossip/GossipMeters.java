@@ -3,7 +3,6 @@ package io.phial.node.gossip;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.member.ClientFrameRouter.Outcome;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.wire.GossipBandwidthLimit.Share;
@@ -25,7 +24,7 @@ final class GossipMeters {
   private final Counter framesOut;
   private final Map<Kind, Counter> dropped = new EnumMap<>(Kind.class);
   private final Map<Share, Counter> withheld = new EnumMap<>(Share.class);
-  private final Map<Outcome, Counter> routed = new EnumMap<>(Outcome.class);
+
   private final Counter udpIn;
   private final Counter udpOut;
   private final Counter tcpIn;
@@ -48,13 +47,6 @@ final class GossipMeters {
           share,
           Counter.builder("phial.gossip.frames.withheld")
               .tag("share", share.name().toLowerCase(Locale.ROOT))
-              .register(registry));
-    }
-    for (Outcome outcome : Outcome.values()) {
-      routed.put(
-          outcome,
-          Counter.builder("phial.forwarded.frames")
-              .tag("outcome", outcome.name().toLowerCase(Locale.ROOT))
               .register(registry));
     }
     udpIn = bytes("in", "udp");
@@ -125,10 +117,6 @@ final class GossipMeters {
 
   void withheld(Share share) {
     withheld.get(share).increment();
-  }
-
-  void routed(Outcome outcome) {
-    routed.get(outcome).increment();
   }
 
   void refused() {

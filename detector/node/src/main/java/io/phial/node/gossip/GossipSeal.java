@@ -61,8 +61,8 @@ public final class GossipSeal {
       AesGcmSeal first = seal(cluster, keys);
       AesGcmSeal second = seal(cluster, keys);
       seals = List.of(first, second);
-      datagrams = codec(cluster, first);
-      streams = codec(cluster, second);
+      datagrams = codec(cluster, config.seal(), first);
+      streams = codec(cluster, config.seal(), second);
     }
     changed = reloads(meters, "changed");
     failed = reloads(meters, "failed");
@@ -84,9 +84,10 @@ public final class GossipSeal {
     return new AesGcmSeal(cluster, sealing.ring(), sealing::newSalt, guard);
   }
 
-  private FrameCodec codec(String cluster, AesGcmSeal sealed) {
+  /** Returns a codec that writes and accepts frames as {@code gossip.seal} says. */
+  public static FrameCodec codec(String cluster, SealKind kind, AesGcmSeal sealed) {
     FrameSeal plain = FrameCodec.plainSeal(cluster);
-    return switch (config.seal()) {
+    return switch (kind) {
       case SEALED -> new FrameCodec(cluster, sealed);
       case MIXED -> new FrameCodec(cluster, sealed, plain);
       case PLAIN -> new FrameCodec(cluster, plain, sealed);

@@ -3,7 +3,6 @@ package io.phial.node.gossip;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Frame;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
@@ -104,11 +103,6 @@ public final class GossipService implements MembershipSource {
   public Future<Void> leave() {
     GossipLoop open = loop;
     return open == null ? Future.succeededFuture() : open.leave();
-  }
-
-  /** Sends a datagram for another component. */
-  public void send(Endpoint to, Frame frame) {
-    opened().send(to, frame);
   }
 
   /** True when a node of this cluster was heard at that gossip address. */

@@ -1,13 +1,13 @@
 package io.phial.node.gossip;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.netty.channel.Channel;
 import io.phial.core.member.ProbeResult;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.MalformedFrameException.Kind;
-import io.phial.core.wire.UnknownSessions;
 import io.phial.node.sockets.ConnectFailures;
 import io.phial.node.sockets.FairShares;
 import io.phial.node.sockets.OpenFileBudget;
@@ -15,6 +15,7 @@ import io.phial.node.sockets.SourceAddress;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetServer;
@@ -52,13 +53,13 @@ final class GossipStreams {
   private static final int LENGTH_BYTES = 4;
 
   private final Vertx vertx;
-  private final String selfId;
+
   private final int connectionsMax;
   private final long idleMillis;
   private final FrameCodec codec;
   private final GossipMeters meters;
   private final BiConsumer<Endpoint, Frame> onFrame;
-  private final BiConsumer<String, Boolean> onLost;
+  private final GossipTransport.Listener listener;
   private final NetClient client;
   private final Map<String, CrashDetectionConnection> crashConnections = new HashMap<>();
   private final FairShares<Reader> unauthenticated = new FairShares<>();
@@ -74,29 +75,23 @@ final class GossipStreams {
   private int inbound;
   private int outbound;
 
-  /**
-   * Creates the streams without opening the port.
-   *
-   * @param onLost receives the id of an observed node whose connection ended, and whether it closed
-   *     cleanly
-   */
+  /** Creates the streams without opening the port. */
   GossipStreams(
       Vertx vertx,
-      String selfId,
       int connectionsMax,
       long idleMillis,
       FrameCodec codec,
       GossipMeters meters,
       BiConsumer<Endpoint, Frame> onFrame,
-      BiConsumer<String, Boolean> onLost) {
+      GossipTransport.Listener listener) {
     this.vertx = vertx;
-    this.selfId = selfId;
+
     this.connectionsMax = connectionsMax;
     this.idleMillis = idleMillis;
     this.codec = codec;
     this.meters = meters;
     this.onFrame = onFrame;
-    this.onLost = onLost;
+    this.listener = listener;
     this.client =
         vertx.createNetClient(
             new NetClientOptions()
@@ -132,7 +127,7 @@ final class GossipStreams {
 
   /** Encodes a frame with its length prefix. */
   Buffer encode(Frame frame) {
-    boolean small = frame instanceof UnknownSessions;
+    boolean small = frame instanceof Frame.Hello;
     ByteBuffer buffer =
         ByteBuffer.allocate(small ? FrameCodec.DATAGRAM_BYTES_MAX : FrameCodec.STREAM_BYTES_MAX);
     int length = codec.encode(frame, buffer);
@@ -192,15 +187,15 @@ final class GossipStreams {
   }
 
   private CrashDetectionConnection open(String id, Endpoint to) {
-    // This empty frame only authenticates the sender.
+
     CrashDetectionConnection line =
         new CrashDetectionConnection(
             vertx,
             client,
             to,
-            () -> encode(new UnknownSessions(selfId, new int[0])),
+            () -> encode(new Frame.Hello(false)),
             Math.max(1, idleMillis / KEEP_ALIVES_PER_IDLE),
-            closed -> onLost.accept(id, closed));
+            closed -> listener.onConnectionLost(id, closed));
     line.connect();
     return line;
   }
@@ -315,11 +310,24 @@ final class GossipStreams {
       }
     }
 
+    /** Reports must not load the gossip loop, so their connection moves to another. */
+    private void handOver() {
+      byte[] unread = pending.getBytes();
+      ended();
+      Channel channel = ((NetSocketInternal) connection).channelHandlerContext().channel();
+      channel.pipeline().toMap().values().forEach(channel.pipeline()::remove);
+      listener.onStream(channel, unread);
+    }
+
     private void take(byte[] bytes) {
       try {
         Frame frame = codec.decode(ByteBuffer.wrap(bytes));
         noStranger();
-        onFrame.accept(from, frame);
+        if (frame instanceof Frame.Hello hello && hello.carriesStream()) {
+          handOver();
+        } else {
+          onFrame.accept(from, frame);
+        }
       } catch (MalformedFrameException e) {
         meters.dropped(e.kind());
         // An unknown frame may come from a newer node. Any other error closes the connection.

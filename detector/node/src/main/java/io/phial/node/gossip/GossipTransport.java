@@ -1,10 +1,9 @@
 package io.phial.node.gossip;
 
+import io.netty.channel.Channel;
 import io.netty.util.NetUtil;
-import io.phial.core.member.ClientFrameRouter;
 import io.phial.core.member.ProbeResult;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Envelope;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.GossipBandwidthLimit;
@@ -24,7 +23,6 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,16 +30,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends and receives sealed frames within the bandwidth budget, over UDP and TCP ({@link
- * GossipStreams}) on the same port number. Confined to one context, except for {@link #forward}.
+ * GossipStreams}) on the same port number. Confined to one context.
  */
 final class GossipTransport {
   private static final Logger LOG = LoggerFactory.getLogger(GossipTransport.class);
-
-  /**
-   * Maximum frames from other components queued for the gossip event loop. Excess frames are
-   * dropped.
-   */
-  private static final int FORWARDS_MAX = 1024;
 
   /** One byte over the limit, to detect oversized datagrams. */
   private static final int READ_BYTES_MAX = FrameCodec.DATAGRAM_BYTES_MAX + 1;
@@ -56,6 +48,9 @@ final class GossipTransport {
   interface Listener {
     /** A valid frame arrived from this cluster. */
     void onFrame(Endpoint from, Frame frame);
+
+    /** As {@link GossipLoop.Listener#onStream}. */
+    void onStream(Channel channel, byte[] unread);
 
     /** The connection to an observed node ended. {@code closed} is true for a clean close. */
     void onConnectionLost(String nodeId, boolean closed);
@@ -72,9 +67,9 @@ final class GossipTransport {
   private final GossipMeters meters;
   private final GossipBandwidthLimit budget;
   private final GossipStreams streams;
-  private final ClientFrameRouter router;
+
   private final ByteBuffer out = ByteBuffer.allocate(FrameCodec.DATAGRAM_BYTES_MAX);
-  private final AtomicInteger forwards = new AtomicInteger();
+
   private @Nullable DatagramPort port;
   private boolean stopped;
   private long refusedNanos = System.nanoTime() - REFUSAL_NANOS;
@@ -83,7 +78,6 @@ final class GossipTransport {
   GossipTransport(
       Vertx vertx,
       Context context,
-      String nodeId,
       NodeConfig.Gossip config,
       GossipSeal seal,
       GossipMeters meters,
@@ -93,17 +87,16 @@ final class GossipTransport {
     this.listener = listener;
     this.meters = meters;
     this.budget = new GossipBandwidthLimit(config.bytesPerSecondMax());
-    this.router = new ClientFrameRouter(nodeId, this::send, listener::onFrame, meters::routed);
+
     this.streams =
         new GossipStreams(
             vertx,
-            nodeId,
             config.connectionsMax(),
             config.idleTimeout().toMillis(),
             seal.streams(),
             meters,
             this::deliver,
-            listener::onConnectionLost);
+            listener);
   }
 
   /** Opens the datagram socket and the server on the same port number. */
@@ -155,25 +148,6 @@ final class GossipTransport {
     return host == null
         ? InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port())
         : new InetSocketAddress(host, endpoint.port());
-  }
-
-  /** Sends a datagram for another component. Thread-safe. */
-  void forward(Endpoint to, Frame frame) {
-    if (forwards.incrementAndGet() > FORWARDS_MAX) {
-      forwards.decrementAndGet();
-      meters.withheld(GossipBandwidthLimit.shareOf(frame));
-      return;
-    }
-    context.runOnContext(
-        v -> {
-          forwards.decrementAndGet();
-          router.send(to, frame, System.nanoTime());
-        });
-  }
-
-  /** Routes the frames of {@link #forward}. The caller supplies its members and ticks. */
-  ClientFrameRouter router() {
-    return router;
   }
 
   /** Sends a frame over a new connection, best effort. */
@@ -255,11 +229,7 @@ final class GossipTransport {
   private void deliver(Endpoint from, Frame frame) {
     meters.taken();
     try {
-      if (frame instanceof Envelope envelope) {
-        router.onEnvelope(from, envelope);
-      } else {
-        listener.onFrame(from, frame);
-      }
+      listener.onFrame(from, frame);
     } catch (RuntimeException e) {
       LOG.error("failed to handle a frame from {}; dropped", from, e);
     }

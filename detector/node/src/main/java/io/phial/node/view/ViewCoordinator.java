@@ -150,14 +150,20 @@ public final class ViewCoordinator extends VerticleBase {
 
   // Both sides of a partition keep running, but the minority writes nothing. Each of its nodes
   // computes the same view from the last stored view and the reachable nodes. That view keeps the
-  // old epoch, so the majority's views win when the partition heals.
+  // old epoch, so the majority's views win when the partition heals. The majority does the same
+  // while it cannot write a view, or a dead node's clients would have no owner.
   private void standAlone() {
     GossipLoop.Snapshot now = gossip.get();
     View current = slotOwners.view();
     View base = stored;
-    Set<String> reached = reached(now.members());
+    Set<String> reached =
+        now.majority() ? living(now) : now.ids(MemberState.ALIVE, MemberState.SUSPECT);
     long at = clock.getAsLong();
-    boolean lone = !now.majority() && !now.impaired() && !stopped && drained == null;
+    boolean lone =
+        (!now.majority() || hasEndedNode(current, now))
+            && !now.impaired()
+            && !stopped
+            && drained == null;
     if (!lone || !reached.equals(company)) {
       company = lone ? reached : Set.of();
       companySinceNanos = at;
@@ -177,18 +183,26 @@ public final class ViewCoordinator extends VerticleBase {
         .forEach(member -> store.memberDead(member.node().id(), member.incarnation()));
     View next = Placement.compute(ownSide, base).withEpoch(base.epoch());
     slotOwners.adoptOwnSide(next);
-    LOG.warn("split: continuing without a majority epoch={} nodes={}", next.epoch(), reached);
+    LOG.warn(
+        "{} epoch={} nodes={}",
+        now.majority() ? "continuing without the store" : "split: continuing without a majority",
+        next.epoch(),
+        reached);
     listener.onView(current, next);
   }
 
-  private static Set<String> reached(List<Member> members) {
-    Set<String> reached = new HashSet<>();
-    for (Member member : members) {
-      if (member.state() == MemberState.ALIVE || member.state() == MemberState.SUSPECT) {
-        reached.add(member.node().id());
-      }
-    }
-    return reached;
+  private static Set<String> living(GossipLoop.Snapshot now) {
+    return now.ids(MemberState.ALIVE, MemberState.SUSPECT, MemberState.UNREACHABLE);
+  }
+
+  private static boolean hasEndedNode(@Nullable View view, GossipLoop.Snapshot now) {
+    return view != null
+        && now.ids(MemberState.DEAD, MemberState.LEFT).stream().anyMatch(view::contains);
+  }
+
+  /** Whether the local view stands in for the one that the majority is about to write. */
+  private boolean isAheadOfStore(GossipLoop.Snapshot now) {
+    return slotOwners.isOwnSide() && now.majority() && hasEndedNode(stored, now);
   }
 
   /**
@@ -317,7 +331,10 @@ public final class ViewCoordinator extends VerticleBase {
       outdatedSinceNanos = clock.getAsLong();
     }
     boolean waited = !outdated || clock.getAsLong() - outdatedSinceNanos >= OUTDATED_NANOS;
-    return !slotOwners.isConfirmed() && gossip.get().majority() && waited;
+    return !slotOwners.isConfirmed()
+        && gossip.get().majority()
+        && !isAheadOfStore(gossip.get())
+        && waited;
   }
 
   private void coordinate() {
@@ -325,7 +342,8 @@ public final class ViewCoordinator extends VerticleBase {
     if (busy || stopped || !store.isUsable() || now.impaired() || !now.majority()) {
       return;
     }
-    if ((slotOwners.view() != null && !slotOwners.isConfirmed()) || isStranger(now.members())) {
+    boolean isUnconfirmed = slotOwners.view() != null && !slotOwners.isConfirmed();
+    if ((isUnconfirmed && !isAheadOfStore(now)) || isStranger(now.members())) {
       return;
     }
     int rank = rank(now.members());
@@ -334,7 +352,7 @@ public final class ViewCoordinator extends VerticleBase {
       overdue = false;
       return;
     }
-    View current = slotOwners.view();
+    View current = isUnconfirmed ? stored : slotOwners.view();
     List<NodeInfo> wanted = wanted(now.members(), current);
     // Also update a store that lost its data or was merged from a minority.
     boolean known = current != null && storedEpoch >= current.epoch();

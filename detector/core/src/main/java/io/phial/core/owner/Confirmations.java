@@ -1,0 +1,92 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.SECOND;
+
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.IntPredicate;
+
+/** The statements that an owner has applied and not yet confirmed. Not thread-safe. */
+final class Confirmations {
+  /** The store counts as away once a statement has waited this long for it. */
+  private static final long STORE_NANOS_MAX = 3 * SECOND;
+
+  private static final int WAITING_MAX = 1 << 15;
+
+  private static final class Waiting {
+    final Delivery delivery;
+    final Reply reply;
+    long sinceNanos;
+    boolean isSaved;
+
+    Waiting(Delivery delivery, Reply reply, long sinceNanos) {
+      this.delivery = delivery;
+      this.reply = reply;
+      this.sinceNanos = sinceNanos;
+    }
+  }
+
+  private final Map<Long, Waiting> waiting = new LinkedHashMap<>();
+  private final BiConsumer<Delivery, Reply> answer;
+  private long lastNumber;
+  private boolean isStoreAway;
+
+  Confirmations(BiConsumer<Delivery, Reply> answer) {
+    this.answer = answer;
+  }
+
+  boolean isFull() {
+    return waiting.size() >= WAITING_MAX;
+  }
+
+  boolean isStoreAway() {
+    return isStoreAway;
+  }
+
+  /** Returns the number under which the store must report the statement's record as saved. */
+  long add(Delivery delivery, Reply reply, long nowNanos) {
+    waiting.put(++lastNumber, new Waiting(delivery, reply, nowNanos));
+    return lastNumber;
+  }
+
+  void onSaved(long number) {
+    isStoreAway = false;
+    Waiting statement = waiting.get(number);
+    if (statement != null) {
+      statement.isSaved = true;
+    }
+  }
+
+  /** Confirms, in order, what the store has. While it is away, the owner suffices. */
+  void confirm(long nowNanos) {
+    for (Iterator<Waiting> all = waiting.values().iterator(); all.hasNext(); ) {
+      Waiting next = all.next();
+      isStoreAway |= !next.isSaved && nowNanos - next.sinceNanos >= STORE_NANOS_MAX;
+      if (!next.isSaved && !isStoreAway) {
+        return;
+      }
+      all.remove();
+      answer.accept(next.delivery, next.reply);
+    }
+  }
+
+  /** Keeps a stall of this node from looking like an absence of the store. */
+  void onStall(long nowNanos) {
+    waiting.values().forEach(statement -> statement.sinceNanos = nowNanos);
+  }
+
+  /** Returns the statements of these slots to their access nodes, for the next owner. */
+  void giveBack(IntPredicate slots) {
+    for (Iterator<Waiting> all = waiting.values().iterator(); all.hasNext(); ) {
+      Delivery delivery = all.next().delivery;
+      if (slots.test(delivery.report().slot())) {
+        all.remove();
+        answer.accept(delivery, Reply.Status.NOT_NOW);
+      }
+    }
+  }
+}

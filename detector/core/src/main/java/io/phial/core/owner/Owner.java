@@ -1,0 +1,528 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Evidence;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.SharedCapacity;
+import io.phial.core.registry.Verdict;
+import io.phial.core.registry.VerdictChange;
+import io.phial.core.report.Caller;
+import io.phial.core.report.ConnectionDetails;
+import io.phial.core.report.Message;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Reply.Status;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.core.routing.Router;
+import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.core.wire.Tickets;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntConsumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Judges the clients of one shard, in the slots that this node owns. It applies their reports,
+ * publishes and saves their verdicts, and confirms their statements. Not thread-safe.
+ */
+/*
+ * Why a confirmed statement survives the failure of any one node: it is confirmed only when the
+ * store has it, and only while this node owns the slot. A node that gives a slot away saves before
+ * the next owner reads (see Takeover). A node that loses its slots unawares must have stalled or
+ * been cut off, and then it confirms nothing until gossip has told it where it stands.
+ */
+public final class Owner {
+  /** No verdict waits longer for missing reports, so a broken stream cannot hide a death. */
+  public static final long HOLD_NANOS_MAX = 15 * SECOND;
+
+  /** Streams tick every 250 ms, so a shorter lag is normal. */
+  public static final long OVERDUE_NANOS = 500 * MILLI;
+
+  /**
+   * A node that stalls this long may have been declared dead. It then waits as long to find out.
+   */
+  private static final long FENCE_NANOS = 2 * SECOND;
+
+  private static final int QUEUED_MAX = 1 << 16;
+  private static final int BEATS_PER_BATCH = 64;
+  private static final byte[] NO_PAYLOAD = {};
+
+  /** What an owner asks its node to do. No method may call the owner. */
+  public interface Actions {
+    /** Sends an answer or a notice to an access node, which may be this one. */
+    void send(String node, Message message);
+
+    /**
+     * Publishes a verdict.
+     *
+     * @param isPartial whether a node that is out of reach may know better
+     */
+    void publish(VerdictChange change, long incarnation, boolean isPartial, long nowNanos);
+
+    /**
+     * Queues a record for the store.
+     *
+     * @param statement if not 0, write it first and then call {@link #onSaved} with this number
+     */
+    void save(ClientRecord record, long statement);
+
+    /** Calls {@link Shard#register} within the quotas, or returns why not. */
+    Reply.@Nullable Refused register(
+        ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos);
+
+    /** Returns the secret from which the tickets of datagrams are derived. */
+    SessionMasterSecret secret();
+
+    /** Returns the time of day that belongs to an instant. */
+    long epochMillisAt(long nowNanos);
+
+    /** Returns why a new client without a connection or a session must wait, or null. */
+    default Reply.@Nullable Refused admit(String id) {
+      return null;
+    }
+
+    /**
+     * Receives a client's payload, which may be empty, and its protocol unless a connection has it.
+     */
+    default void onPayload(String id, String protocol, byte[] payload, long nowNanos) {}
+
+    /** A sender has taken the id from a connection that was still open. */
+    default void onReplacedSender(
+        ClientSpec spec, Caller sender, Caller before, long incarnationBefore, long nowNanos) {}
+
+    /** A connection has beaten for an id that a younger one holds. */
+    default void onIgnoredSender(
+        ClientSpec spec, Caller sender, Caller holder, long holderIncarnation, long nowNanos) {}
+
+    /** A sender without a connection is about to register or beat. */
+    default void onConnectionlessSender(ClientSpec spec, Caller sender, long nowNanos) {}
+
+    /** A record was read. Its client is listed, either from it or from before. */
+    default void onRestored(ClientRecord record) {}
+  }
+
+  /** What this node may do with the reports of a slot. */
+  enum SlotState {
+    /** Another node owns it. */
+    FOREIGN,
+    /** Its records are on their way. Reports wait for them, in order. */
+    LOADING,
+    /** The store is away. Reports are applied, but a client may be missing. */
+    INCOMPLETE,
+    /** All its clients are listed. */
+    OWNED
+  }
+
+  private final String selfId;
+  private final Actions actions;
+  private final Shard shard;
+  private final ReportHandler reports;
+  private final Precedence precedence = new Precedence();
+  private final Confirmations confirmations = new Confirmations(this::answer);
+  private final SlotState[] slots = new SlotState[Slots.COUNT];
+  private final ArrayDeque<Delivery> queued = new ArrayDeque<>();
+  private final ArrayDeque<VerdictChange> verdicts = new ArrayDeque<>();
+  private final Set<String> changed = new LinkedHashSet<>();
+  private final IntConsumer markChanged;
+  private final int[] batchRows = new int[BEATS_PER_BATCH];
+  private final int[] batchSessions = new int[BEATS_PER_BATCH];
+  private final int[] batchSequences = new int[BEATS_PER_BATCH];
+  private boolean isShared;
+  private boolean isLoading = true;
+  private boolean isImpaired;
+  private boolean isMissingReports;
+  private long tickNanos;
+  private long fencedUntilNanos;
+  private long dropped;
+
+  /** Creates an owner without slots. */
+  public Owner(
+      String selfId,
+      ShardOptions options,
+      SharedCapacity capacity,
+      RandomGenerator random,
+      Actions actions,
+      long nowNanos) {
+    this.selfId = selfId;
+    this.actions = actions;
+    this.shard = new Shard(options, capacity, (row, change) -> verdicts.add(change), nowNanos);
+    this.reports =
+        new ReportHandler(shard, options.allProfiles(), random, precedence, changed, actions);
+    this.markChanged = row -> changed.add(shard.id(row));
+    this.tickNanos = nowNanos;
+    this.fencedUntilNanos = nowNanos;
+    Arrays.fill(slots, SlotState.FOREIGN);
+  }
+
+  /** Returns the shard, for queries and settings. Reports must go through the owner. */
+  public Shard shard() {
+    return shard;
+  }
+
+  /** Applies a report, or keeps it until its slot is loaded. */
+  public void onDelivery(Delivery delivery, long nowNanos) {
+    Report report = delivery.report();
+    if (report instanceof Report.BrokerState state && state.isConnected()) {
+      shard.broker().onConnected(state.generation(), nowNanos);
+      return;
+    } else if (report instanceof Report.BrokerState) {
+      shard.broker().onAway();
+      return;
+    }
+    SlotState state = report.from().isAnonymous() ? SlotState.OWNED : slots[report.slot()];
+    if (state == SlotState.LOADING && queued.size() < QUEUED_MAX) {
+      queued.add(delivery);
+    } else if (state == SlotState.LOADING
+        || state == SlotState.FOREIGN
+        || (delivery.request() != 0 && confirmations.isFull())) {
+      dropped += delivery.request() == 0 ? 1 : 0;
+      answer(delivery, Status.NOT_NOW);
+    } else {
+      apply(delivery, state == SlotState.INCOMPLETE, nowNanos);
+    }
+  }
+
+  private void apply(Delivery delivery, boolean mayBeKnown, long nowNanos) {
+    Report report = delivery.report();
+    int row = reports.rowOf(report.from());
+    if (report instanceof Report.Beat
+        && report.from().isAnonymous()
+        && (row == Shard.NONE || shard.verdict(row) != Verdict.ALIVE)) {
+      actions.send(delivery.origin(), new Message.Notice(report.from(), Status.RECOVERED));
+    }
+    Reply reply = reports.apply(delivery, row, mayBeKnown, nowNanos);
+    publishVerdicts(nowNanos);
+    boolean mayNeedStore =
+        delivery.request() != 0 && reply instanceof Reply.Applied && !report.from().isAnonymous();
+    row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
+    if (row != Shard.NONE && (isStatement(report) || shard.jobs().contains(row))) {
+      shard.jobs().takeUnsaved(markChanged);
+      changed.remove(shard.id(row));
+      actions.save(record(row, nowNanos), confirmations.add(delivery, reply, nowNanos));
+      confirm(nowNanos);
+    } else {
+      answer(delivery, reply);
+    }
+    saveChanges(nowNanos);
+  }
+
+  /** Whether a report is a statement whoever sends it. Any beat of a job is one too. */
+  static boolean isStatement(Report report) {
+    return report instanceof Report.Goodbye
+        || report instanceof Report.Failure
+        || report instanceof Report.Quiet
+        || report instanceof Report.Will
+        || (report instanceof Report.DeclaredBeat beat && beat.quietMillis() > 0);
+  }
+
+  private void answer(Delivery delivery, Reply reply) {
+    if (delivery.request() != 0) {
+      actions.send(delivery.origin(), new Message.Answer(delivery.request(), reply));
+    } else if (isNews(reply) && !(delivery.report().from() instanceof Sender.Named)) {
+      actions.send(delivery.origin(), new Message.Notice(delivery.report().from(), reply));
+    }
+  }
+
+  private static boolean isNews(Reply reply) {
+    return !reply.equals(Reply.APPLIED) && reply != Status.NOT_NOW && reply != Status.OUTDATED;
+  }
+
+  /** As {@link #onDelivery} for a beat on a connection of this node. Usually allocates nothing. */
+  public void onLocalBeat(String id, int connection, long nowNanos) {
+    int row = shard.rowOf(id);
+    if (!reports.isHeldBy(row, selfId, connection) || shard.verdict(row) != Verdict.ALIVE) {
+      onDelivery(localBeat(new Sender.Connected(id, connection), nowNanos), nowNanos);
+      return;
+    }
+    reports.countBeatOfHolder(row, nowNanos);
+    Reply reply = reports.afterBeat(row);
+    if (isNews(reply)) {
+      answer(localBeat(new Sender.Connected(id, connection), nowNanos), reply);
+    }
+    saveChanges(nowNanos);
+  }
+
+  /**
+   * As {@link #onDelivery} for plain datagrams that this node has just read. Usually allocates
+   * nothing. With many clients, memory latency dominates, so their rows are fetched in parallel.
+   */
+  public void onLocalBeats(
+      int[] sessions, long[] tickets, int[] sequences, int count, long nowNanos) {
+    for (int from = 0; from < count; from += BEATS_PER_BATCH) {
+      int size = Math.min(BEATS_PER_BATCH, count - from);
+      System.arraycopy(sessions, from, batchSessions, 0, size);
+      shard.rowsOfSessions(batchSessions, batchRows, size);
+      int known = 0;
+      for (int i = 0; i < size; i++) {
+        int session = sessions[from + i];
+        long ticket = tickets[from + i];
+        int row = ticket == Tickets.NONE ? batchRows[i] : reports.rowOf(session, ticket);
+        if (row == Shard.NONE) {
+          onDelivery(
+              localBeat(new Sender.Datagram(session, ticket, sequences[from + i]), nowNanos),
+              nowNanos);
+        } else {
+          batchRows[known] = row;
+          batchSessions[known] = session;
+          batchSequences[known++] = sequences[from + i];
+        }
+      }
+      shard.onBeats(batchRows, batchSequences, known, nowNanos);
+      for (int i = 0; i < known; i++) {
+        Reply reply = reports.afterDatagram(batchRows[i], batchSessions[i], batchSequences[i]);
+        if (isNews(reply)) {
+          answer(
+              localBeat(new Sender.Datagram(batchSessions[i], 0, batchSequences[i]), nowNanos),
+              reply);
+        }
+      }
+    }
+    saveChanges(nowNanos);
+  }
+
+  private Delivery localBeat(Sender from, long nowNanos) {
+    return new Delivery(selfId, 0, new Report.Beat(from, NO_PAYLOAD), nowNanos, 0);
+  }
+
+  /**
+   * Judges the clients that are due. Call every {@link ShardOptions#tickNanos}, and at least once a
+   * second while the shard is empty.
+   *
+   * @param lagNanos for how long reports may be missing, from other nodes or from this one
+   */
+  public void onTick(long lagNanos, long nowNanos) {
+    if (nowNanos - tickNanos > FENCE_NANOS) {
+      fencedUntilNanos = nowNanos + FENCE_NANOS;
+      confirmations.onStall(nowNanos);
+    }
+    tickNanos = nowNanos;
+    isMissingReports = lagNanos > HOLD_NANOS_MAX;
+    shard.holdVerdicts(lagNanos > OVERDUE_NANOS ? Math.min(lagNanos, HOLD_NANOS_MAX) : 0);
+    shard.onTick(nowNanos);
+    saveChanges(nowNanos);
+    precedence.expire(nowNanos);
+    confirm(nowNanos);
+  }
+
+  /**
+   * Sets whether gossip distrusts this node. It then makes no verdict worse and confirms nothing.
+   */
+  public void impaired(boolean value, long nowNanos) {
+    isImpaired = value;
+    shard.impaired(value, nowNanos);
+  }
+
+  /** The store has the record that was saved with this number. */
+  public void onSaved(long statement, long nowNanos) {
+    confirmations.onSaved(statement);
+    confirm(nowNanos);
+  }
+
+  private void confirm(long nowNanos) {
+    if (!mayHaveLostSlots(nowNanos)) {
+      confirmations.confirm(nowNanos);
+    }
+  }
+
+  private boolean mayHaveLostSlots(long nowNanos) {
+    return isShared
+        && (isImpaired || nowNanos - tickNanos > FENCE_NANOS || nowNanos - fencedUntilNanos < 0);
+  }
+
+  /** Gives the clients that were connected to a node time to connect elsewhere. */
+  public void onAccessNodeLost(String node, long nowNanos) {
+    reports.onAccessNodeLost(node, nowNanos);
+    saveChanges(nowNanos);
+  }
+
+  private void publishVerdicts(long nowNanos) {
+    for (VerdictChange change = verdicts.poll(); change != null; change = verdicts.poll()) {
+      int row = shard.rowOf(change.id());
+      if (change.to() == Verdict.DEAD && change.evidence() != Evidence.REPORTED) {
+        precedence.onDeath(change.id(), nowNanos);
+      }
+      boolean isPartial =
+          (row != Shard.NONE && isPartial(row))
+              || (change.to().isOver() && mayHaveLostSlots(nowNanos));
+      actions.publish(
+          change, row == Shard.NONE ? 0 : shard.spec(row).incarnation(), isPartial, nowNanos);
+      // After a takeover, a healthy client's record already holds all that the next owner needs.
+      if (!change.isHandover()) {
+        changed.add(change.id());
+      }
+    }
+  }
+
+  private void saveChanges(long nowNanos) {
+    publishVerdicts(nowNanos);
+    shard.jobs().takeUnsaved(markChanged);
+    if (changed.isEmpty()) {
+      return;
+    }
+    for (String id : changed) {
+      int row = shard.rowOf(id);
+      if (row != Shard.NONE && !id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
+        actions.save(record(row, nowNanos), 0);
+      }
+    }
+    changed.clear();
+  }
+
+  /** Returns a client's record, without its history. */
+  public ClientRecord record(int row, long nowNanos) {
+    long epochMillis = actions.epochMillisAt(nowNanos);
+    ClientRecord record = shard.record(row, selfId, nowNanos, epochMillis);
+    long ageNanos = precedence.statementAgeNanos(record.spec().id(), nowNanos);
+    return ageNanos < 0
+        ? record
+        : record.with(record.verdict(), List.of(), epochMillis - ageNanos / MILLI, 0);
+  }
+
+  /** Returns whether a client is SUSPECT or DEAD although its beats may only be out of reach. */
+  public boolean isPartial(int row) {
+    Verdict verdict = shard.verdict(row);
+    return (verdict == Verdict.SUSPECT || verdict == Verdict.DEAD)
+        && (isMissingReports || shard.isOutOfSight(row));
+  }
+
+  /** Returns the connection that speaks for a client, on any node, or null. */
+  public @Nullable ConnectionDetails connection(int row) {
+    return reports.connection(row);
+  }
+
+  /** Returns whether clients may be missing, because records have not been read yet. */
+  public boolean isLoading() {
+    return isLoading;
+  }
+
+  /** Returns whether statements are confirmed without the store, because it does not answer. */
+  public boolean isStoreAway() {
+    return confirmations.isStoreAway();
+  }
+
+  /** Returns how many plain beats came for a foreign slot or found the queue full. */
+  public long dropped() {
+    return dropped;
+  }
+
+  /**
+   * Changes the state of some slots, and applies the reports that waited for that.
+   *
+   * @param hasPeers whether other nodes could take this node's slots
+   */
+  void setSlots(BitSet which, SlotState state, boolean hasPeers, long nowNanos) {
+    isShared = hasPeers;
+    which.stream().forEach(slot -> slots[slot] = state);
+    isLoading =
+        Arrays.stream(slots)
+            .anyMatch(any -> any == SlotState.LOADING || any == SlotState.INCOMPLETE);
+    for (int left = queued.size(); left > 0; left--) {
+      onDelivery(queued.remove(), nowNanos);
+    }
+  }
+
+  /**
+   * Drops the clients of lost slots without an event.
+   *
+   * @param isPlanned true if the next owner will wait for this node's records
+   */
+  void release(BitSet lost, boolean isPlanned, long nowNanos) {
+    confirmations.giveBack(lost::get);
+    shard.forEachRow(
+        row -> {
+          String id = shard.id(row);
+          if (!lost.get(Slots.slotOf(id)) || id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
+            return;
+          }
+          Verdict verdict = shard.verdict(row);
+          if (isPlanned
+              && (verdict == Verdict.SUSPECT || verdict == Verdict.UNKNOWN)
+              && !shard.jobs().contains(row)) {
+            ClientRecord record = record(row, nowNanos);
+            long silenceMillis = shard.snapshot(row, nowNanos).silenceNanos() / MILLI;
+            actions.save(
+                record.with(verdict, List.of(), record.statedEpochMillis(), silenceMillis), 0);
+          }
+          shard.drop(row);
+        });
+    setSlots(lost, SlotState.FOREIGN, isShared, nowNanos);
+  }
+
+  /**
+   * Lists a client from its record, unless it is listed already.
+   *
+   * @param published the client's last verdict in the event log, if the record has a newer one
+   */
+  void restore(ClientRecord record, @Nullable Verdict published, long spreadNanos, long nowNanos) {
+    ClientSpec spec = record.spec();
+    boolean wasListed = shard.rowOf(spec.id()) != Shard.NONE;
+    long epochMillis = actions.epochMillisAt(nowNanos);
+    // Round down, so that no job ends early.
+    int row =
+        slots[Slots.slotOf(spec.id())] == SlotState.FOREIGN
+            ? Shard.NONE
+            : shard.restore(record, spreadNanos, nowNanos, epochMillis - 1);
+    if (row == Shard.NONE) {
+      return;
+    }
+    PastVerdict last =
+        record.history().isEmpty() ? null : record.history().get(record.history().size() - 1);
+    if (!wasListed && published != null) {
+      Evidence evidence = last == null ? Evidence.BEAT : last.evidence();
+      String reason =
+          last == null
+              ? "node " + record.home() + " decided this before it was lost"
+              : last.reason();
+      actions.publish(
+          new VerdictChange(
+              spec.id(),
+              published,
+              record.verdict(),
+              evidence,
+              Evidence.SILENCE,
+              0,
+              reason,
+              nowNanos),
+          spec.incarnation(),
+          false,
+          nowNanos);
+    }
+    actions.onRestored(record);
+    if (!wasListed) {
+      long ageNanos = Math.max(0, epochMillis - record.statedEpochMillis());
+      ageNanos = Math.min(ageNanos, Router.AGE_NANOS_MAX / MILLI) * MILLI;
+      if (ageNanos < Router.AGE_NANOS_MAX) {
+        precedence.onRestored(spec.id(), nowNanos - ageNanos);
+      } else if (record.verdict() == Verdict.DEAD
+          && last != null
+          && epochMillis - last.atEpochMillis() < Router.AGE_NANOS_MAX / MILLI) {
+        precedence.onDeath(
+            spec.id(), nowNanos - Math.max(0, epochMillis - last.atEpochMillis()) * MILLI);
+      }
+      if (record.isOver()) {
+        // Its retention starts again, so the record must stay as long.
+        changed.add(spec.id());
+      } else if (spec.terms().viaBroker()
+          && last != null
+          && last.verdict() == Verdict.SUSPECT
+          && last.evidence() == Evidence.CONNECTION_CLOSED) {
+        shard.broker().onWill(row, nowNanos);
+      }
+    }
+    saveChanges(nowNanos);
+  }
+}

@@ -1,0 +1,105 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.MILLI;
+
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Sender;
+import io.phial.core.routing.Router;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a report is old news. Reports about one client reach its owner through several
+ * nodes, and any of them may have stalled. It remembers the statements and deaths of the last
+ * minute, because no report is older. Not thread-safe.
+ */
+final class Precedence {
+  /** A report that took longer is late. A faster one counts from its arrival. */
+  static final long LATE_NANOS = 100 * MILLI;
+
+  private static final int ENTRIES_MAX = 1 << 15;
+
+  /** How much a report may change. */
+  enum Weight {
+    /** A plain beat ends neither a statement nor a death that may be newer. */
+    BEAT,
+    /** A job's beat may end a death, which only its delay caused. */
+    JOB_BEAT,
+    /** Other statements must also be newer than the client's last beat. */
+    STATEMENT
+  }
+
+  /**
+   * A statement, or a death by silence.
+   *
+   * @param source the statement's connection or session, whose reports are in order; or null
+   */
+  private record Entry(long atNanos, boolean isStatement, @Nullable Object source) {}
+
+  private final Map<String, Entry> entries = new LinkedHashMap<>();
+
+  /** Stands in for the entries that did not fit. */
+  private @Nullable Entry evicted;
+
+  void onStatement(String id, Delivery statement) {
+    put(id, new Entry(statement.readNanos(), true, source(statement)));
+  }
+
+  /** Notes a statement that the previous owner applied. */
+  void onRestored(String id, long atNanos) {
+    put(id, new Entry(atNanos, true, null));
+  }
+
+  void onDeath(String id, long nowNanos) {
+    put(id, new Entry(nowNanos, false, null));
+  }
+
+  private void put(String id, Entry entry) {
+    entries.remove(id);
+    entries.put(id, entry);
+    if (entries.size() > ENTRIES_MAX) {
+      Entry oldest = entries.remove(entries.keySet().iterator().next());
+      if (evicted == null || oldest.atNanos - evicted.atNanos > 0) {
+        evicted = new Entry(oldest.atNanos, true, null);
+      }
+    }
+  }
+
+  private static @Nullable Object source(Delivery delivery) {
+    Sender from = delivery.report().from();
+    if (from instanceof Sender.Datagram datagram) {
+      return datagram.session();
+    }
+    return from instanceof Sender.Connected ? List.of(delivery.origin(), from) : null;
+  }
+
+  /** Whether a report may be older than the client's last statement or death. */
+  boolean mayPredateStatement(String id, Delivery delivery, Weight weight) {
+    Entry entry = entries.getOrDefault(id, evicted);
+    return entry != null
+        && delivery.earliestNanos() - entry.atNanos < 0
+        && (entry.isStatement || weight == Weight.BEAT)
+        && (entry.source == null || !entry.source.equals(source(delivery)));
+  }
+
+  /** Whether a report may be older than a beat that arrived this long ago. */
+  static boolean mayPredateBeat(Delivery delivery, long silenceNanos, long nowNanos) {
+    return nowNanos - delivery.earliestNanos() - LATE_NANOS > silenceNanos;
+  }
+
+  /** Returns the time since a client's last statement, or -1 if it made none lately. */
+  long statementAgeNanos(String id, long nowNanos) {
+    Entry entry = entries.get(id);
+    return entry != null && entry.isStatement ? Math.max(0, nowNanos - entry.atNanos) : -1;
+  }
+
+  void expire(long nowNanos) {
+    Iterator<Entry> oldest = entries.values().iterator();
+    while (oldest.hasNext() && nowNanos - oldest.next().atNanos > Router.AGE_NANOS_MAX) {
+      oldest.remove();
+    }
+  }
+}

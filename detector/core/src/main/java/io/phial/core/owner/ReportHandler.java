@@ -1,0 +1,554 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+
+import io.phial.core.owner.Precedence.Weight;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Profiles;
+import io.phial.core.registry.SessionAllocator;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import io.phial.core.report.Caller;
+import io.phial.core.report.ConnectionDetails;
+import io.phial.core.report.Message;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Reply.Status;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.core.routing.Router;
+import io.phial.core.routing.StallWatch;
+import io.phial.core.wire.Tickets;
+import java.util.Objects;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Says what each kind of report does to a shard that owns its slot. Not thread-safe. */
+final class ReportHandler {
+  private static final Reply.Refused SLOT_FULL = new Reply.Refused("slot full", 500);
+  private static final Reply.Refused STALE = new Reply.Refused("node was paused", 100);
+
+  /** How recent a connection's last beat must be to count, if the client declared no interval. */
+  private static final long UNDECLARED_NANOS = 30 * SECOND;
+
+  /** The connection that speaks for a client. Attached to the client's row. */
+  private record Holder(String node, int number, long openedNanos, ConnectionDetails details) {}
+
+  private final Shard shard;
+  private final Profiles profiles;
+  private final SessionAllocator sessions;
+  private final Precedence precedence;
+  private final Owner.Actions actions;
+
+  /** The ids whose records must be saved, although their verdicts may not have changed. */
+  private final Set<String> changed;
+
+  ReportHandler(
+      Shard shard,
+      Profiles profiles,
+      RandomGenerator random,
+      Precedence precedence,
+      Set<String> changed,
+      Owner.Actions actions) {
+    this.shard = shard;
+    this.profiles = profiles;
+    this.sessions = new SessionAllocator(random);
+    this.precedence = precedence;
+    this.changed = changed;
+    this.actions = actions;
+  }
+
+  /** Returns the row of a report's client, or {@link Shard#NONE}. */
+  int rowOf(Sender from) {
+    if (from instanceof Sender.Datagram datagram) {
+      return rowOf(datagram.session(), datagram.ticket());
+    }
+    return shard.rowOf(from instanceof Sender.Connected by ? by.id() : ((Sender.Named) from).id());
+  }
+
+  /**
+   * Under access control, a session counts as unknown if it now belongs to another client. So does
+   * that of a DEAD client without a counter here, because its datagram may be a recording.
+   */
+  int rowOf(int session, long ticket) {
+    if (SessionAllocator.isForeign(shard, session, ticket, actions.secret())) {
+      return Shard.NONE;
+    }
+    int row = SessionAllocator.rowOf(shard, session);
+    boolean mayBeReplayed =
+        ticket != Tickets.NONE
+            && row != Shard.NONE
+            && SessionAllocator.isDeadWithoutCounter(shard, row);
+    return mayBeReplayed ? Shard.NONE : row;
+  }
+
+  /**
+   * Applies a report.
+   *
+   * @param row its client's row, or {@link Shard#NONE}
+   * @param mayBeKnown true if an unknown client may have a record that could not be read
+   */
+  Reply apply(Delivery delivery, int row, boolean mayBeKnown, long nowNanos) {
+    Report report = delivery.report();
+    if (report instanceof Report.Open open) {
+      return onOpen(delivery, open, row, mayBeKnown, nowNanos);
+    } else if (nowNanos - delivery.earliestNanos() > Router.AGE_NANOS_MAX) {
+      return Status.OUTDATED;
+    } else if (report instanceof Report.DeclaredBeat beat) {
+      return onDeclaredBeat(delivery, beat, row, mayBeKnown, nowNanos);
+    } else if (report instanceof Report.Register register) {
+      return onRegister(delivery, register, row, mayBeKnown, nowNanos);
+    } else if (report instanceof Report.BrokerMessage message) {
+      return onBrokerMessage(message, row, mayBeKnown, nowNanos);
+    } else if (report instanceof Report.ProbeFailed probe) {
+      shard.onProbeFailed(probe.spec(), probe.cause(), nowNanos);
+      actions.onPayload(probe.spec().id(), "probe", new byte[0], nowNanos);
+      return Reply.APPLIED;
+    } else if (row == Shard.NONE) {
+      // Without the record, "no such client" might be wrong, and the statement would be lost.
+      return mayBeKnown && Owner.isStatement(report) ? Status.NOT_NOW : Status.UNKNOWN;
+    } else if (report instanceof Report.Will will) {
+      return onWill(will, row, nowNanos);
+    } else if (report instanceof Report.Closed closed) {
+      return onClosed(delivery, closed, row, nowNanos);
+    } else if (report instanceof Report.Goodbye || report instanceof Report.Failure) {
+      return onEnd(delivery, row, nowNanos);
+    } else if (report instanceof Report.Quiet quiet) {
+      return onQuiet(delivery, quiet, row, nowNanos);
+    }
+    return onSignOfLife(delivery, row, nowNanos);
+  }
+
+  private @Nullable Holder holder(int row) {
+    return row == Shard.NONE ? null : (Holder) shard.attachment(row);
+  }
+
+  @Nullable ConnectionDetails connection(int row) {
+    Holder holder = holder(row);
+    return holder == null ? null : holder.details;
+  }
+
+  boolean isHeldBy(int row, String node, int number) {
+    Holder holder = holder(row);
+    return holder != null && holder.number == number && holder.node.equals(node);
+  }
+
+  private boolean isFromHolder(Delivery delivery, int row) {
+    return delivery.report().from() instanceof Sender.Connected from
+        && isHeldBy(row, delivery.origin(), from.number());
+  }
+
+  /** Whether the report comes from a connection, and another one speaks for the client. */
+  private boolean isFromReplaced(Delivery delivery, int row) {
+    return delivery.report().from() instanceof Sender.Connected
+        && holder(row) != null
+        && !isFromHolder(delivery, row);
+  }
+
+  /** The one place that decides whether a report is old news. */
+  private boolean isOutdated(Delivery delivery, Weight weight, int row, long nowNanos) {
+    if (row == Shard.NONE) {
+      return false;
+    }
+    long silenceNanos = shard.silenceNanos(row, nowNanos);
+    boolean isBeating = silenceNanos != Shard.SILENCE_UNKNOWN && !shard.verdict(row).isOver();
+    if (!isBeating && precedence.mayPredateStatement(shard.id(row), delivery, weight)) {
+      return true;
+    }
+    boolean isInOrder =
+        delivery.report().from() instanceof Sender.Datagram || isFromHolder(delivery, row);
+    return weight == Weight.STATEMENT
+        && !isInOrder
+        && Precedence.mayPredateBeat(delivery, silenceNanos, nowNanos);
+  }
+
+  private Weight beatWeight(int row) {
+    return row != Shard.NONE && shard.jobs().contains(row) ? Weight.JOB_BEAT : Weight.BEAT;
+  }
+
+  private static int sequence(Delivery delivery) {
+    return delivery.report().from() instanceof Sender.Datagram from ? from.sequence() : -1;
+  }
+
+  private static boolean isLate(Delivery delivery, long nowNanos) {
+    return nowNanos - delivery.readNanos() > Precedence.LATE_NANOS
+        || delivery.waitedNanos() > StallWatch.STALL_NANOS;
+  }
+
+  /** Counts a beat, and returns false if it is a duplicate. */
+  private boolean countBeat(Delivery delivery, int row, long nowNanos) {
+    if (isLate(delivery, nowNanos)) {
+      long ageNanos = Math.max(0, nowNanos - delivery.readNanos());
+      return shard.onLateBeat(row, sequence(delivery), ageNanos, nowNanos);
+    }
+    if (isFromHolder(delivery, row)) {
+      countBeatOfHolder(row, nowNanos);
+      return true;
+    }
+    return shard.onBeat(row, sequence(delivery), nowNanos);
+  }
+
+  void countBeatOfHolder(int row, long nowNanos) {
+    if (Objects.requireNonNull(holder(row)).details.isKeepAlive()) {
+      shard.onKeepAlive(row, nowNanos);
+    } else {
+      shard.onBeat(row, -1, nowNanos);
+    }
+  }
+
+  /** Returns the reply to a beat. Allocates only if the client must change its interval. */
+  Reply afterBeat(int row) {
+    long before = shard.pacing().changes();
+    int millis = shard.pacing().toTellMillis(row);
+    if (shard.pacing().changes() != before) {
+      // The next owner must expect the new interval.
+      changed.add(shard.id(row));
+    }
+    return millis == 0 ? Reply.APPLIED : new Reply.Applied(0, millis);
+  }
+
+  Reply afterDatagram(int row, int session, int sequence) {
+    boolean isSpent = SessionAllocator.isToRenew(session, sequence) || shard.isLost(row, sequence);
+    return isSpent ? Status.UNKNOWN : afterBeat(row);
+  }
+
+  /** Handles the reports of a listed client that are neither statements nor registrations. */
+  private Reply onSignOfLife(Delivery delivery, int row, long nowNanos) {
+    Report report = delivery.report();
+    if (report.from() instanceof Sender.Connected && !isFromHolder(delivery, row)) {
+      // The access node then describes the connection, with the time of this beat.
+      boolean isJobBeat = report instanceof Report.Beat && shard.jobs().contains(row);
+      if (!isJobBeat || holder(row) != null) {
+        return Status.UNKNOWN;
+      }
+    }
+    if (isOutdated(delivery, beatWeight(row), row, nowNanos)) {
+      return Status.OUTDATED;
+    }
+    if (report instanceof Report.Payload payload) {
+      actions.onPayload(shard.id(row), "", payload.payload(), nowNanos);
+    } else if (report instanceof Report.Interval interval) {
+      shard.onInterval(row, -1, interval.millis() * MILLI, nowNanos);
+      changed.add(shard.id(row));
+    } else if (report instanceof Report.Deferred deferred && !shard.jobs().contains(row)) {
+      shard.onQuiet(row, -1, delivery.readNanos() + deferred.millis() * MILLI, nowNanos);
+    } else if (report instanceof Report.Beat beat) {
+      if (countBeat(delivery, row, nowNanos) && beat.payload().length > 0) {
+        actions.onPayload(shard.id(row), "", beat.payload(), nowNanos);
+      }
+      return beat.from() instanceof Sender.Datagram from
+          ? afterDatagram(row, from.session(), from.sequence())
+          : afterBeat(row);
+    }
+    return Reply.APPLIED;
+  }
+
+  private Reply onQuiet(Delivery delivery, Report.Quiet quiet, int row, long nowNanos) {
+    if (isFromReplaced(delivery, row)) {
+      return Status.REPLACED;
+    }
+    if (isOutdated(delivery, Weight.STATEMENT, row, nowNanos)) {
+      return Status.OUTDATED;
+    }
+    int sequence = sequence(delivery);
+    if (sequence < 0 && shard.verdict(row) == Verdict.LEFT) {
+      shard.onBeat(row, -1, nowNanos);
+    }
+    boolean isNew = announce(delivery, row, quiet.millis(), nowNanos);
+    return !isNew && sequence >= 0 && shard.isLost(row, sequence) ? Status.UNKNOWN : Reply.APPLIED;
+  }
+
+  private boolean announce(Delivery delivery, int row, int millis, long nowNanos) {
+    ClientSpec spec = shard.spec(row);
+    // A datagram cannot be refused with a reason, so its silence is shortened.
+    long nanos = Math.min(millis * MILLI, profiles.of(spec.profile()).silenceNanosMax());
+    boolean isNew = shard.onQuiet(row, sequence(delivery), delivery.readNanos() + nanos, nowNanos);
+    if (isNew) {
+      precedence.onStatement(spec.id(), delivery);
+    }
+    return isNew;
+  }
+
+  /** Handles a goodbye or a failure. */
+  private Reply onEnd(Delivery delivery, int row, long nowNanos) {
+    Report report = delivery.report();
+    Verdict end = report instanceof Report.Goodbye ? Verdict.LEFT : Verdict.DEAD;
+    if (isFromReplaced(delivery, row)) {
+      return Status.REPLACED;
+    }
+    boolean isOutdated = isOutdated(delivery, Weight.STATEMENT, row, nowNanos);
+    if (isFromHolder(delivery, row)) {
+      shard.attach(row, null);
+    }
+    if (isOutdated) {
+      return shard.verdict(row) == end ? Reply.APPLIED : Status.OUTDATED;
+    }
+    int sequence = sequence(delivery);
+    if (report instanceof Report.Failure failure) {
+      shard.onGone(row, failure.reason(), nowNanos);
+    } else if (sequence >= 0) {
+      shard.onGoodbye(row, sequence, nowNanos);
+    } else {
+      shard.onGoodbye(row, ((Report.Goodbye) report).reason(), nowNanos);
+    }
+    if (!shard.verdict(row).isOver()) {
+      // A later datagram has refuted it.
+      return Status.OUTDATED;
+    }
+    precedence.onStatement(shard.id(row), delivery);
+    return Reply.APPLIED;
+  }
+
+  private Reply onClosed(Delivery delivery, Report.Closed closed, int row, long nowNanos) {
+    // After a takeover the connection is unknown, but nothing newer has been heard either.
+    boolean isUnheard =
+        holder(row) == null
+            && shard.silenceNanos(row, nowNanos) == Shard.SILENCE_UNKNOWN
+            && shard.spec(row).transport() == Transport.TCP;
+    if (!isFromHolder(delivery, row) && !isUnheard) {
+      return Reply.APPLIED;
+    }
+    shard.attach(row, null);
+    if (closed.cause() == Report.Closed.Cause.LOST) {
+      shard.onClosed(row, nowNanos);
+    } else if (shard.spec(row).anonymous()) {
+      shard.drop(row);
+    } else if (closed.cause() == Report.Closed.Cause.RELEASED) {
+      shard.onAccessNodeLost(row, delivery.origin(), nowNanos);
+    }
+    return Reply.APPLIED;
+  }
+
+  void onAccessNodeLost(String node, long nowNanos) {
+    shard.forEachRow(
+        row -> {
+          Holder holder = holder(row);
+          if (holder != null && holder.node.equals(node)) {
+            shard.attach(row, null);
+            shard.onAccessNodeLost(row, node, nowNanos);
+          }
+        });
+  }
+
+  private Reply onOpen(
+      Delivery delivery, Report.Open open, int row, boolean mayBeKnown, long nowNanos) {
+    ClientSpec spec = open.spec();
+    long openedNanos = delivery.earliestNanos() - open.openNanos();
+    Holder holder =
+        new Holder(delivery.origin(), open.from().number(), openedNanos, open.details());
+    Holder rival = isFromHolder(delivery, row) ? null : holder(row);
+    if (rival != null && rival.openedNanos - openedNanos > 0) {
+      if (!open.isRepeat() && delivery.waitedNanos() > StallWatch.STALL_NANOS) {
+        // It may be the younger one. If its client still waits, it connects again.
+        return STALE;
+      }
+      actions.onIgnoredSender(
+          spec,
+          holder.details.caller(),
+          rival.details.caller(),
+          shard.spec(row).incarnation(),
+          nowNanos);
+      return Status.REPLACED;
+    }
+    ClientSpec known = row == Shard.NONE ? null : shard.spec(row);
+    boolean wasConnected = known != null && known.transport() == Transport.TCP;
+    long intervalNanos = known != null ? known.intervalNanos() : spec.intervalNanos();
+    long recentNanos =
+        Math.min(
+            Router.AGE_NANOS_MAX, SECOND + (intervalNanos > 0 ? intervalNanos : UNDECLARED_NANOS));
+    boolean isNews =
+        nowNanos - delivery.earliestNanos()
+                <= (open.isRepeat() ? recentNanos : Router.AGE_NANOS_MAX)
+            && !isOutdated(
+                delivery, wasConnected ? beatWeight(row) : Weight.STATEMENT, row, nowNanos);
+    // A connection that the client has not left speaks for it, however long it has been silent.
+    boolean isKept =
+        open.isRepeat()
+            && wasConnected
+            && (holder(row) != null
+                || !Precedence.mayPredateBeat(
+                    delivery, shard.silenceNanos(row, nowNanos), nowNanos));
+    Reply reply = Reply.APPLIED;
+    if (!isNews && !isKept) {
+      return open.isRepeat() ? Status.OUTDATED : STALE;
+    } else if (!open.isRepeat() || !wasConnected) {
+      reply = register(open, mayBeKnown, nowNanos);
+    } else if (isNews && !spec.isJob()) {
+      shard.onLateBeat(row, -1, Math.max(0, nowNanos - delivery.readNanos()), nowNanos);
+    }
+    if (reply instanceof Reply.Applied) {
+      replace(rival, known, holder.details.caller(), spec, nowNanos);
+      shard.attach(shard.rowOf(spec.id()), holder);
+    }
+    return reply;
+  }
+
+  private Reply register(Report.Open open, boolean mayBeKnown, long nowNanos) {
+    ClientSpec spec = open.spec();
+    ClientSpec paced = shard.pacing().underLoad(spec);
+    Reply.Refused full = register(paced, open.details().caller(), mayBeKnown, nowNanos);
+    // A client that was listed before may still follow an interval from that time.
+    boolean mayDiffer = open.isRepeat() && spec.terms().chosen() && spec.terms().follows();
+    boolean isChosen = mayDiffer || paced.intervalNanos() != spec.intervalNanos();
+    return full != null
+        ? full
+        : new Reply.Applied(0, isChosen ? (int) (paced.intervalNanos() / MILLI) : 0);
+  }
+
+  private Reply.@Nullable Refused register(
+      ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos) {
+    Reply.Refused full = actions.register(spec, caller, mayBeKnown, nowNanos);
+    if (full == null) {
+      changed.add(spec.id());
+    }
+    return full;
+  }
+
+  /** Tells a connection that another sender has taken its id. */
+  private void replace(
+      @Nullable Holder before,
+      @Nullable ClientSpec known,
+      Caller by,
+      ClientSpec spec,
+      long nowNanos) {
+    if (before != null && known != null) {
+      actions.onReplacedSender(spec, by, before.details.caller(), known.incarnation(), nowNanos);
+      Sender to = new Sender.Connected(spec.id(), before.number);
+      actions.send(before.node, new Message.Notice(to, Status.REPLACED));
+      shard.attach(shard.rowOf(spec.id()), null);
+    }
+  }
+
+  private Reply onRegister(
+      Delivery delivery, Report.Register register, int row, boolean mayBeKnown, long nowNanos) {
+    if (isOutdated(delivery, Weight.STATEMENT, row, nowNanos)) {
+      return STALE;
+    }
+    ClientSpec declared = register.spec();
+    actions.onConnectionlessSender(declared, register.caller(), nowNanos);
+    Holder holder = holder(row);
+    ClientSpec known = holder == null ? null : shard.spec(row);
+    ClientSpec spec = shard.pacing().underLoad(declared);
+    SessionAllocator.Given given = sessions.give(shard, spec);
+    ClientSpec named = spec.withSession(given.current(), spec.intervalNanos());
+    Reply.Refused full =
+        given.session() == 0 ? SLOT_FULL : register(named, register.caller(), mayBeKnown, nowNanos);
+    if (full != null) {
+      return full;
+    }
+    replace(holder, known, register.caller(), spec, nowNanos);
+    boolean asDeclared = spec.intervalNanos() == declared.intervalNanos();
+    return new Reply.Applied(
+        given.session(), asDeclared ? 0 : (int) (spec.intervalNanos() / MILLI));
+  }
+
+  private Reply onDeclaredBeat(
+      Delivery delivery,
+      Report.DeclaredBeat beat,
+      int listedRow,
+      boolean mayBeKnown,
+      long nowNanos) {
+    ClientSpec spec = beat.spec();
+    boolean isListed = listedRow != Shard.NONE && isListedAs(listedRow, spec);
+    boolean changesMore = !isListed || beat.quietMillis() > 0 || holder(listedRow) != null;
+    if (isOutdated(
+        delivery, changesMore ? Weight.STATEMENT : beatWeight(listedRow), listedRow, nowNanos)) {
+      return Status.OUTDATED;
+    }
+    // The address alone proves nothing, because one client's requests may pass several proxies.
+    if (spec.incarnation() != 0) {
+      actions.onConnectionlessSender(spec, beat.caller(), nowNanos);
+    }
+    int row = listedRow;
+    Reply reply = Reply.APPLIED;
+    if (isListed) {
+      // The client may have left its connection. If not, the next beat there attaches it again.
+      shard.attach(row, null);
+      countBeat(delivery, row, nowNanos);
+      reply = afterBeat(row);
+    } else {
+      Holder holder = holder(row);
+      ClientSpec known = holder == null ? null : shard.spec(row);
+      boolean isNew = row == Shard.NONE ? !mayBeKnown : shard.verdict(row) == Verdict.LEFT;
+      Reply.Refused refusal = isNew ? actions.admit(spec.id()) : null;
+      refusal =
+          refusal != null
+              ? refusal
+              : register(shard.pacing().underLoad(spec), beat.caller(), mayBeKnown, nowNanos);
+      if (refusal != null) {
+        return refusal;
+      }
+      replace(holder, known, beat.caller(), spec, nowNanos);
+      row = shard.rowOf(spec.id());
+    }
+    actions.onPayload(spec.id(), beat.protocol(), beat.payload(), nowNanos);
+    if (beat.quietMillis() > 0) {
+      announce(delivery, row, beat.quietMillis(), nowNanos);
+    }
+    if (!reply.equals(Reply.APPLIED) || !spec.terms().chosen()) {
+      return reply;
+    }
+    // If the client ignores its assigned interval, do not recommend its observed one.
+    long nanos = shard.isFoundOut(row) ? spec.intervalNanos() : shard.spec(row).intervalNanos();
+    return new Reply.Applied(0, (int) (nanos / MILLI));
+  }
+
+  /** Whether a beat declares nothing that the row does not have. */
+  private boolean isListedAs(int row, ClientSpec spec) {
+    ClientSpec known = shard.spec(row);
+    // Do not register a client again just because it repeats an interval that it does not keep, or
+    // the preferences from which its interval was chosen.
+    boolean sameInterval =
+        spec.terms().chosen()
+            ? spec.terms().equals(known.terms())
+            : spec.intervalNanos() == 0
+                || spec.intervalNanos() == known.intervalNanos()
+                || shard.isFoundOut(row);
+    boolean sameGrace =
+        spec.graceNanos() == known.graceNanos() || (!spec.isJob() && spec.intervalNanos() == 0);
+    return shard.verdict(row) != Verdict.LEFT
+        && (holder(row) != null || known.transport() == Transport.UDP)
+        && sameGrace
+        && sameInterval
+        && spec.profile() == known.profile()
+        && spec.incarnation() <= known.incarnation();
+  }
+
+  private Reply onBrokerMessage(
+      Report.BrokerMessage message, int row, boolean mayBeKnown, long nowNanos) {
+    if (message.mayRegister() && (row == Shard.NONE || needsRegistration(row, message.spec()))) {
+      Reply.Refused full = register(message.spec(), Caller.UNKNOWN, mayBeKnown, nowNanos);
+      return full != null ? full : Reply.APPLIED;
+    }
+    if (row != Shard.NONE && shard.spec(row).terms().viaBroker()) {
+      shard.broker().onMessage(row, nowNanos);
+    }
+    return Reply.APPLIED;
+  }
+
+  private boolean needsRegistration(int row, ClientSpec spec) {
+    ClientSpec known = shard.spec(row);
+    boolean alive = shard.verdict(row) == Verdict.ALIVE;
+    if (!known.terms().viaBroker()) {
+      // A client that also sends its own beats is judged by those.
+      return !alive && holder(row) == null;
+    }
+    // The longest interval of a client's patterns wins. Changed settings apply after a restart.
+    return spec.intervalNanos() > 0
+        && (!alive
+            || !shard.broker().isDeclared(row)
+            || spec.intervalNanos() > known.intervalNanos());
+  }
+
+  private Reply onWill(Report.Will will, int row, long nowNanos) {
+    if (shard.spec(row).terms().viaBroker() && will.isRetained()) {
+      shard.broker().onRetainedWill(row);
+    } else if (shard.spec(row).terms().viaBroker()) {
+      shard.broker().onWill(row, nowNanos);
+    }
+    return Reply.APPLIED;
+  }
+}

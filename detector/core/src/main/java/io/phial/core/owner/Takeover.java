@@ -1,0 +1,327 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+
+import io.phial.core.owner.Owner.SlotState;
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Verdict;
+import io.phial.core.report.Message;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.routing.Router;
+import io.phial.core.wire.NodeInfo;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies each view to one node. It releases the slots that the node lost and loads those that it
+ * gained. Before it reads, it waits until the nodes that still run have saved what they gave up.
+ * Not thread-safe; use the {@link Router}'s thread or lock.
+ */
+public final class Takeover {
+  /** A node that has not saved by then hangs or has no store. */
+  private static final long HANDOVER_NANOS_MAX = 3 * SECOND;
+
+  /** After this long, a failed read no longer keeps the slots' reports waiting. */
+  private static final long LOAD_NANOS_MAX = 3 * SECOND;
+
+  private static final long RETRY_NANOS = 500 * MILLI;
+  private static final int RECORDS_PER_TASK = 256;
+
+  /** What a takeover asks its node to do. No method may call back before it returns. */
+  public interface Actions {
+    /** Runs a task on the thread of a shard's owner, with the time, in the order of these calls. */
+    void run(int shard, ObjLongConsumer<Owner> task);
+
+    /** Reads the records of some slots, then calls {@link #onRecords} or {@link #onReadFailed}. */
+    void read(long load, BitSet slots);
+
+    /**
+     * Waits until the shards have run their tasks and the store has all changes to clients that
+     * this node does not own. Then calls {@link #onHandedOver}.
+     */
+    void handOver(Delivery request);
+  }
+
+  /**
+   * The last event about a client.
+   *
+   * @param judge the node that decided it
+   */
+  public record LastEvent(String judge, PastVerdict verdict) {}
+
+  private static final class Load {
+    final BitSet slots;
+    final Set<String> awaited = new TreeSet<>();
+    final Set<String> handedOver = new HashSet<>();
+    long startNanos;
+    long readAtNanos;
+    boolean isReading;
+
+    /** False if the slots' clients are listed, and other nodes may only have added some. */
+    boolean isFirst = true;
+
+    Load(BitSet slots, long nowNanos) {
+      this.slots = slots;
+      this.startNanos = nowNanos;
+      this.readAtNanos = nowNanos;
+    }
+  }
+
+  private final String selfId;
+  private final int shards;
+  private final long spreadNanos;
+  private final Router router;
+  private final Actions actions;
+  private final Map<Long, Load> loads = new LinkedHashMap<>();
+  private final List<Delivery> earlyRequests = new ArrayList<>();
+  private BitSet owned = new BitSet();
+  private @Nullable View view;
+  private long lastLoad;
+
+  /**
+   * Creates the takeover of a node whose slot s belongs to shard s modulo {@code shards}.
+   *
+   * @param spreadNanos staggers the ends of the grace periods over this time
+   */
+  public Takeover(String selfId, int shards, long spreadNanos, Router router, Actions actions) {
+    this.selfId = selfId;
+    this.shards = shards;
+    this.spreadNanos = spreadNanos;
+    this.router = router;
+    this.actions = actions;
+  }
+
+  /** Applies a view to the owners and then to the router. */
+  public void onView(View next, long nowNanos) {
+    View before = view;
+    view = next;
+    BitSet now = new BitSet();
+    IntStream.range(0, Slots.COUNT)
+        .filter(slot -> next.owner(slot).id().equals(selfId))
+        .forEach(now::set);
+    BitSet gained = without(now, owned);
+    release(without(owned, now), next.contains(selfId));
+    owned = now;
+    setSlots(gained, SlotState.LOADING);
+    router.onView(next, nowNanos);
+    if (!gained.isEmpty()) {
+      Load load = new Load(gained, nowNanos);
+      loads.put(++lastLoad, load);
+      load.awaited.addAll(possibleOwners(gained, before, next));
+      for (String node : List.copyOf(load.awaited)) {
+        router.ask(
+            node,
+            new Report.Handover(next.epoch()),
+            reply -> onHandover(load, node, reply),
+            nowNanos);
+      }
+    }
+    List<Delivery> early = List.copyOf(earlyRequests);
+    earlyRequests.clear();
+    early.forEach(this::onHandoverRequest);
+    onTick(nowNanos);
+  }
+
+  /** Returns the running nodes that may have unsaved changes in these slots. */
+  private Set<String> possibleOwners(BitSet gained, @Nullable View before, View next) {
+    boolean isFromDeadNodes =
+        before != null
+            && next.epoch() - before.epoch() <= 1
+            && gained.stream().noneMatch(slot -> router.isRunning(before.owner(slot).id()));
+    Set<String> nodes = new TreeSet<>();
+    // A slot may have moved twice before its first owner has saved, so ask them all.
+    Stream.concat(next.nodes().stream(), before == null ? Stream.of() : before.nodes().stream())
+        .map(NodeInfo::id)
+        .filter(node -> !isFromDeadNodes && !node.equals(selfId) && router.isRunning(node))
+        .forEach(nodes::add);
+    return nodes;
+  }
+
+  private static void onHandover(Load load, String node, Reply reply) {
+    load.awaited.remove(node);
+    if (reply instanceof Reply.Applied) {
+      load.handedOver.add(node);
+    }
+  }
+
+  /** Drops all clients without events or writes, because other nodes judge them now. */
+  public void releaseAll() {
+    release(owned, false);
+    owned = new BitSet();
+    view = null;
+  }
+
+  private void release(BitSet lost, boolean isPlanned) {
+    if (!lost.isEmpty()) {
+      loads.values().forEach(load -> load.slots.andNot(lost));
+      loads.values().removeIf(load -> load.slots.isEmpty());
+      eachOwner((owner, nowNanos) -> owner.release(lost, isPlanned, nowNanos));
+    }
+  }
+
+  /** Reads the records of this node's slots again, because other nodes may have added some. */
+  public void reload(long nowNanos) {
+    if (!owned.isEmpty()
+        && loads.values().stream().allMatch(load -> load.isFirst || load.isReading)) {
+      Load load = new Load((BitSet) owned.clone(), nowNanos);
+      load.isFirst = false;
+      loads.put(++lastLoad, load);
+    }
+  }
+
+  /** Handles another node's {@link Report.Handover}. It waits until this node has that view. */
+  public void onHandoverRequest(Delivery request) {
+    if (view != null && view.epoch() >= ((Report.Handover) request.report()).epoch()) {
+      actions.handOver(request);
+    } else {
+      earlyRequests.removeIf(earlier -> earlier.origin().equals(request.origin()));
+      earlyRequests.add(request);
+    }
+  }
+
+  /** Completes {@link Actions#handOver}. */
+  public void onHandedOver(Delivery request, long nowNanos) {
+    router.reply(request.origin(), new Message.Answer(request.request(), Reply.APPLIED), nowNanos);
+  }
+
+  /** Starts the reads that are due. Call it after each {@link Router#flush}. */
+  public void onTick(long nowNanos) {
+    loads.forEach(
+        (number, load) -> {
+          if (!load.awaited.isEmpty() && nowNanos - load.startNanos < HANDOVER_NANOS_MAX) {
+            return;
+          }
+          if (!load.isReading && nowNanos - load.readAtNanos >= 0) {
+            load.isReading = true;
+            actions.read(number, (BitSet) load.slots.clone());
+          }
+        });
+  }
+
+  /** Returns whether no slot waits for its records. */
+  public boolean isIdle() {
+    return loads.isEmpty();
+  }
+
+  /** Completes a failed {@link Actions#read}, which is then repeated. */
+  public void onReadFailed(long number, long nowNanos) {
+    Load load = loads.get(number);
+    if (load != null) {
+      load.isReading = false;
+      load.readAtNanos = nowNanos + RETRY_NANOS;
+      if (load.isFirst && nowNanos - load.startNanos >= LOAD_NANOS_MAX) {
+        setSlots(load.slots, SlotState.INCOMPLETE);
+      }
+    }
+  }
+
+  /** Groups records for {@link #onRecords}. Thread-safe, because it can take long. */
+  public Map<Integer, List<ClientRecord>> byShard(List<ClientRecord> records) {
+    return records.stream()
+        .collect(Collectors.groupingBy(record -> Slots.slotOf(record.spec().id()) % shards));
+  }
+
+  /**
+   * Completes {@link Actions#read}.
+   *
+   * @param byShard the records, {@linkplain #byShard grouped}
+   * @param events the last event of each client, as far as this node remembers
+   */
+  public void onRecords(
+      long number, Map<Integer, List<ClientRecord>> byShard, Map<String, LastEvent> events) {
+    Load load = loads.remove(number);
+    if (load == null) {
+      return;
+    }
+    Set<String> handedOver = Set.copyOf(load.handedOver);
+    // While a first load is pending, an earlier read could hide its newer records.
+    loads.values().stream()
+        .filter(other -> other.isFirst)
+        .forEach(other -> load.slots.andNot(other.slots));
+    byShard.forEach(
+        (shard, all) -> {
+          for (int from = 0; from < all.size(); from += RECORDS_PER_TASK) {
+            List<ClientRecord> part =
+                all.subList(from, Math.min(all.size(), from + RECORDS_PER_TASK));
+            actions.run(
+                shard,
+                (owner, nowNanos) ->
+                    part.stream()
+                        .filter(record -> load.slots.get(Slots.slotOf(record.spec().id())))
+                        .forEach(
+                            record ->
+                                restore(
+                                    owner,
+                                    record,
+                                    events.get(record.spec().id()),
+                                    handedOver,
+                                    nowNanos)));
+          }
+        });
+    setSlots(load.slots, SlotState.OWNED);
+  }
+
+  /**
+   * A verdict goes to the store and to the event log separately, and its owner may have died in
+   * between. The newer of the two counts, so that it is published once.
+   */
+  private void restore(
+      Owner owner,
+      ClientRecord stored,
+      @Nullable LastEvent event,
+      Set<String> handedOver,
+      long nowNanos) {
+    Verdict verdict = stored.verdict();
+    List<PastVerdict> history = new ArrayList<>(stored.history());
+    Verdict published = event == null ? verdict : event.verdict.verdict();
+    boolean isEventNewer =
+        event != null && event.verdict.atEpochMillis() > stored.changedEpochMillis();
+    if (isEventNewer
+        && event != null
+        && event.judge.equals(stored.home())
+        && published != verdict
+        && published != Verdict.UNKNOWN) {
+      verdict = published;
+      history.add(event.verdict);
+    }
+    boolean isUnpublished =
+        !isEventNewer && published != verdict && (verdict == Verdict.ALIVE || verdict.isOver());
+    // Without a handover, the record's silence may be from an earlier move.
+    long silenceMillis = handedOver.contains(stored.home()) ? stored.silenceMillis() : 0;
+    ClientRecord record = stored.with(verdict, history, stored.statedEpochMillis(), silenceMillis);
+    owner.restore(record, isUnpublished ? published : null, spreadNanos, nowNanos);
+  }
+
+  private void setSlots(BitSet slots, SlotState state) {
+    BitSet which = (BitSet) slots.clone();
+    boolean hasPeers = view != null && view.nodes().size() > 1;
+    eachOwner((owner, nowNanos) -> owner.setSlots(which, state, hasPeers, nowNanos));
+  }
+
+  private void eachOwner(ObjLongConsumer<Owner> task) {
+    IntStream.range(0, shards).forEach(shard -> actions.run(shard, task));
+  }
+
+  private static BitSet without(BitSet slots, BitSet others) {
+    BitSet rest = (BitSet) slots.clone();
+    rest.andNot(others);
+    return rest;
+  }
+}

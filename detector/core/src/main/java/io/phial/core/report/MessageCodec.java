@@ -1,0 +1,275 @@
+package io.phial.core.report;
+
+import static io.phial.core.wire.WirePrimitives.readByte;
+import static io.phial.core.wire.WirePrimitives.readBytes;
+import static io.phial.core.wire.WirePrimitives.readLong;
+import static io.phial.core.wire.WirePrimitives.readNumber;
+import static io.phial.core.wire.WirePrimitives.readString;
+import static io.phial.core.wire.WirePrimitives.writeBytes;
+import static io.phial.core.wire.WirePrimitives.writeNumber;
+import static io.phial.core.wire.WirePrimitives.writeString;
+
+import io.phial.core.registry.ClientSpecCodec;
+import io.phial.core.report.Message.Answer;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Message.Notice;
+import io.phial.core.report.Report.Closed;
+import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.MalformedFrameException;
+import io.phial.core.wire.OptionalFields;
+import java.nio.BufferOverflowException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Encodes the messages of a stream. Stateless and thread-safe.
+ *
+ * <p>A message is its length (2 bytes), its kind (1), its fields in the order of its record, and
+ * {@link OptionalFields}. Numbers are varints, except for instants, tickets and hashes (8 bytes).
+ */
+public final class MessageCodec {
+  private static final int DELIVERY = 1;
+  private static final int ANSWER = 2;
+  private static final int NOTICE = 3;
+
+  private static final int OPEN = 1;
+  private static final int REGISTER = 2;
+  private static final int BEAT = 3;
+  private static final int DECLARED_BEAT = 4;
+  private static final int PAYLOAD = 5;
+  private static final int INTERVAL = 6;
+  private static final int QUIET = 7;
+  private static final int DEFERRED = 8;
+  private static final int CLOSED = 9;
+  private static final int GOODBYE = 10;
+  private static final int FAILURE = 11;
+  private static final int PROBE_FAILED = 12;
+  private static final int BROKER_MESSAGE = 13;
+  private static final int WILL = 14;
+  private static final int BROKER_STATE = 15;
+  private static final int HANDOVER = 16;
+
+  private static final int NAMED = 1;
+  private static final int CONNECTED = 2;
+  private static final int DATAGRAM = 3;
+
+  private static final int APPLIED = 1;
+  private static final int REFUSED = 2;
+  private static final int FIRST_STATUS = 3;
+  private static final List<Reply.Status> STATUSES = List.of(Reply.Status.values());
+  private static final List<Closed.Cause> CAUSES = List.of(Closed.Cause.values());
+
+  private MessageCodec() {}
+
+  /**
+   * Appends a message.
+   *
+   * @throws BufferOverflowException if it does not fit; the position has then moved
+   */
+  public static void write(Message message, ByteBuffer out) {
+    int start = out.putChar('\0').position();
+    if (message instanceof Delivery delivery) {
+      writeNumber(delivery.request(), out.put((byte) DELIVERY));
+      write(delivery.report(), out);
+      writeNumber(delivery.waitedNanos(), out.putLong(delivery.readNanos()));
+    } else if (message instanceof Answer answer) {
+      writeNumber(answer.request(), out.put((byte) ANSWER));
+      write(answer.reply(), out);
+    } else if (message instanceof Notice notice) {
+      write(notice.to(), out.put((byte) NOTICE));
+      write(notice.reply(), out);
+    }
+    out.putChar(start - Character.BYTES, (char) (out.position() - start));
+  }
+
+  /**
+   * Reads the next message. Also after a failure, the position is at the one after it.
+   *
+   * @param offsetNanos converts the sender's instants to the latest that they can be on our clock
+   * @param errorNanos how much earlier they may be
+   */
+  public static Message read(ByteBuffer all, String origin, long offsetNanos, long errorNanos)
+      throws MalformedFrameException {
+    int length = Math.min(readByte(all) << Byte.SIZE | readByte(all), all.remaining());
+    ByteBuffer in = all.slice(all.position(), length);
+    all.position(all.position() + length);
+    Message message =
+        switch (readByte(in)) {
+          case DELIVERY ->
+              new Delivery(
+                  origin,
+                  readNumber(in, Long.MAX_VALUE),
+                  report(in),
+                  readLong(in) + offsetNanos,
+                  readNumber(in, Long.MAX_VALUE / 4) + errorNanos);
+          case ANSWER -> new Answer(readNumber(in, Long.MAX_VALUE), reply(in));
+          case NOTICE -> new Notice(sender(in), reply(in));
+          default -> throw unknown("message");
+        };
+    OptionalFields.read(in);
+    return message;
+  }
+
+  private static void write(Report report, ByteBuffer out) {
+    if (report instanceof Report.Beat beat) {
+      writeBytes(beat.payload(), head(BEAT, beat, out));
+    } else if (report instanceof Report.DeclaredBeat beat) {
+      write(beat.caller(), head(DECLARED_BEAT, beat, out));
+      writeString(beat.protocol(), out);
+      writeBytes(beat.payload(), out);
+      writeNumber(beat.quietMillis(), out);
+    } else if (report instanceof Report.Open open) {
+      ClientSpecCodec.write(open.spec(), head(OPEN, open, out));
+      write(open.details().caller(), out);
+      writeString(open.details().protocol(), out);
+      write(open.details().isKeepAlive(), out);
+      writeNumber(open.openNanos(), out);
+      write(open.isRepeat(), out);
+    } else if (report instanceof Report.Register register) {
+      write(register.caller(), head(REGISTER, register, out));
+    } else if (report instanceof Report.Payload payload) {
+      writeBytes(payload.payload(), head(PAYLOAD, payload, out));
+    } else if (report instanceof Report.Interval interval) {
+      writeNumber(interval.millis(), head(INTERVAL, interval, out));
+    } else if (report instanceof Report.Quiet quiet) {
+      writeNumber(quiet.millis(), head(QUIET, quiet, out));
+    } else if (report instanceof Report.Deferred deferred) {
+      writeNumber(deferred.millis(), head(DEFERRED, deferred, out));
+    } else if (report instanceof Closed closed) {
+      writeNumber(CAUSES.indexOf(closed.cause()), head(CLOSED, closed, out));
+    } else if (report instanceof Report.Goodbye goodbye) {
+      writeString(goodbye.reason(), head(GOODBYE, goodbye, out));
+    } else if (report instanceof Report.Failure failure) {
+      writeString(failure.reason(), head(FAILURE, failure, out));
+    } else if (report instanceof Report.ProbeFailed probe) {
+      writeString(probe.cause(), head(PROBE_FAILED, probe, out));
+    } else if (report instanceof Report.BrokerMessage message) {
+      write(message.mayRegister(), head(BROKER_MESSAGE, message, out));
+    } else if (report instanceof Report.Will will) {
+      write(will.isRetained(), head(WILL, will, out));
+    } else if (report instanceof Report.BrokerState state) {
+      write(state.isConnected(), out.put((byte) BROKER_STATE));
+      out.putLong(state.generation());
+    } else {
+      writeNumber(((Report.Handover) report).epoch(), out.put((byte) HANDOVER));
+    }
+  }
+
+  /** Writes a report's type and its first field, which names the client. */
+  private static ByteBuffer head(int type, Report report, ByteBuffer out) {
+    out.put((byte) type);
+    if (report instanceof Report.Declaring declaring) {
+      ClientSpecCodec.write(declaring.spec(), out);
+    } else {
+      write(report.from(), out);
+    }
+    return out;
+  }
+
+  private static Report report(ByteBuffer in) throws MalformedFrameException {
+    return switch (readByte(in)) {
+      case BEAT -> new Report.Beat(sender(in), readBytes(in));
+      case DECLARED_BEAT ->
+          new Report.DeclaredBeat(
+              ClientSpecCodec.read(in), caller(in), readString(in), readBytes(in), millis(in));
+      case OPEN -> open(in);
+      case REGISTER -> new Report.Register(ClientSpecCodec.read(in), caller(in));
+      case PAYLOAD -> new Report.Payload(sender(in), readBytes(in));
+      case INTERVAL -> new Report.Interval(sender(in), Math.max(1, millis(in)));
+      case QUIET -> new Report.Quiet(sender(in), millis(in));
+      case DEFERRED -> new Report.Deferred(sender(in), millis(in));
+      case CLOSED -> new Closed(sender(in), CAUSES.get((int) readNumber(in, CAUSES.size() - 1)));
+      case GOODBYE -> new Report.Goodbye(sender(in), readString(in));
+      case FAILURE -> new Report.Failure(sender(in), readString(in));
+      case PROBE_FAILED -> new Report.ProbeFailed(ClientSpecCodec.read(in), readString(in));
+      case BROKER_MESSAGE -> new Report.BrokerMessage(ClientSpecCodec.read(in), readByte(in) != 0);
+      case WILL -> new Report.Will(sender(in), readByte(in) != 0);
+      case BROKER_STATE -> new Report.BrokerState(readByte(in) != 0, readLong(in));
+      case HANDOVER -> new Report.Handover(readNumber(in, Long.MAX_VALUE));
+      default -> throw unknown("report");
+    };
+  }
+
+  private static Report open(ByteBuffer in) throws MalformedFrameException {
+    if (!(sender(in) instanceof Sender.Connected from)) {
+      throw new MalformedFrameException("only a connection can be opened");
+    }
+    return new Report.Open(
+        from,
+        ClientSpecCodec.read(in),
+        new ConnectionDetails.Remote(caller(in), readString(in), readByte(in) != 0),
+        readNumber(in, Long.MAX_VALUE),
+        readByte(in) != 0);
+  }
+
+  private static void write(Sender sender, ByteBuffer out) {
+    if (sender instanceof Sender.Datagram datagram) {
+      writeNumber(Integer.toUnsignedLong(datagram.session()), out.put((byte) DATAGRAM));
+      writeNumber(datagram.sequence(), out.putLong(datagram.ticket()));
+    } else if (sender instanceof Sender.Connected connected) {
+      writeString(connected.id(), out.put((byte) CONNECTED));
+      writeNumber(Integer.toUnsignedLong(connected.number()), out);
+    } else {
+      writeString(((Sender.Named) sender).id(), out.put((byte) NAMED));
+    }
+  }
+
+  private static Sender sender(ByteBuffer in) throws MalformedFrameException {
+    return switch (readByte(in)) {
+      case NAMED -> new Sender.Named(readString(in));
+      case CONNECTED -> new Sender.Connected(readString(in), unsigned(in));
+      case DATAGRAM ->
+          new Sender.Datagram(unsigned(in), readLong(in), (int) readNumber(in, 0xFFFF));
+      default -> throw unknown("sender");
+    };
+  }
+
+  private static void write(Reply reply, ByteBuffer out) {
+    if (reply instanceof Reply.Applied applied) {
+      writeNumber(Integer.toUnsignedLong(applied.session()), out.put((byte) APPLIED));
+      writeNumber(applied.intervalMillis(), out);
+    } else if (reply instanceof Reply.Refused refused) {
+      writeString(refused.reason(), out.put((byte) REFUSED));
+      writeNumber(refused.retryAfterMillis(), out);
+    } else {
+      out.put((byte) (FIRST_STATUS + STATUSES.indexOf(reply)));
+    }
+  }
+
+  private static Reply reply(ByteBuffer in) throws MalformedFrameException {
+    int type = readByte(in);
+    if (type == APPLIED) {
+      return new Reply.Applied(unsigned(in), (int) readNumber(in, Integer.MAX_VALUE));
+    } else if (type == REFUSED) {
+      return new Reply.Refused(readString(in), (int) readNumber(in, Integer.MAX_VALUE));
+    } else if (type < FIRST_STATUS || type >= FIRST_STATUS + STATUSES.size()) {
+      throw unknown("reply");
+    }
+    return STATUSES.get(type - FIRST_STATUS);
+  }
+
+  private static void write(Caller caller, ByteBuffer out) {
+    writeString(caller.address(), out);
+    out.putLong(caller.subjectHash());
+  }
+
+  private static Caller caller(ByteBuffer in) throws MalformedFrameException {
+    return new Caller(readString(in), readLong(in));
+  }
+
+  private static void write(boolean value, ByteBuffer out) {
+    out.put((byte) (value ? 1 : 0));
+  }
+
+  private static int unsigned(ByteBuffer in) throws MalformedFrameException {
+    return (int) readNumber(in, 0xFFFF_FFFFL);
+  }
+
+  private static int millis(ByteBuffer in) throws MalformedFrameException {
+    return (int) readNumber(in, ClientIds.INTERVAL_MILLIS_MAX);
+  }
+
+  private static MalformedFrameException unknown(String what) {
+    return new MalformedFrameException(MalformedFrameException.Kind.UNKNOWN, "unknown " + what);
+  }
+}

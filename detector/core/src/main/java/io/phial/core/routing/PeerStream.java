@@ -1,0 +1,322 @@
+package io.phial.core.routing;
+
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+
+import io.phial.core.report.Message;
+import io.phial.core.report.MessageCodec;
+import io.phial.core.wire.MalformedFrameException;
+import io.phial.core.wire.StreamPacket;
+import io.phial.core.wire.StreamPacket.Batch;
+import java.nio.BufferOverflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One end of the stream between two nodes. It delivers messages once and in order, over TCP
+ * connections that may break and over a third node. Not thread-safe.
+ */
+/*
+ * Batches are numbered and kept until the peer acknowledges them. After a second without progress,
+ * all of them are sent again, directly and through a third node (go-back-N). A new route therefore
+ * loses nothing, and an overloaded peer is not sent the state of every connection again.
+ *
+ * A packet counts only if it names the present run of both ends, so a recording is useless after a
+ * restart. Both ends measure the offset of their clocks as NTP does (RFC 5905, section 8), which
+ * gives each report an age without any agreement on the time of day.
+ */
+final class PeerStream {
+  static final long TICK_NANOS = 250 * MILLI;
+  private static final long RESEND_NANOS = SECOND;
+
+  /** A detour lasts at least this long, so that a lossy link does not end it at once. */
+  private static final long DETOUR_NANOS_MIN = 5 * SECOND;
+
+  /** Ticks end this long after the last report, so that an idle cluster sends nothing. */
+  private static final long ACTIVE_NANOS = 10 * SECOND;
+
+  private static final int WINDOW_BYTES = 1 << 20;
+  private static final int BATCH_OVERHEAD_BYTES = 128;
+
+  /** Clocks drift apart by at most one part in this many, which is as fast as NTP slews them. */
+  private static final int DRIFT_PARTS = 2_000;
+
+  /** What a stream needs from its node. */
+  interface Host {
+    /** Sends a packet over the connection to a node, which is the peer or a relay. */
+    void transmit(String node, StreamPacket packet);
+
+    /** Replaces the connection to the peer, and returns another node to try as a relay, or null. */
+    @Nullable String onStalled(String peer);
+
+    /** The peer's end has started again. What was not acknowledged is lost, in both directions. */
+    void onRestarted(String peer, long nowNanos);
+
+    void onMessage(String peer, Message message, long nowNanos);
+
+    void onMalformed();
+  }
+
+  private final String selfId;
+  private final String peer;
+  private final long run;
+  private final int queueBytesMax;
+  private final Host host;
+  private long peerRun;
+
+  private final ArrayDeque<Batch> unsent = new ArrayDeque<>();
+  private final ArrayDeque<Batch> unacknowledged = new ArrayDeque<>();
+  private ByteBuffer open = ByteBuffer.allocate(1024);
+  private long lastNumber;
+  private int queuedBytes;
+  private int sentBytes;
+  private long horizonNanos;
+  private long epoch;
+  private boolean isActive;
+  private long reportedNanos;
+  private long batchNanos;
+
+  private long progressNanos;
+  private long resentNanos;
+  private @Nullable String relay;
+  private long heardDirectlyNanos;
+
+  private long received;
+  private int bytesToAcknowledge;
+  private boolean isAckDue = true;
+  private long transmittedNanos;
+  private long offsetNanos;
+  private long offsetAtNanos;
+  private boolean isPeerActive;
+  private long peerHorizonNanos;
+  private long peerEpoch;
+
+  PeerStream(String selfId, String peer, long run, int queueBytesMax, Host host, long nowNanos) {
+    this.selfId = selfId;
+    this.peer = peer;
+    this.run = run;
+    this.queueBytesMax = queueBytesMax;
+    this.host = host;
+    horizonNanos = nowNanos;
+    batchNanos = nowNanos;
+    progressNanos = nowNanos;
+    resentNanos = nowNanos - DETOUR_NANOS_MIN;
+    heardDirectlyNanos = nowNanos;
+    transmittedNanos = nowNanos - TICK_NANOS;
+  }
+
+  /** Whether reports must wait or be dropped. The other half of the queue is for replies. */
+  boolean isCongested() {
+    return queuedBytes > queueBytesMax / 2;
+  }
+
+  /** Queues a message for the next {@link #flush}. Returns false if the queue is full. */
+  boolean offer(Message message, long nowNanos) {
+    if (queuedBytes > queueBytesMax) {
+      return false;
+    }
+    int start = open.position();
+    try {
+      MessageCodec.write(message, open);
+    } catch (BufferOverflowException full) {
+      makeRoom(start, nowNanos);
+      return offer(message, nowNanos);
+    } catch (RuntimeException invalid) {
+      open.position(start);
+      throw invalid;
+    }
+    if (message instanceof Message.Delivery) {
+      isActive = true;
+      reportedNanos = nowNanos;
+    }
+    return true;
+  }
+
+  private void makeRoom(int usedBytes, long nowNanos) {
+    open.position(usedBytes);
+    if (open.capacity() < StreamPacket.MESSAGES_BYTES_MAX) {
+      open = ByteBuffer.allocate(2 * open.capacity()).put(open.flip());
+    } else if (usedBytes > 0) {
+      closeBatch(nowNanos);
+    } else {
+      throw new IllegalArgumentException("a message must fit in a batch");
+    }
+  }
+
+  private void closeBatch(long nowNanos) {
+    if (queuedBytes == 0) {
+      progressNanos = nowNanos;
+    }
+    ByteBuffer messages = ByteBuffer.wrap(Arrays.copyOf(open.array(), open.position()));
+    Batch batch = new Batch(++lastNumber, horizonNanos, epoch, !isActive, messages);
+    unsent.add(batch);
+    queuedBytes += bytes(batch);
+    batchNanos = nowNanos;
+    open.clear();
+  }
+
+  private static int bytes(Batch batch) {
+    return BATCH_OVERHEAD_BYTES + batch.messages().remaining();
+  }
+
+  /**
+   * Sends what is queued, and the ticks, acknowledgements and repeats that are due.
+   *
+   * @param horizon this node has offered all input that arrived before this time
+   */
+  void flush(long horizon, long viewEpoch, long nowNanos) {
+    horizonNanos = horizon;
+    epoch = viewEpoch;
+    boolean isTickDue = isActive && nowNanos - batchNanos >= TICK_NANOS && !isCongested();
+    if (open.position() > 0 || isTickDue) {
+      isActive &= nowNanos - reportedNanos < ACTIVE_NANOS;
+      closeBatch(nowNanos);
+    }
+    if (stalledNanos(nowNanos) >= RESEND_NANOS && nowNanos - resentNanos >= RESEND_NANOS) {
+      resentNanos = nowNanos;
+      relay = host.onStalled(peer);
+      isAckDue = true;
+      unacknowledged.forEach(batch -> transmit(batch, nowNanos));
+    } else if (nowNanos - resentNanos >= DETOUR_NANOS_MIN
+        && nowNanos - heardDirectlyNanos < TICK_NANOS) {
+      relay = null;
+    }
+    sendWindow(nowNanos);
+    if (isAckDue && nowNanos - transmittedNanos >= TICK_NANOS) {
+      transmit(null, nowNanos);
+    }
+  }
+
+  private void sendWindow(long nowNanos) {
+    while (peerRun != 0 && sentBytes < WINDOW_BYTES && !unsent.isEmpty()) {
+      Batch batch = unsent.remove();
+      unacknowledged.add(batch);
+      sentBytes += bytes(batch);
+      transmit(batch, nowNanos);
+    }
+  }
+
+  private void transmit(@Nullable Batch batch, long nowNanos) {
+    StreamPacket packet =
+        new StreamPacket(
+            selfId, peer, null, run, peerRun, received, nowNanos, offset(nowNanos), batch);
+    host.transmit(peer, packet);
+    if (relay != null) {
+      host.transmit(relay, packet);
+    }
+    isAckDue = false;
+    bytesToAcknowledge = 0;
+    transmittedNanos = nowNanos;
+  }
+
+  void onPacket(StreamPacket packet, long nowNanos) {
+    String via = packet.relay();
+    if (packet.fromRun() < peerRun) {
+      return;
+    }
+    if (via == null) {
+      heardDirectlyNanos = nowNanos;
+    } else if (nowNanos - heardDirectlyNanos >= RESEND_NANOS || packet.fromRun() != peerRun) {
+      relay = via;
+    }
+    long sample = nowNanos - packet.sentNanos();
+    boolean isNewRun = packet.fromRun() > peerRun;
+    offsetNanos = isNewRun || sample - offset(nowNanos) < 0 ? sample : offset(nowNanos);
+    offsetAtNanos = nowNanos;
+    if (isNewRun) {
+      meet(packet.fromRun(), nowNanos);
+    }
+    if (packet.toRun() != run) {
+      // Tell the peer which run to address.
+      transmit(null, nowNanos);
+    } else {
+      onAcknowledged(packet.acknowledged(), nowNanos);
+      onBatch(packet, nowNanos);
+    }
+    sendWindow(nowNanos);
+  }
+
+  private long offset(long nowNanos) {
+    return offsetNanos + (nowNanos - offsetAtNanos) / DRIFT_PARTS;
+  }
+
+  private void meet(long newRun, long nowNanos) {
+    boolean isRestart = peerRun != 0;
+    peerRun = newRun;
+    progressNanos = nowNanos;
+    if (isRestart) {
+      unsent.clear();
+      unacknowledged.clear();
+      open.clear();
+      lastNumber = 0;
+      queuedBytes = 0;
+      sentBytes = 0;
+      received = 0;
+      isPeerActive = false;
+      host.onRestarted(peer, nowNanos);
+    }
+  }
+
+  private void onAcknowledged(long number, long nowNanos) {
+    while (!unacknowledged.isEmpty() && unacknowledged.element().number() <= number) {
+      int bytes = bytes(unacknowledged.remove());
+      queuedBytes -= bytes;
+      sentBytes -= bytes;
+      progressNanos = nowNanos;
+    }
+  }
+
+  private void onBatch(StreamPacket packet, long nowNanos) {
+    Batch batch = packet.batch();
+    isAckDue |= batch != null;
+    if (batch == null || batch.number() != received + 1) {
+      return;
+    }
+    received++;
+    // The two offsets add up to the shortest round trip, unless a clock has stood still.
+    long errorNanos = Math.max(0, offsetNanos + packet.offsetNanos());
+    offsetNanos = errorNanos - packet.offsetNanos();
+    if (batch.epoch() >= epoch || !isPeerActive) {
+      // Under an older view, the peer may have sent our clients' beats elsewhere.
+      peerHorizonNanos = batch.horizonNanos() + offsetNanos;
+    }
+    peerEpoch = batch.epoch();
+    isPeerActive = !batch.pauses();
+    bytesToAcknowledge += bytes(batch);
+    for (ByteBuffer in = batch.messages().duplicate(); in.hasRemaining(); ) {
+      try {
+        host.onMessage(peer, MessageCodec.read(in, peer, offsetNanos, errorNanos), nowNanos);
+      } catch (MalformedFrameException e) {
+        host.onMalformed();
+      }
+    }
+    if (bytesToAcknowledge >= WINDOW_BYTES / 8) {
+      transmit(null, nowNanos);
+    }
+  }
+
+  /** Returns for how long queued batches have waited without any being acknowledged. */
+  long stalledNanos(long nowNanos) {
+    return queuedBytes == 0 ? 0 : nowNanos - progressNanos;
+  }
+
+  /** Returns for how long the peer's reports may be missing; 0 if it has none to send. */
+  long lagNanos(long nowNanos) {
+    return isPeerActive ? Math.max(0, nowNanos - peerHorizonNanos) : 0;
+  }
+
+  long peerEpoch() {
+    return peerEpoch;
+  }
+
+  @Nullable String relay() {
+    return relay;
+  }
+
+  /** Whether the stream needs no {@link #flush} until something is offered or arrives. */
+  boolean isIdle() {
+    return !isActive && !isPeerActive && !isAckDue && queuedBytes == 0 && open.position() == 0;
+  }
+}

@@ -1,0 +1,558 @@
+package io.phial.core.routing;
+
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.report.Message;
+import io.phial.core.report.Message.Answer;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Message.Notice;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Reply.Status;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.StreamPacket;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The access node's side of the protocol: takes each report to the owner of its slot. It keeps a
+ * request until it is answered, and sends it to the next owner after a change of view. It then also
+ * tells that owner about the open connections. Not thread-safe. Callbacks must not call back.
+ */
+public final class Router {
+  /** Call {@link #flush} at least this often, unless the router {@linkplain #isIdle is idle}. */
+  public static final long TICK_NANOS = 50 * MILLI;
+
+  /** A report that is older than this is dropped, here and at the owner. */
+  public static final long AGE_NANOS_MAX = 60 * SECOND;
+
+  /** The reply while the owner is unknown or does not answer. */
+  public static final Reply.Refused NOT_REACHED = new Reply.Refused("owner not reached", 500);
+
+  private static final Reply.Refused STARTING = new Reply.Refused("starting", 500);
+  private static final Reply.Refused BUSY = new Reply.Refused("busy", 1_000);
+  private static final long ANSWER_NANOS = 2 * SECOND;
+  private static final long CONFIRMATION_NANOS = 8 * SECOND;
+  private static final long RETRY_NANOS = 250 * MILLI;
+  private static final int REPEATED_OPENS_PER_TICK = 2_000;
+  private static final Consumer<Reply> NOBODY = reply -> {};
+
+  /** What the router asks its node to do. */
+  public interface Actions {
+    /** Hands a report to this node's owner. Returns false if its queue is full. */
+    boolean deliver(Delivery delivery);
+
+    /** Tells this node's owners that the connections of another node are no longer known. */
+    void onAccessNodeLost(String node);
+
+    /** Passes an owner's instruction on to a datagram client, with its next ack. */
+    void onNotice(Sender.Datagram to, Reply reply);
+
+    /** Sends a packet over the connection to a node. It may be lost. */
+    void transmit(String node, StreamPacket packet);
+
+    /** Replaces the connection to a node. */
+    void reconnect(String node);
+
+    /** Counts something that an operator may want to know. */
+    void count(Outcome outcome);
+  }
+
+  /** What the router counts. */
+  public enum Outcome {
+    /** A report was queued for another node. */
+    FORWARDED,
+    /** A plain beat was dropped, because its owner is gone or a queue was full. */
+    DROPPED,
+    /** A statement was given up without a confirmation. */
+    ABANDONED,
+    /** A stream made no progress for a second. */
+    STALLED,
+    /** This node passed on a packet between two others. */
+    RELAYED,
+    /** A message from another node could not be read. */
+    MALFORMED
+  }
+
+  /**
+   * The state of the stream to one node.
+   *
+   * @param relay the third node that it passes, or null
+   * @param lagNanos for how long that node's reports may be missing
+   */
+  public record StreamState(String peer, @Nullable String relay, long lagNanos) {}
+
+  private static final class Request {
+    final Delivery delivery;
+
+    /** The node that must answer a report without a slot; otherwise null. */
+    final @Nullable String addressee;
+
+    Consumer<Reply> handler;
+    @Nullable String sentTo;
+    boolean wasSent;
+
+    Request(Delivery delivery, @Nullable String addressee, Consumer<Reply> handler) {
+      this.delivery = delivery;
+      this.addressee = addressee;
+      this.handler = handler;
+    }
+
+    void answer(Reply reply) {
+      Consumer<Reply> waiting = handler;
+      handler = NOBODY;
+      waiting.accept(reply);
+    }
+  }
+
+  private final String selfId;
+  private final int requestsMax;
+  private final Actions actions;
+  private final PeerStreams streams;
+  private final Map<Long, Request> requests = new LinkedHashMap<>();
+  private final ConnectionTable connections = new ConnectionTable();
+
+  /**
+   * The slots whose owner may not know our connections, and how many of these are left to check.
+   */
+  private final BitSet unannounced = new BitSet();
+
+  private int connectionsToCheck;
+  private @Nullable View view;
+  private List<Member> members = List.of();
+  private long lastRequest;
+  private long retryNanos;
+  private long tickNanos;
+
+  /**
+   * Creates a router without a view.
+   *
+   * @param firstRun higher at each start of the node, such as the time of day in microseconds
+   * @param requestsMax how many requests may wait for an answer
+   * @param queueBytesMax the size of each stream's queue
+   */
+  public Router(
+      String selfId,
+      long firstRun,
+      int requestsMax,
+      int queueBytesMax,
+      Actions actions,
+      long nowNanos) {
+    this.selfId = selfId;
+    this.requestsMax = requestsMax;
+    this.actions = actions;
+    this.streams = new PeerStreams(selfId, firstRun, queueBytesMax, this, actions);
+    // An answer to an earlier run of this node must not match a request of this one.
+    this.lastRequest = firstRun;
+    this.retryNanos = nowNanos;
+    this.tickNanos = nowNanos;
+  }
+
+  /** Routes by this view from now on. */
+  public void onView(View next, long nowNanos) {
+    View before = view;
+    view = next;
+    updatePeers(nowNanos);
+    resend(
+        slot -> before == null || !before.owner(slot).id().equals(next.owner(slot).id()), nowNanos);
+  }
+
+  /**
+   * Stops routing until the next view, because this node was declared dead. Its clients have gone
+   * elsewhere meanwhile, so the requests that it kept would be old news.
+   */
+  public void onOwnDeath() {
+    view = null;
+    requests.values().forEach(request -> request.answer(STARTING));
+    requests.clear();
+  }
+
+  /** Updates the nodes that share this node's clients, as gossip sees them. */
+  public void onMembers(List<Member> now, long nowNanos) {
+    members = now;
+    updatePeers(nowNanos);
+  }
+
+  private void updatePeers(long nowNanos) {
+    Set<String> running = new HashSet<>();
+    List<String> reached = new ArrayList<>();
+    for (Member member : members) {
+      String id = member.node().id();
+      MemberState state = member.state();
+      if (!id.equals(selfId) && (state == MemberState.ALIVE || state == MemberState.SUSPECT)) {
+        running.add(id);
+        reached.add(id);
+      } else if (state == MemberState.UNREACHABLE && view != null && view.contains(id)) {
+        running.add(id);
+      }
+    }
+    streams.onPeers(running, reached, nowNanos);
+  }
+
+  /** Returns whether a node is this one or may still be running. */
+  public boolean isRunning(String node) {
+    return node.equals(selfId) || streams.isPeer(node);
+  }
+
+  /** Returns whether {@link #refusal} refuses any slot. */
+  public boolean isRefusing(long nowNanos) {
+    return view == null
+        || streams.isViewOutdated(nowNanos)
+        || view.nodes().stream().anyMatch(node -> streams.isCutOff(node.id(), nowNanos));
+  }
+
+  /** Returns why clients of a slot should try another node, or null if this one serves them. */
+  public Reply.@Nullable Refused refusal(int slot, long nowNanos) {
+    if (view == null || streams.isViewOutdated(nowNanos)) {
+      return STARTING;
+    }
+    return streams.isCutOff(view.owner(slot).id(), nowNanos) ? NOT_REACHED : null;
+  }
+
+  private Reply.@Nullable Refused refusal(Report report, long nowNanos) {
+    return report.from().isAnonymous() ? null : refusal(report.slot(), nowNanos);
+  }
+
+  /** Sends a report that may be lost. */
+  public void send(Report report, long waitedNanos, long nowNanos) {
+    RoutedConnection connection = connections.of(report.from());
+    Reply.Refused refusal = connection == null ? null : refusal(report, nowNanos);
+    if (connection != null && refusal != null) {
+      refuse(connection, refusal, nowNanos);
+      return;
+    }
+    track(connection, report, nowNanos - waitedNanos);
+    Delivery delivery = new Delivery(selfId, 0, report, nowNanos, waitedNanos);
+    if (!offer(ownerOf(report), delivery, nowNanos)) {
+      actions.count(Outcome.DROPPED);
+    }
+  }
+
+  /** Sends a report that may be lost to every node of the view. */
+  public void broadcast(Report.ForNode report, long nowNanos) {
+    for (NodeInfo node : view == null ? List.<NodeInfo>of() : view.nodes()) {
+      offer(node.id(), new Delivery(selfId, 0, report, nowNanos, 0), nowNanos);
+    }
+  }
+
+  /**
+   * Sends a report and calls the handler once: with the owner's reply, or with a refusal after 2 s.
+   * A report that {@linkplain Report#isKept is kept} gets 8 s, and is still sent after that.
+   */
+  public void request(Report report, long waitedNanos, Consumer<Reply> handler, long nowNanos) {
+    track(connections.of(report.from()), report, nowNanos - waitedNanos);
+    Request request = newRequest(report, waitedNanos, null, handler, nowNanos);
+    Reply.Refused refusal = refusal(report, nowNanos);
+    if (requests.size() >= requestsMax) {
+      abandon(request, BUSY);
+      return;
+    }
+    if (refusal != null) {
+      request.answer(refusal);
+    }
+    if (refusal == null || report.isKept()) {
+      requests.put(request.delivery.request(), request);
+      transmit(request, nowNanos);
+    }
+  }
+
+  /** Asks one node. The handler gets a refusal if that node is gone or takes over 8 s. */
+  public void ask(String node, Report.ForNode report, Consumer<Reply> handler, long nowNanos) {
+    Request request = newRequest(report, 0, node, handler, nowNanos);
+    requests.put(request.delivery.request(), request);
+    transmit(request, nowNanos);
+  }
+
+  private Request newRequest(
+      Report report,
+      long waitedNanos,
+      @Nullable String addressee,
+      Consumer<Reply> handler,
+      long nowNanos) {
+    return new Request(
+        new Delivery(selfId, ++lastRequest, report, nowNanos, waitedNanos), addressee, handler);
+  }
+
+  /** Reports a new connection, or new values of an open one. Refusals go to its listener. */
+  public void open(
+      RoutedConnection connection,
+      ClientSpec spec,
+      long waitedNanos,
+      Consumer<Reply> handler,
+      long nowNanos) {
+    if (connection.number == 0) {
+      connections.add(connection);
+    }
+    connection.declare(spec);
+    Report open = opening(connection, nowNanos - waitedNanos - connection.openedNanos, false);
+    Reply.Refused refusal = requests.size() >= requestsMax ? BUSY : refusal(open, nowNanos);
+    if (refusal == null) {
+      request(open, waitedNanos, handler, nowNanos);
+    } else {
+      refuse(connection, refusal, nowNanos);
+      handler.accept(refusal);
+    }
+  }
+
+  private static Report opening(RoutedConnection connection, long openNanos, boolean isRepeat) {
+    return new Report.Open(
+        connection.sender(),
+        connection.spec(),
+        connection.listener,
+        Math.max(0, openNanos),
+        isRepeat);
+  }
+
+  /** Ends a connection. This node ends it, so only the client's silence counts. */
+  public void refuse(RoutedConnection connection, Reply.Refused refusal, long nowNanos) {
+    if (connection.number != 0) {
+      request(
+          new Report.Closed(connection.sender(), Report.Closed.Cause.REDIRECTED),
+          0,
+          NOBODY,
+          nowNanos);
+    }
+    connection.listener.refused(refusal);
+  }
+
+  /** Keeps what a new owner will be told about a connection up to date. */
+  private void track(@Nullable RoutedConnection connection, Report report, long earliestNanos) {
+    if (connection == null) {
+      return;
+    }
+    if (report instanceof Report.Closed
+        || report instanceof Report.Goodbye
+        || report instanceof Report.Failure) {
+      connections.remove(connection);
+    } else if (report instanceof Report.Quiet) {
+      connection.forgetBeat();
+    } else if (!(report instanceof Report.Payload)) {
+      connection.onBeat(earliestNanos);
+    }
+  }
+
+  private @Nullable String ownerOf(Report report) {
+    if (report.from().isAnonymous()) {
+      return selfId;
+    }
+    return view == null ? null : view.owner(report.slot()).id();
+  }
+
+  private boolean offer(@Nullable String node, Delivery delivery, long nowNanos) {
+    if (selfId.equals(node)) {
+      return actions.deliver(delivery);
+    }
+    boolean isQueued = node != null && streams.offer(node, delivery, nowNanos);
+    if (isQueued) {
+      actions.count(Outcome.FORWARDED);
+    }
+    return isQueued;
+  }
+
+  private void transmit(Request request, long nowNanos) {
+    String node =
+        request.addressee != null ? request.addressee : ownerOf(request.delivery.report());
+    request.sentTo = offer(node, request.delivery, nowNanos) ? node : null;
+    request.wasSent |= request.sentTo != null;
+  }
+
+  private void abandon(Request request, Reply.Refused refusal) {
+    actions.count(request.delivery.report().isKept() ? Outcome.ABANDONED : Outcome.DROPPED);
+    request.answer(refusal);
+  }
+
+  /** Sends the requests and connections of these slots to their owners again. */
+  private void resend(IntPredicate slots, long nowNanos) {
+    for (Request request : requests.values()) {
+      Report report = request.delivery.report();
+      if (request.addressee == null && !report.from().isAnonymous() && slots.test(report.slot())) {
+        request.sentTo = null;
+      }
+    }
+    IntStream.range(0, Slots.COUNT).filter(slots).forEach(unannounced::set);
+    connectionsToCheck = connections.bound();
+    retry(nowNanos);
+  }
+
+  void onStreamLost(String peer, long nowNanos) {
+    actions.onAccessNodeLost(peer);
+    for (Request request : requests.values()) {
+      request.sentTo = peer.equals(request.sentTo) ? null : request.sentTo;
+    }
+    View current = view;
+    resend(slot -> current != null && current.owner(slot).id().equals(peer), nowNanos);
+  }
+
+  /** Sends the requests that no owner has, in their order, and ends those that took too long. */
+  private void retry(long nowNanos) {
+    retryNanos = nowNanos + RETRY_NANOS;
+    for (Iterator<Request> all = requests.values().iterator(); all.hasNext(); ) {
+      Request request = all.next();
+      if (isExpired(request, nowNanos)) {
+        all.remove();
+        abandon(request, NOT_REACHED);
+        continue;
+      }
+      if (nowNanos - request.delivery.readNanos() >= CONFIRMATION_NANOS) {
+        request.answer(NOT_REACHED);
+      }
+      if (request.sentTo == null) {
+        transmit(request, nowNanos);
+      }
+    }
+  }
+
+  private boolean isExpired(Request request, long nowNanos) {
+    Delivery delivery = request.delivery;
+    long ageNanos = nowNanos - delivery.readNanos();
+    if (request.addressee != null) {
+      return ageNanos >= CONFIRMATION_NANOS || !isRunning(request.addressee);
+    }
+    // Only the present owner has heard enough to tell whether input from a stall is old news.
+    boolean isSpent =
+        delivery.waitedNanos() > StallWatch.STALL_NANOS
+            && request.wasSent
+            && request.sentTo == null;
+    return isSpent || ageNanos >= (delivery.report().isKept() ? AGE_NANOS_MAX : ANSWER_NANOS);
+  }
+
+  private void announceConnections(long nowNanos) {
+    for (int left = REPEATED_OPENS_PER_TICK; left > 0 && connectionsToCheck > 0; ) {
+      RoutedConnection connection = connections.at(--connectionsToCheck);
+      if (connection != null && unannounced.get(Slots.slotOf(connection.spec().id()))) {
+        repeatOpen(connection, nowNanos);
+        left--;
+      }
+    }
+    if (connectionsToCheck == 0) {
+      unannounced.clear();
+    }
+  }
+
+  /** Carries the time of the connection's last beat. If it is lost, the next beat asks for it. */
+  private void repeatOpen(RoutedConnection connection, long nowNanos) {
+    long openNanos = connection.beatAfterNanos();
+    if (openNanos >= 0) {
+      Report open = opening(connection, openNanos, true);
+      Delivery delivery = new Delivery(selfId, 0, open, connection.openedNanos + openNanos, 0);
+      offer(ownerOf(open), delivery, nowNanos);
+    }
+  }
+
+  /** Sends an owner's answer or notice to the access node, which may be this one. */
+  public void reply(String node, Message message, long nowNanos) {
+    if (node.equals(selfId)) {
+      onMessage(selfId, message, nowNanos);
+    } else {
+      streams.reply(node, message, nowNanos);
+    }
+  }
+
+  /** Handles a packet for this node, or passes on one for another. */
+  public void onPacket(StreamPacket packet, long nowNanos) {
+    streams.onPacket(packet, nowNanos);
+  }
+
+  void onMessage(String node, Message message, long nowNanos) {
+    if (message instanceof Answer answer) {
+      onAnswer(node, answer, nowNanos);
+    } else if (message instanceof Notice notice) {
+      onNotice(notice.to(), notice.reply(), nowNanos);
+    } else if (message instanceof Delivery delivery && !actions.deliver(delivery)) {
+      actions.count(Outcome.DROPPED);
+      if (delivery.request() != 0) {
+        reply(node, new Answer(delivery.request(), Status.NOT_NOW), nowNanos);
+      }
+    }
+  }
+
+  private void onAnswer(String node, Answer answer, long nowNanos) {
+    Request request = requests.get(answer.request());
+    if (request == null || !node.equals(request.sentTo)) {
+      // The report has gone to a new owner since, and only that one can confirm it.
+      return;
+    }
+    if (answer.reply() == Status.NOT_NOW) {
+      request.sentTo = null;
+      return;
+    }
+    requests.remove(answer.request());
+    if (request.delivery.report().from() instanceof Sender.Connected from) {
+      onNotice(from, answer.reply(), nowNanos);
+    }
+    request.answer(answer.reply());
+  }
+
+  private void onNotice(Sender to, Reply reply, long nowNanos) {
+    RoutedConnection connection = connections.of(to);
+    if (to instanceof Sender.Datagram datagram) {
+      actions.onNotice(datagram, reply);
+    } else if (connection == null) {
+      return;
+    } else if (reply instanceof Reply.Refused refused) {
+      refuse(connection, refused, nowNanos);
+    } else if (reply instanceof Reply.Applied applied && applied.intervalMillis() > 0) {
+      connection.listener.interval(connection.spec(), applied.intervalMillis());
+    } else if (reply == Status.UNKNOWN) {
+      repeatOpen(connection, nowNanos);
+    } else if (reply == Status.REPLACED) {
+      connection.forgetBeat();
+      connection.listener.replaced();
+    } else if (reply == Status.RECOVERED) {
+      connection.listener.recovered();
+    }
+  }
+
+  /**
+   * Sends what is queued, and does what is due.
+   *
+   * @param backlogNanos for how long input may be waiting at this node without having been read
+   */
+  public void flush(long backlogNanos, long nowNanos) {
+    if (nowNanos - retryNanos >= 0) {
+      retry(nowNanos);
+    }
+    if (nowNanos - tickNanos >= 0) {
+      tickNanos = nowNanos + TICK_NANOS * 4 / 5;
+      announceConnections(nowNanos);
+    }
+    streams.flush(nowNanos - backlogNanos, view == null ? 0 : view.epoch(), nowNanos);
+  }
+
+  /** Returns for how long reports from other nodes may be missing; 0 if none send any. */
+  public long lagNanos(long nowNanos) {
+    return streams.lagNanos(nowNanos);
+  }
+
+  /** Returns whether there is nothing to do until the next input. */
+  public boolean isIdle() {
+    return requests.isEmpty() && connectionsToCheck == 0 && streams.isIdle();
+  }
+
+  /** Returns how many requests wait for an answer. */
+  public int requestsWaiting() {
+    return requests.size();
+  }
+
+  /** Returns the state of each open stream. */
+  public List<StreamState> streams(long nowNanos) {
+    return streams.states(nowNanos);
+  }
+}

@@ -1,0 +1,251 @@
+package io.phial.node;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.report.Message;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.access.udp.ClientSecrets;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.ClusterStore;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.events.EventLogService;
+import io.phial.node.events.StatusFeed;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.GossipService;
+import io.phial.node.owner.ArrivalRecorder;
+import io.phial.node.owner.RecordCheckpointer;
+import io.phial.node.owner.SavedNodeState;
+import io.phial.node.owner.ShardLoop;
+import io.phial.node.owner.ShardPartitionNotifier;
+import io.phial.node.owner.Shards;
+import io.phial.node.owner.WarmRestart;
+import io.phial.node.query.ClusterQueries;
+import io.phial.node.query.ClusterStatusFeed;
+import io.phial.node.routing.Routing;
+import io.phial.node.view.SlotOwners;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Monitors the clients that this node is responsible for. It connects the shards with the ports,
+ * the other nodes, the store and the event log. Thread-safe.
+ */
+final class ClientMonitor {
+  private static final long RECORDS_SETTLE_MILLIS = 300;
+
+  /** Bus topic: a node has restored client records from its disk. */
+  private static final String RESTORED = "warm";
+
+  private final Vertx vertx;
+  private final NodeConfig config;
+  private final NodeBus bus;
+  private final ClusterStore store;
+  private final GossipService gossip;
+  private final MeterRegistry meters;
+  private final EventLogService events;
+  private final ClientSecrets secrets;
+  private final Shards shards;
+  private final Routing routing;
+  private final ShardPartitionNotifier partitions;
+  private final RecordCheckpointer checkpoint;
+  private final WarmRestart warm;
+  private final ClusterQueries queries;
+  private volatile @Nullable ArrivalRecorder recorder;
+
+  /** Creates the monitor without starting it. */
+  ClientMonitor(
+      Vertx vertx,
+      NodeConfig config,
+      GossipService gossip,
+      ClusterBackend cluster,
+      SlotOwners slots,
+      EventLogService events,
+      MeterRegistry meters) {
+    this.vertx = vertx;
+    this.config = config;
+    this.bus = cluster.bus();
+    this.store = cluster.store();
+    this.gossip = gossip;
+    this.events = events;
+    this.meters = meters;
+    secrets = new ClientSecrets(config.clients());
+    shards = new Shards(config, new ShardOutputs(), meters);
+    routing = new Routing(vertx, config, shards, cluster, events::lastEvents, meters);
+    partitions = new ShardPartitionNotifier(slots.selfId(), shards);
+    checkpoint = new RecordCheckpointer(shards, store);
+    warm = new WarmRestart(vertx, config, shards, store, gossip::all, meters);
+    queries =
+        new ClusterQueries(
+            vertx,
+            config.cluster().name(),
+            slots,
+            shards,
+            cluster,
+            gossip,
+            warm::memory,
+            this::problems);
+  }
+
+  /** Returns the way of reports to their owners. */
+  Routing routing() {
+    return routing;
+  }
+
+  private List<String> problems() {
+    List<String> problems = new ArrayList<>(gossip.problems());
+    problems.addAll(routing.problems());
+    if (shards.isStoreAway()) {
+      problems.add(
+          "the store does not take writes, so this node confirms goodbyes and other statements without it; they are lost if this node dies");
+    }
+    return problems;
+  }
+
+  /** Returns the secrets from which the keys of datagram clients are derived. */
+  ClientSecrets secrets() {
+    return secrets;
+  }
+
+  /** Answers the HTTP API. */
+  ClusterQueries queries() {
+    return queries;
+  }
+
+  /** The verdicts of the whole cluster. */
+  StatusFeed status() {
+    return new ClusterStatusFeed(events.journal(), queries);
+  }
+
+  /** The event loops of the shards, once started. */
+  List<Context> loops() {
+    return shards.all().stream().map(ShardLoop::loop).toList();
+  }
+
+  /** What this node saved in its previous run, once started. */
+  SavedNodeState saved() {
+    return warm.memory();
+  }
+
+  /** Starts the shards with judging paused. Call it before the store starts. */
+  Future<Void> start() {
+    routing.start();
+    queries.serve();
+
+    bus.listen(RESTORED, from -> routing.reload());
+    pauseJudging(true);
+    if (config.protocols().broker() != null) {
+      shards.command((shard, now) -> shard.shard().broker().enable(now));
+    }
+    return warm.load()
+        .compose(loaded -> Future.all(shards.all().stream().map(vertx::deployVerticle).toList()))
+        .compose(deployed -> startRecording());
+  }
+
+  private Future<Void> startRecording() {
+    if (config.recordFile().isEmpty()) {
+      return Future.succeededFuture();
+    }
+    Path file = Path.of(config.recordFile());
+    return vertx
+        .executeBlocking(() -> ArrivalRecorder.open(file, ArrivalRecorder.BYTES_MAX, meters))
+        .onSuccess(
+            opened -> {
+              recorder = opened;
+              shards.all().forEach(shard -> shard.offer((c, at) -> c.shard().listen(opened)));
+            })
+        .mapEmpty();
+  }
+
+  /** Completes the file of {@code node.record}, if there is one. */
+  Future<Void> stopRecording() {
+    ArrivalRecorder opened = recorder;
+    return opened == null ? Future.succeededFuture() : opened.stop();
+  }
+
+  /** Restores the saved records that the store lacks, and starts periodic saving. */
+  Future<Void> restore() {
+    return warm.revive().onSuccess(this::onRestored).mapEmpty();
+  }
+
+  private void onRestored(boolean any) {
+    if (any) {
+      bus.publish(RESTORED, Buffer.buffer(config.node().id()));
+    }
+
+    secrets().watch(vertx, config.gossip().keysReload(), meters);
+    checkpoint.start(vertx, config.cluster().checkpoint());
+    warm.start(config.cluster().checkpoint().toMillis());
+  }
+
+  /** Writes all records to the disk and the store, for the nodes that take over. */
+  Future<Void> save() {
+    return warm.saveAll()
+        .compose(saved -> checkpoint.writeAll())
+        .compose(written -> vertx.timer(RECORDS_SETTLE_MILLIS));
+  }
+
+  /** Handles a membership update of the nodes that share clients. Runs on the gossip loop. */
+  void onMembers(GossipLoop.Snapshot now) {
+    partitions.onSnapshot(now);
+    routing.onMembers(now.members());
+  }
+
+  /** While paused, no verdict gets worse. */
+  void pauseJudging(boolean paused) {
+    shards.command((shard, now) -> shard.owner().impaired(paused, now));
+  }
+
+  /** Whether any client beat within the given nanoseconds. Never fails. */
+  Future<Boolean> isAnyHeardWithin(long nanos) {
+    List<Future<Boolean>> answers =
+        shards.all().stream()
+            .map(
+                shard ->
+                    shard.ask((c, now) -> c.shard().isAnyHeardWithin(nanos, now)).otherwise(false))
+            .toList();
+    return Future.all(answers).map(done -> answers.stream().anyMatch(Future::result));
+  }
+
+  private final class ShardOutputs implements Shards.Outputs {
+    @Override
+    public void send(String node, Message message) {
+      routing.reply(node, message);
+    }
+
+    @Override
+    public long horizonNanos() {
+      return routing.horizonNanos();
+    }
+
+    @Override
+    public void publish(VerdictEvent event, boolean isPartial) {
+      events.offer(event, isPartial);
+    }
+
+    @Override
+    public Future<Void> save(ClientRecord record, boolean isStatement) {
+      if (record.isOver()) {
+        store.retireRecords(List.of(record));
+      } else {
+        store.putRecords(List.of(record));
+      }
+      Future<Void> onDisk =
+          isStatement || record.spec().isJob() ? warm.saveEarly(record) : Future.succeededFuture();
+      // A store of one member is only this node's memory.
+      return !isStatement || store.members() == 1 ? onDisk : store.whenWritten(record.spec().id());
+    }
+
+    @Override
+    public SessionMasterSecret secret() {
+      return secrets.get();
+    }
+  }
+}

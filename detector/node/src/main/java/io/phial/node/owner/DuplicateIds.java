@@ -1,0 +1,154 @@
+package io.phial.node.owner;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Shard;
+import io.phial.node.logging.RateLimitedLog;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects two senders that use one client id. A restart or a reconnect replaces a sender once.
+ * Duplicates conflict again and again. Only ids whose sender was replaced have an entry. Shard
+ * thread only.
+ */
+public final class DuplicateIds {
+  private static final int ENTRIES_MAX = 4096;
+  private static final int CONFLICTS_TO_WARN = 4;
+
+  /**
+   * An entry expires this long after its last conflict, or after three intervals if that is later.
+   */
+  private static final long EXPIRY_NANOS = 60_000_000_000L;
+
+  /** A source of beats. The address is empty and the incarnation is 0 if unknown. */
+  record Sender(String address, long incarnation) {
+    static final Sender UNKNOWN = new Sender("", 0);
+
+    boolean isSame(Sender other) {
+      return incarnation == other.incarnation
+          && (incarnation != 0 || address.equals(other.address));
+    }
+  }
+
+  private static final class Contest {
+    Sender previous = Sender.UNKNOWN;
+    Sender latest = Sender.UNKNOWN;
+    long conflicts;
+    long expiresNanos;
+    boolean warned;
+  }
+
+  // In access order, so that active conflicts are evicted last.
+  private final Map<String, Contest> contests = new LinkedHashMap<>(16, 0.75f, true);
+  private final RateLimitedLog log =
+      new RateLimitedLog(LoggerFactory.getLogger(DuplicateIds.class));
+  private final Counter found;
+  private final Counter evicted;
+
+  DuplicateIds(MeterRegistry meters) {
+    found = meters.counter("phial.duplicate.ids");
+    evicted = meters.counter("phial.duplicate.ids.evicted");
+  }
+
+  /** Notes that a sender took the id from a connection that was still open, on any node. */
+  void onReplaced(String id, Sender before, Sender after, long nowNanos) {
+    if (before.address().isEmpty() || before.isSame(after)) {
+      return;
+    }
+    Contest contest = open(id, 0, nowNanos);
+    boolean returned = after.isSame(contest.previous) || after.isSame(contest.latest);
+    contest.previous = before;
+    contest.latest = after;
+    // Without an incarnation, only the frequency tells a duplicate from a reconnect.
+    if (returned || after.incarnation() == 0) {
+      count(id, contest, 0, nowNanos);
+    }
+  }
+
+  /** Notes a beat on a connection that does not hold the id, while another one does. */
+  void onIgnoredBeat(ClientSpec spec, Sender ignored, Sender holder, long nowNanos) {
+    if (!ignored.address().equals(holder.address())) {
+      Contest contest = open(spec.id(), spec.intervalNanos(), nowNanos);
+      contest.previous = ignored;
+      contest.latest = holder;
+      count(spec.id(), contest, spec.intervalNanos(), nowNanos);
+    }
+  }
+
+  /** Notes a datagram registration or an HTTP beat. Call it before the shard handles that. */
+  void onConnectionless(Shard shard, ClientSpec spec, String address, long nowNanos) {
+    int row = shard.rowOf(spec.id());
+    if (row == Shard.NONE || address.isEmpty()) {
+      return;
+    }
+    ClientSpec known = shard.spec(row);
+    boolean isNewest = spec.incarnation() != 0 && spec.incarnation() >= known.incarnation();
+    Contest contest =
+        isNewest ? find(spec.id(), nowNanos) : open(spec.id(), known.intervalNanos(), nowNanos);
+    Sender sender = new Sender(address, spec.incarnation());
+    if (contest != null && !sender.isSame(contest.latest)) {
+      boolean returned = sender.isSame(contest.previous);
+      contest.previous = contest.latest;
+      contest.latest = sender;
+      if (returned) {
+        count(spec.id(), contest, known.intervalNanos(), nowNanos);
+      }
+    }
+  }
+
+  /** Returns the addresses of both senders, or null if the id has no known duplicate. */
+  public @Nullable List<String> addresses(String id, long nowNanos) {
+    Contest contest = find(id, nowNanos);
+    return contest != null && contest.warned
+        ? List.of(contest.previous.address(), contest.latest.address())
+        : null;
+  }
+
+  private void count(String id, Contest contest, long intervalNanos, long nowNanos) {
+    long expiresNanos = expiry(intervalNanos, nowNanos);
+    if (contest.conflicts == 0 || expiresNanos - contest.expiresNanos > 0) {
+      contest.expiresNanos = expiresNanos;
+    }
+    contest.conflicts++;
+    if (contest.conflicts >= CONFLICTS_TO_WARN
+        && !contest.warned
+        && !contest.previous.address().isEmpty()) {
+      contest.warned = true;
+      found.increment();
+      String both = contest.previous.address() + " and " + contest.latest.address();
+      log.warn(
+          id,
+          "duplicate id \"" + id + "\" from " + both + "; give each client its own id",
+          nowNanos);
+    }
+  }
+
+  private static long expiry(long intervalNanos, long nowNanos) {
+    return nowNanos + Math.max(EXPIRY_NANOS, 3 * intervalNanos);
+  }
+
+  private @Nullable Contest find(String id, long nowNanos) {
+    Contest contest = contests.get(id);
+    return contest != null && contest.expiresNanos - nowNanos > 0 ? contest : null;
+  }
+
+  private Contest open(String id, long intervalNanos, long nowNanos) {
+    Contest contest = find(id, nowNanos);
+    if (contest == null) {
+      contest = new Contest();
+
+      contest.expiresNanos = expiry(intervalNanos, nowNanos);
+      contests.put(id, contest);
+      if (contests.size() > ENTRIES_MAX) {
+        Contest oldest = contests.remove(contests.keySet().iterator().next());
+        evicted.increment(oldest.expiresNanos - nowNanos > 0 ? 1 : 0);
+      }
+    }
+    return contest;
+  }
+}

@@ -1,0 +1,225 @@
+package io.phial.node.owner;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.util.NetUtil;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.SharedCapacity;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Reply.Refused;
+import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.Xxh64;
+import io.phial.node.logging.RateLimitedLog;
+import io.phial.node.sockets.SourceAddress;
+import java.net.InetAddress;
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Shares a node's room for clients among token subjects, tenants and addresses. Thread-safe; shards
+ * that register at the same moment may exceed a quota by one id each.
+ *
+ * <p>A holder gets another id only while it holds less than a multiple of the free room (dynamic
+ * thresholds, Choudhury and Hahne 1998). One holder can use most of the node, but never all. The
+ * multiples differ, so that a subject is stopped before its tenant or its address is.
+ *
+ * <p>Holders are counted by hash in fixed tables. Two that share a counter share a quota.
+ */
+final class IdQuotas {
+  private static final int RETRY_MILLIS = 5000;
+  private static final Refused NODE_FULL = new Refused("node full", RETRY_MILLIS);
+
+  // A client's tag holds the counters of its subject and address, and this flag. Counter 0 is
+  // nobody.
+  private static final int BITS = 14;
+  private static final int MASK = (1 << BITS) - 1;
+  private static final int TAKEN_OVER = 1 << (2 * BITS);
+
+  /** After a takeover, one part in this many of the remaining reserve counts as free room. */
+  private static final int RESERVE_PARTS = 8;
+
+  private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger(IdQuotas.class));
+  private final Quota subjects = new Quota("subject", 4);
+  private final Quota tenants = new Quota("tenant", 8);
+  private final Quota addresses = new Quota("address", 16);
+  private final AtomicInteger total = new AtomicInteger();
+  private final AtomicInteger takenOver = new AtomicInteger();
+  private final int registeredMax;
+  private final int totalMax;
+  private final long seed;
+  private final Counter refused;
+  private final Counter withoutCohort;
+
+  /** Keeps a reserve above {@code clientsMax}, so that two full nodes can take over a third. */
+  IdQuotas(int clientsMax, long seed, MeterRegistry meters) {
+    this.registeredMax = clientsMax;
+    this.totalMax = clientsMax + clientsMax / 2;
+    this.seed = seed;
+    this.refused = meters.counter("phial.registrations.over.quota");
+    this.withoutCohort = meters.counter("phial.registrations.sharing.cohort");
+  }
+
+  private static final class Quota {
+    final AtomicIntegerArray held = new AtomicIntegerArray(MASK + 1);
+    final Refused refusal;
+    final int multiple;
+
+    Quota(String holder, int multiple) {
+      this.refusal = new Refused("id quota of this " + holder + " is used up", RETRY_MILLIS);
+      this.multiple = multiple;
+    }
+
+    boolean isUsedUp(int counter, int free) {
+      return counter != 0 && held.get(counter) >= (long) multiple * Math.max(1, free);
+    }
+  }
+
+  /** Returns the IPv4 address or the IPv6 /64. Empty for loopback, which may be a proxy for all. */
+  static String network(Caller caller) {
+    String sender = caller.address().split(" ", 2)[0];
+    String host = sender.substring(0, Math.max(0, sender.lastIndexOf(':')));
+    InetAddress parsed = NetUtil.createInetAddressFromIpAddressString(host);
+    if (parsed == null) {
+      return host;
+    }
+    return parsed.isLoopbackAddress() ? "" : SourceAddress.of(parsed);
+  }
+
+  private int counter(String holder) {
+    return holder.isEmpty() ? 0 : counter(Xxh64.hash(holder, seed));
+  }
+
+  private int counter(long hash) {
+    return hash == 0 ? 0 : 1 + Math.floorMod(Xxh64.mix(hash ^ seed), MASK);
+  }
+
+  private @Nullable Refused refusal(String id, int tag) {
+    int free = totalMax - total.get();
+    if (tag < TAKEN_OVER) {
+      // A takeover can fill the node. Holders of few ids must still get in.
+      free = Math.max(registeredMax - total.get(), Math.min(takenOver.get(), free) / RESERVE_PARTS);
+    }
+    if (subjects.isUsedUp(tag & MASK, free)) {
+      return subjects.refusal;
+    }
+    if (tenants.isUsedUp(counter(ClientIds.tenant(id)), free)) {
+      return tenants.refusal;
+    }
+    return addresses.isUsedUp((tag >> BITS) & MASK, free) ? addresses.refusal : null;
+  }
+
+  private void count(String id, int tag, int change) {
+    subjects.held.addAndGet(tag & MASK, change);
+    tenants.held.addAndGet(counter(ClientIds.tenant(id)), change);
+    addresses.held.addAndGet((tag >> BITS) & MASK, change);
+    takenOver.addAndGet(tag < TAKEN_OVER ? 0 : change);
+  }
+
+  ShardQuotas forShard(int tenantCohortsMax) {
+    return new ShardQuotas(tenantCohortsMax);
+  }
+
+  /** Remembers who holds each client of one shard, in four bytes. Shard thread only. */
+  final class ShardQuotas implements SharedCapacity {
+    private final int tenantCohortsMax;
+    private int[] tags = new int[0];
+
+    /** The tag for the next client. A client that does not pass {@link #register} is taken over. */
+    private int nextTag = TAKEN_OVER;
+
+    private ShardQuotas(int tenantCohortsMax) {
+      this.tenantCohortsMax = tenantCohortsMax;
+    }
+
+    /**
+     * Registers a client, or returns why not. An id that the shard lists is never refused.
+     *
+     * @param returning true if it may come from another node, which lets it use the reserve
+     */
+    @Nullable Refused register(
+        Shard shard, ClientSpec spec, Caller caller, boolean returning, long nowNanos) {
+      if (shard.rowOf(spec.id()) == Shard.NONE) {
+        int tag =
+            counter(caller.subjectHash())
+                | (counter(network(caller)) << BITS)
+                | (returning ? TAKEN_OVER : 0);
+        Refused refusal = refusal(spec.id(), tag);
+        if (refusal != null) {
+          return refusal;
+        }
+        nextTag = tag;
+      }
+      try {
+        return shard.register(spec, nowNanos) == Shard.NONE ? NODE_FULL : null;
+      } finally {
+        nextTag = TAKEN_OVER;
+      }
+    }
+
+    /** Counts and logs a refusal that goes to the client, and returns it. */
+    Refused report(Refused refusal, String id, Caller caller, long nowNanos) {
+      refused.increment();
+      String from = caller.address().isEmpty() ? "" : " from " + caller.address();
+      String why = refusal.reason() + "; clients.max is " + registeredMax;
+      log.warn(network(caller), "refused client " + id + from + ": " + why, nowNanos);
+      return refusal;
+    }
+
+    @Override
+    public boolean take() {
+      int all = total.incrementAndGet();
+      if (all <= totalMax && (nextTag >= TAKEN_OVER || all - takenOver.get() <= registeredMax)) {
+        return true;
+      }
+      giveBack();
+      return false;
+    }
+
+    @Override
+    public void giveBack() {
+      total.decrementAndGet();
+    }
+
+    @Override
+    public int rowsMax(int clientsMax) {
+      return totalMax;
+    }
+
+    @Override
+    public int tenantCohortsMax() {
+      return tenantCohortsMax;
+    }
+
+    @Override
+    public void onNoTenantCohort() {
+      withoutCohort.increment();
+    }
+
+    @Override
+    public void onAdded(int row, String id) {
+      tag(row, nextTag);
+      count(id, nextTag, 1);
+    }
+
+    @Override
+    public void onMoved(int from, int to) {
+      tag(to, tags[from]);
+    }
+
+    @Override
+    public void onRemoved(int row, String id) {
+      count(id, tags[row], -1);
+    }
+
+    private void tag(int row, int tag) {
+      if (row >= tags.length) {
+        tags = Arrays.copyOf(tags, row + row / 8 + 1024);
+      }
+      tags[row] = tag;
+    }
+  }
+}

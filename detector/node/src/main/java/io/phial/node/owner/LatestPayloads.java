@@ -1,0 +1,69 @@
+package io.phial.node.owner;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The latest payloads of one shard's clients. They are kept apart from the fixed-size records, and
+ * most clients send none. Shard thread only.
+ *
+ * <p>A full table evicts and counts the oldest payload. Payloads of removed clients are swept
+ * incrementally.
+ */
+public final class LatestPayloads {
+  private static final int SWEPT_AT_ONCE = 4096;
+
+  private final LinkedHashMap<String, Payload> payloads = new LinkedHashMap<>();
+  private final int clientsMax;
+  private final Counter forgotten;
+  private final ArrayDeque<String> toSweep = new ArrayDeque<>();
+
+  /**
+   * A client's latest payload.
+   *
+   * @param protocol the protocol it arrived over; empty if the connection provides that
+   * @param bytes empty if the client sent none
+   * @param atNanos arrival time
+   */
+  public record Payload(String protocol, byte[] bytes, long atNanos) {}
+
+  LatestPayloads(int clientsMax, MeterRegistry meters) {
+    this.clientsMax = clientsMax;
+    this.forgotten = Counter.builder("phial.payloads.forgotten").register(meters);
+  }
+
+  void put(String id, String protocol, byte[] payload, long nowNanos) {
+    // Remove first to keep the map in arrival order.
+    if (payloads.remove(id) == null && payloads.size() >= clientsMax) {
+      payloads.remove(payloads.keySet().iterator().next());
+      forgotten.increment();
+    }
+    payloads.put(id, new Payload(protocol, payload, nowNanos));
+  }
+
+  /** Returns a client's latest payload, or null. */
+  public @Nullable Payload of(String id) {
+    return payloads.get(id);
+  }
+
+  int size() {
+    return payloads.size();
+  }
+
+  /** Checks a batch of payloads and removes those whose client is gone. */
+  void sweep(Predicate<String> isHere) {
+    if (toSweep.isEmpty()) {
+      toSweep.addAll(payloads.keySet());
+    }
+    for (int i = 0; i < SWEPT_AT_ONCE && !toSweep.isEmpty(); i++) {
+      String id = toSweep.remove();
+      if (!isHere.test(id)) {
+        payloads.remove(id);
+      }
+    }
+  }
+}

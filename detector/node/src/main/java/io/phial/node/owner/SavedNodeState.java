@@ -1,0 +1,87 @@
+package io.phial.node.owner;
+
+import io.phial.core.member.Member;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.MalformedFrameException;
+import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.NodeInfoCodec;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The cluster state that a node keeps across a restart.
+ *
+ * @param incarnation the highest incarnation that this node used
+ * @param era identifies one run of the cluster; empty if unknown
+ * @param nodes all known nodes, including this one
+ */
+public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
+  private static final int SEEDS_MAX = 64;
+
+  static final SavedNodeState NONE = new SavedNodeState(0, "", List.of());
+
+  /**
+   * A saved node.
+   *
+   * @param state its last gossip state
+   */
+  record Row(NodeInfo node, String state, long incarnation) {
+    static Row of(Member member) {
+      return new Row(member.node(), member.state().name(), member.incarnation());
+    }
+  }
+
+  /** Encodes the incarnation and era as the first entry, then one entry per node. */
+  List<byte[]> encode() {
+    List<byte[]> entries = new ArrayList<>();
+    byte[] name = era.getBytes(StandardCharsets.US_ASCII);
+    entries.add(
+        ByteBuffer.allocate(Long.BYTES + name.length).putLong(incarnation).put(name).array());
+    for (Row row : nodes) {
+      byte[] state = row.state().getBytes(StandardCharsets.US_ASCII);
+      ByteBuffer out = ByteBuffer.allocate(9 + state.length + NodeInfoCodec.BYTES_MAX);
+      out.putLong(row.incarnation()).put((byte) state.length).put(state);
+      NodeInfoCodec.write(row.node(), out);
+      entries.add(Arrays.copyOf(out.array(), out.position()));
+    }
+    return entries;
+  }
+
+  /**
+   * Decodes the state.
+   *
+   * @throws IOException if the entries are malformed
+   */
+  static SavedNodeState decode(List<byte[]> entries) throws IOException {
+    try {
+      ByteBuffer own = ByteBuffer.wrap(entries.get(0));
+      long incarnation = own.getLong();
+      String era = StandardCharsets.US_ASCII.decode(own).toString();
+      List<Row> rows = new ArrayList<>();
+      for (byte[] entry : entries.subList(1, entries.size())) {
+        ByteBuffer in = ByteBuffer.wrap(entry);
+        long known = in.getLong();
+        byte[] state = new byte[in.get()];
+        in.get(state);
+        rows.add(
+            new Row(NodeInfoCodec.read(in), new String(state, StandardCharsets.US_ASCII), known));
+      }
+      return new SavedNodeState(incarnation, era, List.copyOf(rows));
+    } catch (RuntimeException | MalformedFrameException e) {
+      throw new IOException("malformed node snapshot", e);
+    }
+  }
+
+  /** The gossip addresses of the other nodes. */
+  public List<Endpoint> seeds(String selfId) {
+    return nodes.stream()
+        .filter(row -> !row.node().id().equals(selfId))
+        .limit(SEEDS_MAX)
+        .map(row -> row.node().gossip())
+        .toList();
+  }
+}

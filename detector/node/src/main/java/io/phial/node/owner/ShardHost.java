@@ -1,0 +1,168 @@
+package io.phial.node.owner;
+
+import static io.phial.core.Nanos.MILLI;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.owner.Owner;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.Verdict;
+import io.phial.core.registry.VerdictChange;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Message;
+import io.phial.core.report.Reply;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.events.TransitionLogger;
+import io.phial.node.events.VerdictEvent;
+import io.vertx.core.Future;
+import java.security.SecureRandom;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Does for one {@link Owner} what the core cannot: quotas, metrics, events and the store. */
+final class ShardHost implements Owner.Actions {
+  final LatestPayloads payloads;
+  final VerdictHistories histories;
+  final DuplicateIds duplicates;
+
+  private final String selfId;
+  private final ShardLoop loop;
+  private final IdQuotas.ShardQuotas quotas;
+  private final AdmissionControl admission;
+  private final Shards.Outputs outputs;
+  private final Map<Verdict, Counter> published = new EnumMap<>(Verdict.class);
+
+  ShardHost(
+      NodeConfig config,
+      ShardLoop loop,
+      IdQuotas.ShardQuotas quotas,
+      AdmissionControl admission,
+      Shards.Outputs outputs,
+      MeterRegistry meters) {
+    this.selfId = config.node().id();
+    this.loop = loop;
+    this.quotas = quotas;
+    this.admission = admission;
+    this.outputs = outputs;
+    int shards = config.node().eventLoops();
+    payloads =
+        new LatestPayloads(
+            Math.max(1, config.protocols().payloads().clientsMax() / shards), meters);
+    histories =
+        new VerdictHistories(
+            Runtime.getRuntime().maxMemory() / VerdictHistories.HEAP_DIVISOR / shards, meters);
+    duplicates = new DuplicateIds(meters);
+    for (Verdict to : Verdict.values()) {
+      published.put(to, meters.counter("phial.client.verdicts", "to", to.name()));
+    }
+  }
+
+  Owner newOwner(ShardOptions options) {
+    RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
+    return new Owner(selfId, options, quotas, random, this, System.nanoTime());
+  }
+
+  @Override
+  public void send(String node, Message message) {
+    outputs.send(node, message);
+  }
+
+  @Override
+  public void publish(VerdictChange change, long incarnation, boolean isPartial, long nowNanos) {
+    long atEpochMillis = epochMillisAt(change.atNanos());
+    VerdictEvent event = VerdictEvent.of(change, atEpochMillis, incarnation);
+    TransitionLogger.log(event);
+    // The handovers of a dead node's clients would flood the event log.
+    if (change.isHandover()) {
+      return;
+    }
+    Objects.requireNonNull(published.get(change.to())).increment();
+    if (loop.shard().rowOf(change.id()) != Shard.NONE) {
+      histories.add(
+          change.id(),
+          new PastVerdict(atEpochMillis, change.to(), change.evidence(), change.reason()));
+    }
+    outputs.publish(event, isPartial);
+  }
+
+  @Override
+  public void save(ClientRecord record, long statement) {
+    Future<Void> saved = outputs.save(withHistory(record), statement != 0);
+    if (statement != 0) {
+      saved.onSuccess(done -> loop.command((own, now) -> own.owner().onSaved(statement, now)));
+    }
+  }
+
+  ClientRecord withHistory(ClientRecord record) {
+    return record.withHistory(histories.of(record.spec().id()));
+  }
+
+  @Override
+  public Reply.@Nullable Refused register(
+      ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos) {
+    Reply.Refused full = quotas.register(loop.shard(), spec, caller, mayBeKnown, nowNanos);
+    return full == null ? null : quotas.report(full, spec.id(), caller, nowNanos);
+  }
+
+  @Override
+  public Reply.@Nullable Refused admit(String id) {
+    return admission.refuseDatagrams(id);
+  }
+
+  @Override
+  public SessionMasterSecret secret() {
+    return outputs.secret();
+  }
+
+  // The tasks of a batch share one timestamp, so the present time would shift a job's deadline.
+  @Override
+  public long epochMillisAt(long nowNanos) {
+    return System.currentTimeMillis() - Math.max(0, System.nanoTime() - nowNanos) / MILLI;
+  }
+
+  @Override
+  public void onPayload(String id, String protocol, byte[] payload, long nowNanos) {
+    if (payload.length > 0 || payloads.of(id) == null) {
+      payloads.put(id, protocol, payload, nowNanos);
+    }
+  }
+
+  @Override
+  public void onReplacedSender(
+      ClientSpec spec, Caller sender, Caller before, long incarnationBefore, long nowNanos) {
+    duplicates.onReplaced(
+        spec.id(),
+        new DuplicateIds.Sender(before.address(), incarnationBefore),
+        new DuplicateIds.Sender(sender.address(), spec.incarnation()),
+        nowNanos);
+  }
+
+  @Override
+  public void onIgnoredSender(
+      ClientSpec spec, Caller sender, Caller holder, long holderIncarnation, long nowNanos) {
+    duplicates.onIgnoredBeat(
+        spec,
+        new DuplicateIds.Sender(sender.address(), spec.incarnation()),
+        new DuplicateIds.Sender(holder.address(), holderIncarnation),
+        nowNanos);
+  }
+
+  @Override
+  public void onConnectionlessSender(ClientSpec spec, Caller sender, long nowNanos) {
+    duplicates.onConnectionless(loop.shard(), spec, sender.address(), nowNanos);
+  }
+
+  @Override
+  public void onRestored(ClientRecord record) {
+    histories.merge(record, loop.shard());
+  }
+}

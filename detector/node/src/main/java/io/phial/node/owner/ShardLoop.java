@@ -1,0 +1,337 @@
+package io.phial.node.owner;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.owner.Owner;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.ShardOptions;
+import io.phial.node.sockets.EventLoopYield;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.VerticleBase;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jctools.queues.MpscArrayQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs one {@link Owner} and its shard on one event loop. Work arrives as tasks in a bounded queue,
+ * which is drained in batches. A full queue rejects and counts tasks, so a slow shard cannot grow
+ * the heap.
+ */
+public final class ShardLoop extends VerticleBase {
+  private static final Logger LOG = LoggerFactory.getLogger(ShardLoop.class);
+  private static final int DRAIN_MAX = 2048;
+
+  /**
+   * Time limit per turn on the shared event loop. 2,048 tasks usually take 1 to 2 ms, but
+   * registrations in a cold JVM on a busy machine took seconds.
+   */
+  private static final long TURN_NANOS_MAX = 50_000_000L;
+
+  /** Tasks per clock check. One task can hold a frame of beats that each change a verdict. */
+  private static final int LOOK_AT_CLOCK = 8;
+
+  /** After this long, judging resumes even though queued tasks may hold beats. */
+  private static final long BEHIND_NANOS_MAX = 5_000_000_000L;
+
+  private static final long SWEEP_NANOS = 1_000_000_000L;
+
+  /** A tick this late means that the process paused and beats may be unread. */
+  private static final long PAUSE_NANOS = 5_000_000L;
+
+  /** Work that runs on the shard's thread. */
+  @FunctionalInterface
+  public interface Task {
+    /** Runs the task. All tasks of a batch get the same time. */
+    void run(ShardLoop clients, long nowNanos);
+  }
+
+  private final ShardOptions options;
+  private final ShardHost host;
+  private final Owner owner;
+  private final Shard shard;
+  private final LongSupplier horizon;
+  private final ShardGauges gauges = new ShardGauges();
+  private final MpscArrayQueue<Task> inbox;
+  private final Queue<Task> commands = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean scheduled = new AtomicBoolean();
+  private final Counter overflow;
+  private volatile boolean started;
+  private long sweptNanos = System.nanoTime();
+  private long nothingWaitedNanos = System.nanoTime();
+  private long horizonNanos = System.nanoTime();
+  private boolean behind;
+
+  /** The timer of the next tick. */
+  private long ticking;
+
+  /** The shard is empty and ticks only often enough to detect stalls. */
+  private boolean resting;
+
+  /**
+   * Creates the loop without starting it.
+   *
+   * @param horizon returns the time up to which all reports have been queued
+   */
+  ShardLoop(
+      ShardOptions options,
+      int queueMax,
+      Function<ShardLoop, ShardHost> hosts,
+      LongSupplier horizon,
+      MeterRegistry meters) {
+    this.options = options;
+    this.horizon = horizon;
+    this.inbox = new MpscArrayQueue<>(queueMax);
+    this.overflow = meters.counter("phial.shard.inbox.overflow");
+    this.host = hosts.apply(this);
+    this.owner = host.newOwner(options);
+    this.shard = owner.shard();
+  }
+
+  @Override
+  public Future<?> start() {
+    started = true;
+    armTick();
+    schedule();
+    return Future.succeededFuture();
+  }
+
+  /** Returns the owner. Shard thread only. */
+  public Owner owner() {
+    return owner;
+  }
+
+  /** Returns the shard. Shard thread only. */
+  public Shard shard() {
+    return shard;
+  }
+
+  /** Returns the clients' latest payloads. Shard thread only. */
+  public LatestPayloads payloads() {
+    return host.payloads;
+  }
+
+  /** Returns the clients' last verdicts. Shard thread only. */
+  public VerdictHistories histories() {
+    return host.histories;
+  }
+
+  /** Returns the ids that several senders use. Shard thread only. */
+  public DuplicateIds duplicates() {
+    return host.duplicates;
+  }
+
+  ShardGauges gauges() {
+    return gauges;
+  }
+
+  /** Builds the record of a row, with its history. Shard thread only. */
+  ClientRecord record(int row, long nowNanos) {
+    return host.withHistory(owner.record(row, nowNanos));
+  }
+
+  /**
+   * Queues a task.
+   *
+   * @return false if the queue is full; the rejection is counted
+   */
+  public boolean offer(Task task) {
+    if (!inbox.offer(task)) {
+      overflow.increment();
+      return false;
+    }
+    schedule();
+    return true;
+  }
+
+  /** Runs a task immediately. Shard thread only. */
+  public void now(Task task) {
+    run(task, System.nanoTime());
+  }
+
+  /** The event loop of a started shard. */
+  public Context loop() {
+    if (!started) {
+      throw new IllegalStateException("shard must be started");
+    }
+    return context;
+  }
+
+  /**
+   * Queues a task that must not be rejected. Commands run in their order, ahead of other tasks. Use
+   * it only for work that has another bound.
+   */
+  public void command(Task task) {
+    commands.add(task);
+    schedule();
+  }
+
+  /** Runs a task on the shard's thread after a delay of at least 1 ms. */
+  public void later(long millis, Task task) {
+    loop().runOnContext(v -> vertx.setTimer(millis, id -> now(task)));
+  }
+
+  /** Queues a query. Fails if the queue is full. */
+  public <T> Future<T> ask(BiFunction<ShardLoop, Long, T> question) {
+    Promise<T> answer = Promise.promise();
+    boolean taken =
+        offer(
+            (clients, now) -> {
+              try {
+                answer.complete(question.apply(clients, now));
+              } catch (RuntimeException e) {
+                answer.fail(e);
+              }
+            });
+    if (!taken) {
+      answer.fail("shard overloaded");
+    }
+    return answer.future();
+  }
+
+  private void schedule() {
+    if (started && scheduled.compareAndSet(false, true)) {
+      context.runOnContext(v -> drain(System.nanoTime(), TURN_NANOS_MAX));
+    }
+  }
+
+  private boolean hasTasks() {
+    return !inbox.isEmpty() || !commands.isEmpty();
+  }
+
+  /** Runs the queued tasks, all with the same timestamp. Shard thread only. */
+  void drain(long nowNanos) {
+    drain(nowNanos, Long.MAX_VALUE);
+  }
+
+  /** Runs queued tasks for a limited time. The rest runs after the next socket poll. */
+  void drain(long nowNanos, long turnNanosMax) {
+    try {
+      runWaiting(nowNanos, turnNanosMax);
+    } finally {
+      // If the flag were cleared earlier, a newly offered task would run before the socket poll.
+      scheduled.set(false);
+      if (hasTasks() && started && scheduled.compareAndSet(false, true)) {
+        EventLoopYield.run(context, () -> drain(System.nanoTime(), TURN_NANOS_MAX));
+      }
+    }
+  }
+
+  private void runWaiting(long nowNanos, long turnNanosMax) {
+    long begunNanos = System.nanoTime();
+    for (int i = 1; i <= DRAIN_MAX; i++) {
+      Task task = commands.isEmpty() ? inbox.poll() : commands.poll();
+      if (task == null) {
+        behind = false;
+        return;
+      }
+      run(task, nowNanos);
+      if (i % LOOK_AT_CLOCK == 0 && System.nanoTime() - begunNanos > turnNanosMax) {
+        behind = true;
+        return;
+      }
+    }
+  }
+
+  /** Runs queued tasks for one turn and returns whether the queue is empty. */
+  private boolean isDrained(long nowNanos) {
+    long begunNanos = System.nanoTime();
+    for (long left = TURN_NANOS_MAX; left > 0 && hasTasks(); ) {
+      drain(nowNanos, left);
+      left = TURN_NANOS_MAX - (System.nanoTime() - begunNanos);
+    }
+    return !hasTasks();
+  }
+
+  private void run(Task task, long nowNanos) {
+    try {
+      task.run(this, nowNanos);
+    } catch (RuntimeException e) {
+      LOG.error("shard task failed; the shard keeps running", e);
+    }
+    if (resting && shard.size() > 0) {
+      wake();
+    }
+  }
+
+  private void wake() {
+    resting = false;
+    // A timer that has already fired will schedule the next tick itself.
+    if (vertx.cancelTimer(ticking)) {
+      armTick();
+    }
+  }
+
+  // Not a periodic timer: after a stall, that would fire all missed ticks in a burst, and they
+  // would look punctual.
+  private void armTick() {
+    resting = shard.size() == 0 && !shard.isSettling();
+    long pauseNanos = resting ? restNanos() : options.tickNanos();
+    long millis = Math.max(1, TimeUnit.NANOSECONDS.toMillis(pauseNanos));
+    long wantedNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+    ticking =
+        vertx.setTimer(
+            millis,
+            id -> {
+              long lateNanos = System.nanoTime() - wantedNanos;
+              gauges.late(lateNanos);
+              if (lateNanos > PAUSE_NANOS) {
+                // Yield first: a later timer may read the beats that arrived during the pause.
+                context.runOnContext(v -> tickAndArm());
+              } else {
+                tickAndArm();
+              }
+            });
+  }
+
+  /** Idle tick period: short enough to neither look like a stall nor miss one. */
+  long restNanos() {
+    return Math.max(options.tickNanos(), options.stallNanos() * 4 / 5);
+  }
+
+  /** Whether the shard is empty and ticks slowly. Shard thread only. */
+  boolean isResting() {
+    return resting;
+  }
+
+  private void tickAndArm() {
+    try {
+      tick(System.nanoTime());
+    } finally {
+      armTick();
+    }
+  }
+
+  /**
+   * Judges the clients that are due. Skips the tick while the backlog exceeds one turn; skipped
+   * ticks count as a stall, not as client silence. After a stall, the whole queue is drained first
+   * so that every queued beat counts before the stall ends. Shard thread only.
+   */
+  void tick(long nowNanos) {
+    if (!behind && (!shard.isSettling() || isDrained(nowNanos))) {
+      nothingWaitedNanos = nowNanos;
+    } else if (nowNanos - nothingWaitedNanos < BEHIND_NANOS_MAX) {
+      return;
+    }
+    run((clients, now) -> owner.onTick(now - horizonNanos, now), nowNanos);
+    // The reports up to this horizon may still be queued, so it applies from the next tick.
+    horizonNanos = horizon.getAsLong();
+    gauges.onTick(owner);
+    if (nowNanos - sweptNanos > SWEEP_NANOS) {
+      sweptNanos = nowNanos;
+      host.payloads.sweep(id -> shard.rowOf(id) != Shard.NONE);
+      host.histories.sweep(id -> shard.rowOf(id) != Shard.NONE);
+
+      gauges.onSecond(shard, nowNanos);
+    }
+  }
+}

@@ -1,0 +1,222 @@
+package io.phial.node.owner;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.BeatStatistics;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientTraces;
+import io.phial.core.registry.Profiles;
+import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.Verdict;
+import io.phial.core.report.Message;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.config.CoreOptionsMapper;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.events.VerdictEvent;
+import io.vertx.core.Future;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+
+/** The shards of this node. A client's slot determines its shard, so no lookup is needed. */
+public final class Shards {
+  /** Clients per node that are traced from their start, if 1/16 of the heap can hold them. */
+  private static final int TRACED_MAX = 512;
+
+  /** Further clients per shard that are traced on request. */
+  private static final int TRACED_ON_REQUEST_MAX = 32;
+
+  /** The size of a cohort that uses all of its tables. */
+  private static final int COHORT_BYTES_MAX = 80_000;
+
+  /** More per shard than one tenant can take with the built-in profiles. */
+  private static final int TENANT_COHORTS_MIN = 16;
+
+  private final List<ShardLoop> shards = new ArrayList<>();
+  private final Profiles profiles;
+  private final AdmissionControl admission;
+
+  /** What the shards need from the rest of the node. Called on their threads. */
+  public interface Outputs {
+    /** Sends an answer or a notice to an access node, which may be this one. */
+    void send(String node, Message message);
+
+    /** Returns the time up to which all reports for this node have been queued. */
+    long horizonNanos();
+
+    /** Publishes a verdict that is not a handover. */
+    void publish(VerdictEvent event, boolean isPartial);
+
+    /** Queues a record. For a statement, the result completes once the record is safe. */
+    Future<Void> save(ClientRecord record, boolean isStatement);
+
+    /** Returns the secret of datagram clients. */
+    SessionMasterSecret secret();
+  }
+
+  /** Creates the shards without starting them. The limits of the settings are for all together. */
+  public Shards(NodeConfig config, Outputs outputs, MeterRegistry meters) {
+    ShardOptions options = CoreOptionsMapper.shard(config.clients());
+    int count = config.node().eventLoops();
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    this.profiles = options.allProfiles();
+    this.admission = new AdmissionControl(config.clients());
+    // Under access control, tenants get their own statistics, in 1/16 of the heap.
+    long cohortsFitting = heapBytes / 16 / COHORT_BYTES_MAX / count;
+    int cohorts =
+        config.auth().isEnabled() ? (int) Math.max(TENANT_COHORTS_MIN, cohortsFitting) : 0;
+    IdQuotas quotas = new IdQuotas(options.clientsMax(), new SecureRandom().nextLong(), meters);
+    int traced = (int) Math.min(TRACED_MAX, heapBytes / 16 / ClientTraces.BYTES_MAX) / count;
+    for (int i = 0; i < count; i++) {
+      ShardLoop shard =
+          new ShardLoop(
+              options,
+              config.clients().queueMax(),
+              loop ->
+                  new ShardHost(config, loop, quotas.forShard(cohorts), admission, outputs, meters),
+              outputs::horizonNanos,
+              meters);
+      shard.shard().traces().enable(traced, TRACED_ON_REQUEST_MAX);
+      shard.gauges().watchLoad(config.clients().busyMax());
+      shards.add(shard);
+    }
+    admission.meter(meters);
+    meter(meters);
+  }
+
+  /** Returns the rate limits for new clients. */
+  public AdmissionControl admission() {
+    return admission;
+  }
+
+  /** Runs a {@linkplain ShardLoop#command command} on each shard. */
+  public void command(ShardLoop.Task task) {
+    shards.forEach(shard -> shard.command(task));
+  }
+
+  /** Returns whether statements are confirmed without the store. Thread-safe. */
+  public boolean isStoreAway() {
+    return shards.stream().anyMatch(shard -> shard.gauges().isStoreAwaySeen());
+  }
+
+  /** Returns the profiles. */
+  public Profiles profiles() {
+    return profiles;
+  }
+
+  /** Returns the shard of a slot. */
+  public ShardLoop ofSlot(int slot) {
+    return shards.get(indexOfSlot(slot));
+  }
+
+  /** Returns the index of a slot's shard in {@link #all}. */
+  public int indexOfSlot(int slot) {
+    return slot % shards.size();
+  }
+
+  /** Returns the shard of a client. */
+  public ShardLoop ofId(String id) {
+    return ofSlot(Slots.slotOf(id));
+  }
+
+  /** Number of clients as of each shard's last tick. Thread-safe. */
+  int size() {
+    return shards.stream().mapToInt(s -> s.gauges().sizeSeen()).sum();
+  }
+
+  /** Number of clients with this verdict as of each shard's last tick. Thread-safe. */
+  public long count(Verdict verdict) {
+    return shards.stream().mapToLong(s -> s.gauges().countSeen(verdict)).sum();
+  }
+
+  /** Beats accepted in the last second, rounded to whole beats. Thread-safe. */
+  public double beatsPerSecond() {
+    return Math.rint(shards.stream().mapToDouble(s -> s.gauges().beatsPerSecondSeen()).sum());
+  }
+
+  /** Beats and mistakes, up to a second old. Thread-safe. */
+  public BeatStatistics statistics() {
+    return shards.stream()
+        .map(s -> s.gauges().statisticsSeen())
+        .reduce(BeatStatistics.NONE, BeatStatistics::plus);
+  }
+
+  private void meterVerdicts(MeterRegistry meters) {
+    for (Verdict verdict : Verdict.values()) {
+      Gauge.builder("phial.clients.by.verdict", this, c -> (double) c.count(verdict))
+          .tag("verdict", verdict.name())
+          .register(meters);
+    }
+    meterMistakes(
+        meters, Verdict.SUSPECT, BeatStatistics::suspectPromised, BeatStatistics::suspectObserved);
+    meterMistakes(meters, Verdict.DEAD, BeatStatistics::deadPromised, BeatStatistics::deadObserved);
+  }
+
+  private void meterMistakes(
+      MeterRegistry meters,
+      Verdict verdict,
+      ToDoubleFunction<BeatStatistics> promised,
+      ToDoubleFunction<BeatStatistics> observed) {
+    FunctionCounter.builder(
+            "phial.mistakes.promised", this, c -> promised.applyAsDouble(c.statistics()))
+        .tag("verdict", verdict.name())
+        .register(meters);
+    FunctionCounter.builder(
+            "phial.mistakes.observed", this, c -> observed.applyAsDouble(c.statistics()))
+        .tag("verdict", verdict.name())
+        .register(meters);
+  }
+
+  private void meter(MeterRegistry meters) {
+    FunctionCounter.builder(
+            "phial.reports.unapplied",
+            this,
+            c -> c.shards.stream().mapToLong(s -> s.gauges().droppedSeen()).sum())
+        .register(meters);
+    meterVerdicts(meters);
+    FunctionCounter.builder(
+            "phial.traces.evicted",
+            this,
+            c -> c.shards.stream().mapToLong(s -> s.gauges().tracesEvictedSeen()).sum())
+        .register(meters);
+    Gauge.builder("phial.clients", this, Shards::size).register(meters);
+    Gauge.builder(
+            "phial.load.steps",
+            this,
+            c -> c.shards.stream().mapToInt(s -> s.gauges().loadStepsSeen()).max().orElse(0))
+        .register(meters);
+    Gauge.builder(
+            "phial.load.busy",
+            this,
+            c -> c.shards.stream().mapToDouble(s -> s.gauges().busySeen()).max().orElse(0))
+        .register(meters);
+    FunctionCounter.builder(
+            "phial.intervals.changed",
+            this,
+            c -> c.shards.stream().mapToLong(s -> s.gauges().intervalsChangedSeen()).sum())
+        .register(meters);
+    FunctionCounter.builder(
+            "phial.beats.repeated",
+            this,
+            c -> c.shards.stream().mapToLong(s -> s.gauges().repeatedSeen()).sum())
+        .register(meters);
+    FunctionCounter.builder(
+            "phial.verdicts.common.cause.episodes",
+            this,
+            c -> c.shards.stream().mapToLong(s -> s.gauges().commonCausesSeen()).sum())
+        .register(meters);
+    FunctionCounter.builder(
+            "phial.verdicts.common.cause.held",
+            this,
+            c -> c.shards.stream().mapToLong(s -> s.gauges().heldBackSeen()).sum())
+        .register(meters);
+  }
+
+  /** Returns all shards. */
+  public List<ShardLoop> all() {
+    return shards;
+  }
+}

@@ -1,0 +1,265 @@
+package io.phial.node.query;
+
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.ClientSnapshot;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.Verdict;
+import io.phial.core.report.ConnectionDetails;
+import io.phial.node.api.ClientRow;
+import io.phial.node.api.ClientsAnswer;
+import io.phial.node.api.ClientsQuery;
+import io.phial.node.owner.LatestPayloads;
+import io.phial.node.owner.ShardLoop;
+import io.phial.node.owner.Shards;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists the clients that this node judges. Each shard first finds the ids of the page, then builds
+ * their rows. Both steps run in short chunks so that the event loop keeps handling beats. A page is
+ * therefore not a consistent snapshot. Thread-safe.
+ */
+final class ClientPages {
+  /** Rows scanned per chunk. Takes well under a millisecond after JIT compilation. */
+  private static final int LOOKS = 2_048;
+
+  /** A chunk scans up to this many times as far while few rows match, because those are cheap. */
+  private static final int SPARSE_FACTOR = 4;
+
+  /** Rows built per chunk. Building a row costs at least ten times as much as scanning one. */
+  private static final int ROWS = 128;
+
+  /** Extra ids that replace clients that change before their rows are built. */
+  private static final int SPARE = 256;
+
+  private static final long PAUSE_MILLIS = 1;
+
+  private final Shards clients;
+  private final String selfId;
+
+  ClientPages(Shards clients, String selfId) {
+    this.clients = clients;
+    this.selfId = selfId;
+  }
+
+  /** Returns one page, sorted by id. Fails if a shard is overloaded. */
+  Future<ClientsAnswer> page(ClientsQuery query) {
+    List<Search> searches = clients.all().stream().map(shard -> new Search(shard, query)).toList();
+    return Future.all(searches.stream().map(search -> run(search.shard, search)).toList())
+        .compose(found -> rows(query, searches));
+  }
+
+  /** Counts the clients that match one of the prefixes, by verdict. */
+  Future<Map<Verdict, Long>> count(List<String> prefixes) {
+    ClientsQuery query = new ClientsQuery(null, 0, "", true, "*", prefixes);
+    List<Search> searches = clients.all().stream().map(shard -> new Search(shard, query)).toList();
+    return Future.all(searches.stream().map(search -> run(search.shard, search)).toList())
+        .map(
+            done -> {
+              Map<Verdict, Long> counts = new EnumMap<>(Verdict.class);
+              for (Verdict verdict : Verdict.values()) {
+                counts.put(
+                    verdict,
+                    searches.stream().mapToLong(search -> search.byVerdict.get(verdict)[0]).sum());
+              }
+              return counts;
+            });
+  }
+
+  private Future<ClientsAnswer> rows(ClientsQuery query, List<Search> searches) {
+    List<String> ids =
+        searches.stream()
+            .flatMap(search -> search.page.stream())
+            .sorted()
+            .limit(roomOf(query))
+            .toList();
+    List<Rows> parts = clients.all().stream().map(shard -> new Rows(shard, query, ids)).toList();
+    long total = searches.stream().mapToLong(search -> search.total).sum();
+    return Future.all(parts.stream().map(part -> run(part.shard, part)).toList())
+        .map(
+            made ->
+                new ClientsAnswer(
+                    total,
+                    false,
+                    parts.stream()
+                        .flatMap(part -> part.made.stream())
+                        .sorted(Comparator.comparing(ClientRow::id))
+                        .limit(query.limit())
+                        .toList()));
+  }
+
+  private static int roomOf(ClientsQuery query) {
+    return query.limit() == 0 ? 0 : query.limit() + SPARE;
+  }
+
+  /** Work that runs in chunks on a shard's thread. */
+  private interface Stretches {
+    /** Runs the next chunk and returns whether more remain. */
+    boolean next(long nowNanos);
+  }
+
+  private static Future<Void> run(ShardLoop shard, Stretches work) {
+    Promise<Void> end = Promise.promise();
+    if (!shard.offer((asked, now) -> step(asked, work, end, now))) {
+      end.fail("shard overloaded");
+    }
+    return end.future();
+  }
+
+  private static void step(ShardLoop shard, Stretches work, Promise<Void> end, long nowNanos) {
+    try {
+      if (work.next(nowNanos)) {
+        shard.later(PAUSE_MILLIS, (asked, now) -> step(asked, work, end, now));
+      } else {
+        end.complete();
+      }
+    } catch (RuntimeException e) {
+      end.fail(e);
+    }
+  }
+
+  /** Finds a bounded number of the lowest ids after the previous page, and counts all matches. */
+  private static final class Search implements Stretches {
+    private final ShardLoop shard;
+    private final ClientsQuery query;
+    // A set, because the scan can see a client twice if it moves to another row.
+    private final TreeSet<String> page = new TreeSet<>();
+    private final byte[] start;
+    private final byte[][] readableStarts;
+    private final Map<Verdict, long[]> byVerdict = new EnumMap<>(Verdict.class);
+    private int bound = Integer.MAX_VALUE;
+    private long total;
+    private int idsRead;
+
+    Search(ShardLoop shard, ClientsQuery query) {
+      this.shard = shard;
+      this.query = query;
+      this.start = startOf(query.prefix());
+      this.readableStarts = query.readable().stream().map(Search::startOf).toArray(byte[][]::new);
+      for (Verdict verdict : Verdict.values()) {
+        byVerdict.put(verdict, new long[1]);
+      }
+    }
+
+    // Rules out most rows without building their ids.
+    private boolean mayBeReadable(Shard rows, int row) {
+      for (byte[] readable : readableStarts) {
+        if (rows.idStartsWith(row, readable)) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    private static byte[] startOf(String prefix) {
+      int length = prefix.length() - (prefix.endsWith("*") ? 1 : 0);
+      return prefix.substring(0, length).getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public boolean next(long nowNanos) {
+      Shard rows = shard.shard();
+      if (query.limit() == 0 && query.prefix().isEmpty() && query.readable().contains("*")) {
+        Verdict verdict = query.verdict();
+        total = verdict == null ? rows.size() : rows.count(verdict);
+        return false;
+      }
+      idsRead = 0;
+      for (int i = 0; i < SPARSE_FACTOR && bound > 0 && idsRead < LOOKS; i++) {
+        bound = rows.forEachRowBelow(bound, LOOKS, row -> look(rows, row));
+      }
+      return bound > 0;
+    }
+
+    private void look(Shard rows, int row) {
+      if (!query.matches(rows.verdict(row))
+          || !rows.idStartsWith(row, start)
+          || !mayBeReadable(rows, row)) {
+        return;
+      }
+      idsRead++;
+      String id = rows.id(row);
+      if (!query.selects(id)) {
+        return;
+      }
+      total++;
+      byVerdict.get(rows.verdict(row))[0]++;
+      boolean fits =
+          page.size() < roomOf(query) || (!page.isEmpty() && id.compareTo(page.last()) < 0);
+      if (fits && id.compareTo(query.after()) > 0) {
+        page.add(id);
+        if (page.size() > roomOf(query)) {
+          page.pollLast();
+        }
+      }
+    }
+  }
+
+  /** Builds the rows for a shard's ids, skipping clients that are gone or no longer match. */
+  private final class Rows implements Stretches {
+    private final ShardLoop shard;
+    private final ClientsQuery query;
+    private final List<String> ids;
+    private final List<ClientRow> made = new ArrayList<>();
+    private int done;
+
+    Rows(ShardLoop shard, ClientsQuery query, List<String> all) {
+      this.shard = shard;
+      this.query = query;
+      this.ids = all.stream().filter(id -> clients.ofId(id) == shard).toList();
+    }
+
+    @Override
+    public boolean next(long nowNanos) {
+      int until = Math.min(ids.size(), done + ROWS);
+      for (; done < until; done++) {
+        int row = shard.shard().rowOf(ids.get(done));
+        if (row != Shard.NONE && query.matches(shard.shard().verdict(row))) {
+          made.add(rowOf(shard, row, nowNanos).inList());
+        }
+      }
+      return done < ids.size();
+    }
+  }
+
+  /** Returns everything this node knows about a client. Shard thread only. */
+  ClientRow rowOf(ShardLoop shard, int row, long nowNanos) {
+    ClientSnapshot client = shard.shard().snapshot(row, nowNanos);
+    String id = client.spec().id();
+    ConnectionDetails connection = shard.owner().connection(row);
+    LatestPayloads.Payload latest = shard.payloads().of(id);
+    String protocol = connection == null ? null : connection.protocol();
+    if (client.spec().terms().viaBroker()) {
+      protocol = "broker";
+    }
+    // A client with a session has switched to datagrams since its last request.
+    if (protocol == null
+        && client.spec().session() == 0
+        && latest != null
+        && !latest.protocol().isEmpty()) {
+      protocol = latest.protocol();
+    }
+    boolean hasPayload = latest != null && latest.bytes().length > 0;
+    return ClientRow.of(client, selfId, Slots.slotOf(id), shard.histories().of(id))
+        .with(
+            protocol,
+            profileOf(client.spec()),
+            hasPayload ? PayloadText.of(latest.bytes()) : null,
+            hasPayload ? Math.max(0, (nowNanos - latest.atNanos()) / 1_000_000) : null,
+            shard.duplicates().addresses(id, nowNanos));
+  }
+
+  private @Nullable String profileOf(ClientSpec spec) {
+    int known = spec.profile() < clients.profiles().size() ? spec.profile() : 0;
+    return known == 0 ? null : clients.profiles().of(known).name();
+  }
+}

@@ -1,0 +1,417 @@
+package io.phial.node.query;
+
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.core.placement.View;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.Verdict;
+import io.phial.core.wire.NodeInfo;
+import io.phial.node.api.ClientRow;
+import io.phial.node.api.ClientsAnswer;
+import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.HealthReport;
+import io.phial.node.api.Json;
+import io.phial.node.api.NodeQueries;
+import io.phial.node.api.NodeRow;
+import io.phial.node.api.NodesAnswer;
+import io.phial.node.api.SummaryAnswer;
+import io.phial.node.api.TraceAnswer;
+import io.phial.node.api.ViewAnswer;
+import io.phial.node.auth.Rights;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.ClusterStore;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.MembershipSource;
+import io.phial.node.owner.SavedNodeState;
+import io.phial.node.owner.ShardLoop;
+import io.phial.node.owner.Shards;
+import io.phial.node.view.SlotOwners;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers API queries from this node's shards and, over the bus, from the other nodes. If a node
+ * times out, the answer is marked partial.
+ */
+public final class ClusterQueries implements NodeQueries {
+  private static final String CLIENTS = "clients";
+  private static final String CLIENT = "client";
+  private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
+  private static final Class<ClientsAnswer> ANSWER = ClientsAnswer.class;
+
+  /** Larger pages are encoded, decoded and merged on a worker thread. */
+  private static final int ROWS_ON_LOOP_MAX = 128;
+
+  private final Vertx vertx;
+  private final SlotOwners slotOwners;
+  private final Shards clients;
+  private final ClientPages pages;
+  private final ClusterSummary summary;
+  private final TraceQueries traces;
+  private final PrefixCounts prefixCounts;
+  private final ClusterStore store;
+  private final NodeBus bus;
+  private final MembershipSource members;
+  private final Supplier<SavedNodeState> memory;
+  private final Supplier<List<String>> problems;
+
+  /**
+   * Creates the query service.
+   *
+   * @param vertx provides worker threads for large pages
+   * @param problems what is wrong with this node, one sentence each
+   */
+  public ClusterQueries(
+      Vertx vertx,
+      String clusterName,
+      SlotOwners slotOwners,
+      Shards clients,
+      ClusterBackend cluster,
+      MembershipSource members,
+      Supplier<SavedNodeState> memory,
+      Supplier<List<String>> problems) {
+    this.vertx = vertx;
+    this.slotOwners = slotOwners;
+    this.clients = clients;
+    this.pages = new ClientPages(clients, slotOwners.selfId());
+    this.store = cluster.store();
+    this.bus = cluster.bus();
+    this.members = members;
+    this.memory = memory;
+    this.problems = problems;
+    String selfId = slotOwners.selfId();
+    this.prefixCounts = new PrefixCounts(pages, bus);
+    this.traces = new TraceQueries(selfId, clients, bus);
+    this.summary =
+        new ClusterSummary(
+            bus, clusterName, this, () -> NodeReport.of(selfId, clients, members, problems.get()));
+  }
+
+  /** Registers the bus handlers. Call once, before the store starts. */
+  public void serve() {
+    summary.serve();
+    traces.serve();
+    prefixCounts.serve();
+    bus.serve(
+        CLIENTS,
+        body ->
+            localPage(Json.decode(body.getBytes(), ClientsQuery.class))
+                .compose(
+                    answer ->
+                        work(answer.clients().size(), () -> Buffer.buffer(Json.encode(answer)))));
+    bus.serve(
+        CLIENT,
+        body -> localClient(body.toString(StandardCharsets.UTF_8)).compose(ClusterQueries::told));
+  }
+
+  private static Future<Buffer> told(Found found) {
+    ClientRow row = found.row();
+    if (row == null && !found.isWhole()) {
+      return Future.failedFuture("takeover still in progress");
+    }
+    return Future.succeededFuture(row == null ? Buffer.buffer() : Buffer.buffer(Json.encode(row)));
+  }
+
+  @Override
+  public Future<NodesAnswer> nodes() {
+    View view = slotOwners.view();
+    int[] slots = slotCounts(view);
+    List<NodeRow> rows = new ArrayList<>();
+    for (Member member : members.all().members()) {
+      rows.add(NodeRow.of(member, slotsOf(view, slots, member.node().id())));
+    }
+    addRemembered(rows);
+    return Future.succeededFuture(
+        new NodesAnswer(
+            slotOwners.selfId(), slotOwners.epoch(), store.isUsable(), problems.get(), rows));
+  }
+
+  @Override
+  public Future<SummaryAnswer> summary(Rights rights) {
+    Future<SummaryAnswer> whole = summary.get(System.nanoTime());
+    return rights.mayReadAll()
+        ? whole
+        : prefixCounts
+            .of(rights.read(), slotOwners.selfId(), peers())
+            .compose(counts -> whole.map(answer -> answer.withOnly(counts)));
+  }
+
+  @Override
+  public Future<Optional<TraceAnswer>> trace(String id) {
+    return client(id, false)
+        .compose(row -> row.map(traces::of).orElse(Future.succeededFuture(Optional.empty())));
+  }
+
+  @Override
+  public List<String> nodeUrls() {
+    return members.all().members().stream().map(m -> "http://" + m.node().http()).toList();
+  }
+
+  /** Adds saved nodes that have not been seen since the cluster restarted. */
+  private void addRemembered(List<NodeRow> rows) {
+    Set<String> present = rows.stream().map(NodeRow::id).collect(Collectors.toSet());
+    for (SavedNodeState.Row row : memory.get().nodes()) {
+      if (!present.contains(row.node().id())) {
+        boolean over =
+            row.state().equals(MemberState.DEAD.name())
+                || row.state().equals(MemberState.LEFT.name());
+        String state = over ? row.state() : VerdictEvent.UNKNOWN;
+        rows.add(NodeRow.remembered(row.node(), state, row.incarnation()));
+      }
+    }
+    rows.sort(Comparator.comparing(NodeRow::id));
+  }
+
+  @Override
+  public ViewAnswer view() {
+    View view = slotOwners.view();
+    boolean partial =
+        !members.all().majority() || !allAsked() || (view != null && !slotOwners.isConfirmed());
+    if (view == null) {
+      return new ViewAnswer(0, partial, List.of(), List.of());
+    }
+    List<Integer> owners = new ArrayList<>(view.owners().length);
+    for (short owner : view.owners()) {
+      owners.add((int) owner);
+    }
+    List<String> nodes = view.nodes().stream().map(NodeInfo::id).toList();
+    return new ViewAnswer(view.epoch(), partial, nodes, owners);
+  }
+
+  private static int[] slotCounts(@Nullable View view) {
+    int[] counts = new int[view == null ? 0 : view.nodes().size()];
+    if (view != null) {
+      for (short owner : view.owners()) {
+        counts[owner]++;
+      }
+    }
+    return counts;
+  }
+
+  private static int slotsOf(@Nullable View view, int[] counts, String id) {
+    for (int i = 0; i < counts.length; i++) {
+      if (view != null && view.nodes().get(i).id().equals(id)) {
+        return counts[i];
+      }
+    }
+    return 0;
+  }
+
+  @Override
+  public Future<ClientsAnswer> clients(ClientsQuery query) {
+    if (query.local()) {
+      return localPage(query);
+    }
+    List<Future<@Nullable ClientsAnswer>> parts = new ArrayList<>();
+    parts.add(localPage(query).map(answer -> answer));
+    Buffer question = Buffer.buffer(Json.encode(query.asLocal()));
+    for (String peer : peers()) {
+      parts.add(
+          bus.request(peer, CLIENTS, question, PEER_TIMEOUT)
+              .compose(body -> work(query.limit(), () -> Json.decode(body.getBytes(), ANSWER)))
+              .otherwiseEmpty());
+    }
+    if (!allAsked()) {
+      parts.add(Future.succeededFuture(new ClientsAnswer(0, true, List.of())));
+    }
+    return Future.join(parts)
+        .compose(
+            done ->
+                work(
+                    query.limit(),
+                    () -> merge(query, parts.stream().map(Future::result).toList())));
+  }
+
+  /** Lists this node's clients. The answer is partial during a takeover. */
+  private Future<ClientsAnswer> localPage(ClientsQuery query) {
+    return Future.all(
+            clients.all().stream()
+                .map(shard -> shard.ask((asked, now) -> asked.owner().isLoading()))
+                .toList())
+        .compose(
+            asked -> {
+              boolean isLoading = asked.<Boolean>list().contains(true);
+              return pages
+                  .page(query)
+                  .map(page -> new ClientsAnswer(page.total(), isLoading, page.clients()));
+            });
+  }
+
+  /** Runs a task inline for a small page, or on a worker for a large one. */
+  private <T> Future<T> work(int rows, Callable<T> task) {
+    if (rows > ROWS_ON_LOOP_MAX) {
+      return vertx.executeBlocking(task, false);
+    }
+    try {
+      return Future.succeededFuture(task.call());
+    } catch (Exception e) {
+      return Future.failedFuture(e);
+    }
+  }
+
+  // A moving client can briefly appear on two nodes. The node with the latest beat wins.
+  private static ClientsAnswer merge(ClientsQuery query, List<@Nullable ClientsAnswer> answers) {
+    TreeMap<String, ClientRow> rows = new TreeMap<>();
+    long total = 0;
+    long doubles = 0;
+    boolean partial = false;
+    for (ClientsAnswer answer : answers) {
+      if (answer == null) {
+        partial = true;
+        continue;
+      }
+      total += answer.total();
+      partial |= answer.partial();
+      for (ClientRow row : answer.clients()) {
+        ClientRow other = rows.get(row.id());
+        if (other != null) {
+          doubles++;
+        }
+        if (other == null || row.silenceMs() < other.silenceMs()) {
+          rows.put(row.id(), row);
+        }
+      }
+    }
+    return new ClientsAnswer(
+        total - doubles, partial, rows.values().stream().limit(query.limit()).toList());
+  }
+
+  @Override
+  public Future<Optional<ClientRow>> client(String id, boolean local) {
+    return (local ? localClient(id) : find(id)).map(found -> Optional.ofNullable(found.row()));
+  }
+
+  /**
+   * The result of a client lookup.
+   *
+   * @param row null if no responding node knows the client
+   * @param isWhole false if a node that may have better information did not respond
+   */
+  record Found(@Nullable ClientRow row, boolean isWhole) {
+    private static final Found UNANSWERED = new Found(null, false);
+  }
+
+  /** Looks up a client across the cluster. */
+  Future<Found> find(String id) {
+    return localClient(id)
+        .compose(
+            here ->
+                here.row() != null && !isOver(here.row())
+                    ? Future.succeededFuture(here)
+                    : askPeers(id, here));
+  }
+
+  // After a partition, another node may have heard a client that is DEAD or LEFT here.
+  private static boolean isOver(ClientRow row) {
+    return row.verdict().equals(Verdict.DEAD.name()) || row.verdict().equals(Verdict.LEFT.name());
+  }
+
+  private Future<Found> askPeers(String id, Found here) {
+    List<Future<Found>> answers = new ArrayList<>();
+    answers.add(Future.succeededFuture(allAsked() ? here : new Found(here.row(), false)));
+    for (String peer : peers()) {
+      answers.add(
+          bus.request(peer, CLIENT, Buffer.buffer(id), PEER_TIMEOUT)
+              .map(ClusterQueries::found)
+              .otherwise(Found.UNANSWERED));
+    }
+    return Future.join(answers).map(done -> best(answers.stream().map(Future::result).toList()));
+  }
+
+  private static Found found(Buffer body) {
+    return new Found(
+        body.length() == 0 ? null : Json.decode(body.getBytes(), ClientRow.class), true);
+  }
+
+  /** Picks the answer with the latest beat. ALIVE is conclusive even if answers are missing. */
+  private static Found best(List<Found> answers) {
+    ClientRow best = null;
+    boolean isWhole = true;
+    for (Found answer : answers) {
+      ClientRow row = answer.row();
+      isWhole &= answer.isWhole();
+      if (row != null && (best == null || row.silenceMs() < best.silenceMs())) {
+        best = row;
+      }
+    }
+    boolean isAlive = best != null && best.verdict().equals(Verdict.ALIVE.name());
+    return new Found(best, isWhole || isAlive);
+  }
+
+  private Future<Found> localClient(String id) {
+    return clients
+        .ofId(id)
+        .ask(
+            (asked, now) -> {
+              int row = asked.shard().rowOf(id);
+              return row == Shard.NONE
+                  ? new Found(null, !asked.owner().isLoading())
+                  : new Found(pages.rowOf(asked, row, now).partial(isPartial(asked, row)), true);
+            });
+  }
+
+  private boolean isPartial(ShardLoop shard, int row) {
+    return slotOwners.footing(members.all()).isPartial(shard.owner().isPartial(row));
+  }
+
+  /** Returns the peers that are likely to respond. Silent ones would delay every query. */
+  public List<String> peers() {
+    return members.sharing().members().stream()
+        .filter(m -> m.state() == MemberState.ALIVE || m.state() == MemberState.SUSPECT)
+        .map(m -> m.node().id())
+        .filter(id -> !id.equals(slotOwners.selfId()))
+        .toList();
+  }
+
+  // The set of nodes is unknown until the first view.
+  private boolean allAsked() {
+    View view = slotOwners.view();
+    List<String> asked = peers();
+    return view != null
+        && view.nodes().stream()
+            .map(NodeInfo::id)
+            .allMatch(id -> id.equals(slotOwners.selfId()) || asked.contains(id));
+  }
+
+  @Override
+  public Future<HealthReport> live() {
+    return Future.all(clients.all().stream().map(shard -> shard.ask((asked, now) -> true)).toList())
+        .map(turned -> new HealthReport(Map.of("shards", HealthReport.OK)));
+  }
+
+  @Override
+  public Future<HealthReport> ready() {
+    Map<String, String> checks = new LinkedHashMap<>();
+    GossipLoop.Snapshot now = members.all();
+    View view = slotOwners.view();
+    boolean member =
+        view != null && view.nodes().stream().anyMatch(n -> n.id().equals(slotOwners.selfId()));
+    // A cluster-wide fault must not make every node unready, because they still acknowledge beats.
+    // So the store matters only until the first view, and an impaired node is unready only while a
+    // majority can serve its clients.
+    boolean others = now.majority();
+    checks.put("view", member ? HealthReport.OK : "this node is not in the view");
+    checks.put(
+        "gossip", now.impaired() && others ? "this node has paused judging" : HealthReport.OK);
+    checks.put(
+        "join", now.shutOut() ? "the nodes listed in join reject this node" : HealthReport.OK);
+    return Future.succeededFuture(new HealthReport(checks, problems.get()));
+  }
+}

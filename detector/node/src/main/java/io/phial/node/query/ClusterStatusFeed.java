@@ -1,0 +1,84 @@
+package io.phial.node.query;
+
+import io.phial.node.api.ClientRow;
+import io.phial.node.api.ClientsQuery;
+import io.phial.node.events.EventJournal;
+import io.phial.node.events.StatusFeed;
+import io.phial.node.events.VerdictEvent;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import javax.net.ssl.SSLEngineResult.Status;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves client status without keeping state. Changes come from this node's journal, and current
+ * verdicts from queries to all nodes.
+ */
+public final class ClusterStatusFeed implements StatusFeed {
+
+  private final EventJournal journal;
+  private final ClusterQueries queries;
+
+  /** Creates the feed. */
+  public ClusterStatusFeed(EventJournal journal, ClusterQueries queries) {
+    this.journal = journal;
+    this.queries = queries;
+  }
+
+  @Override
+  public long position() {
+    return journal.end();
+  }
+
+  @Override
+  public Changes read(long from, int max) {
+    EventJournal.Page page = journal.read(from, max);
+    long missed = page.missed();
+    List<Status> changes = new ArrayList<>(page.items().size());
+    for (EventJournal.Item item : page.items()) {
+      VerdictEvent event = item.event();
+      if (event == null) {
+        missed += item.missed();
+      } else if (event.kind() == VerdictEvent.Kind.CLIENT) {
+        if (item.late()) {
+          // A newer event about this client may already have been delivered.
+          missed++;
+        } else {
+          changes.add(
+              new Status(
+                  event.id(), event.to(), event.atEpochMillis(), event.phi(), event.reason()));
+        }
+      }
+    }
+    return new Changes(missed, changes, page.next());
+  }
+
+  @Override
+  public Future<Present> page(String after, int limit) {
+    return present(new ClientsQuery(null, limit, after, false));
+  }
+
+  private Future<Present> present(ClientsQuery query) {
+    return queries
+        .clients(query)
+        .map(
+            answer ->
+                new Present(
+                    answer.clients().stream().map(ClusterStatusFeed::status).toList(),
+                    !answer.partial()));
+  }
+
+  @Override
+  public Future<Present> one(String id) {
+    return queries.find(id).map(found -> new Present(statuses(found.row()), found.isWhole()));
+  }
+
+  private static List<Status> statuses(@Nullable ClientRow row) {
+    return row == null ? List.of() : List.of(status(row));
+  }
+
+  private static Status status(ClientRow row) {
+    return new Status(row.id(), row.verdict(), 0, row.phi(), row.reason());
+  }
+}

@@ -1,0 +1,61 @@
+package io.phial.node.query;
+
+import io.phial.core.member.Member;
+import io.phial.core.registry.BeatStatistics;
+import io.phial.core.registry.Verdict;
+import io.phial.node.api.SummaryAnswer;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.MembershipSource;
+import io.phial.node.owner.Shards;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** What one node contributes to the summary. Building it waits for no shard and scans nothing. */
+record NodeReport(
+    Map<Verdict, Long> clients,
+    double beatsPerSecond,
+    BeatStatistics statistics,
+    @Nullable String impaired,
+    List<String> problems,
+    List<SummaryAnswer.Peer> peers) {
+  // Rejects missing values, since a report may come from another node.
+  NodeReport {
+    clients = Map.copyOf(clients);
+    Objects.requireNonNull(statistics, "statistics");
+    problems = List.copyOf(problems);
+    peers = List.copyOf(peers);
+  }
+
+  static NodeReport of(
+      String selfId, Shards shards, MembershipSource members, List<String> problems) {
+    Map<Verdict, Long> clients = new EnumMap<>(Verdict.class);
+    for (Verdict verdict : Verdict.values()) {
+      clients.put(verdict, shards.count(verdict));
+    }
+    GossipLoop.Snapshot gossip = members.all();
+    String reason = "this node has not joined the cluster yet";
+    List<SummaryAnswer.Peer> peers = new ArrayList<>();
+    for (Member member : gossip.members()) {
+      if (member.node().id().equals(selfId)) {
+        reason = member.reason();
+      } else {
+        peers.add(SummaryAnswer.Peer.of(member));
+      }
+    }
+    return new NodeReport(
+        clients,
+        shards.beatsPerSecond(),
+        shards.statistics(),
+        gossip.impaired() ? reason + ", so it has paused judging" : null,
+        problems,
+        peers);
+  }
+
+  long clientsTotal() {
+    return clients.values().stream().mapToLong(Long::longValue).sum();
+  }
+}

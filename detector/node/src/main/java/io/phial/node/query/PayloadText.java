@@ -1,0 +1,24 @@
+package io.phial.node.query;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+
+/** Converts payloads to text for display and JSON. */
+final class PayloadText {
+  private static final String BASE64 = "base64:";
+
+  private PayloadText() {}
+
+  /**
+   * Returns the payload as text if it is UTF-8, otherwise as Base64 prefixed by {@value #BASE64}.
+   */
+  static String of(byte[] payload) {
+    try {
+      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(payload)).toString();
+    } catch (CharacterCodingException e) {
+      return BASE64 + Base64.getEncoder().encodeToString(payload);
+    }
+  }
+}

@@ -1,0 +1,80 @@
+package io.phial.node.query;
+
+import io.phial.core.registry.ClientSnapshot;
+import io.phial.core.registry.Profile;
+import io.phial.core.registry.Shard;
+import io.phial.node.api.ClientRow;
+import io.phial.node.api.Json;
+import io.phial.node.api.TraceAnswer;
+import io.phial.node.cluster.NodeBus;
+import io.phial.node.owner.Shards;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Reads a client's trace on the node that monitors the client. Thread-safe. */
+final class TraceQueries {
+  private static final String OPERATION = "trace";
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+  /** Smaller changes of the wall clock are ignored, so that a beat keeps its time. */
+  private static final long CLOCK_STEP_MILLIS = 100;
+
+  private final String selfId;
+  private final Shards clients;
+  private final NodeBus bus;
+  private long offsetMillis;
+
+  TraceQueries(String selfId, Shards clients, NodeBus bus) {
+    this.selfId = selfId;
+    this.clients = clients;
+    this.bus = bus;
+  }
+
+  void serve() {
+    bus.serve(
+        OPERATION,
+        id ->
+            local(id.toString(StandardCharsets.UTF_8))
+                .map(trace -> Buffer.buffer(trace.map(Json::encode).orElse(new byte[0]))));
+  }
+
+  /** The result is empty if the client has just moved or been forgotten. */
+  Future<Optional<TraceAnswer>> of(ClientRow client) {
+    return client.home().equals(selfId)
+        ? local(client.id())
+        : bus.request(client.home(), OPERATION, Buffer.buffer(client.id()), TIMEOUT)
+            .map(TraceQueries::decode);
+  }
+
+  private static Optional<TraceAnswer> decode(Buffer body) {
+    return body.length() == 0
+        ? Optional.empty()
+        : Optional.of(Json.decode(body.getBytes(), TraceAnswer.class));
+  }
+
+  private Future<Optional<TraceAnswer>> local(String id) {
+    return clients.ofId(id).ask((asked, now) -> read(asked.shard(), id, now));
+  }
+
+  private Optional<TraceAnswer> read(Shard shard, String id, long nowNanos) {
+    int row = shard.rowOf(id);
+    if (row == Shard.NONE) {
+      return Optional.empty();
+    }
+    ClientSnapshot client = shard.snapshot(row, nowNanos);
+    Profile profile = clients.profiles().of(client.spec().profile());
+    return Optional.of(
+        TraceAnswer.of(shard.traces().read(row, nowNanos), client, profile, clockOffsetMillis()));
+  }
+
+  private synchronized long clockOffsetMillis() {
+    long measured = System.currentTimeMillis() - Math.floorDiv(System.nanoTime(), 1_000_000L);
+    if (Math.abs(measured - offsetMillis) > CLOCK_STEP_MILLIS) {
+      offsetMillis = measured;
+    }
+    return offsetMillis;
+  }
+}

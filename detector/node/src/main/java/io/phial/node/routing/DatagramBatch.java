@@ -1,0 +1,120 @@
+package io.phial.node.routing;
+
+import io.phial.core.placement.Slots;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.node.owner.ShardLoop;
+import io.phial.node.owner.Shards;
+import io.vertx.core.Context;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Batches the plain beats of one event loop: directly to the shard on the same loop, through queues
+ * to other shards, and through the router to other nodes. A beat for the same loop allocates
+ * nothing. Confined to its event loop.
+ */
+final class DatagramBatch implements ReportSink.Datagrams {
+  private static final int BEATS_MAX = 256;
+
+  private final Routing routing;
+  private final Shards shards;
+  private final List<Beats> local = new ArrayList<>();
+  private final List<Report> routed = new ArrayList<>();
+
+  /** How long this batch's datagrams may have waited; -1 before the first one. */
+  private long waitedNanos = -1;
+
+  DatagramBatch(Routing routing, Shards shards, Context loop) {
+    this.routing = routing;
+    this.shards = shards;
+    shards.all().forEach(shard -> local.add(new Beats(shard, shard.loop() == loop)));
+  }
+
+  @Override
+  public boolean canRoute(int session) {
+    return routing.canRoute(Slots.slotOfSession(session));
+  }
+
+  @Override
+  public void beat(int session, long ticket, int sequence) {
+    if (waitedNanos < 0) {
+      waitedNanos = routing.waitedNanos(System.nanoTime());
+    }
+    int slot = Slots.slotOfSession(session);
+    if (waitedNanos == 0 && routing.isOwn(slot)) {
+      local.get(shards.indexOfSlot(slot)).add(session, ticket, sequence);
+    } else {
+      routed.add(
+          new Report.Beat(new Sender.Datagram(session, ticket, sequence), Routing.NO_PAYLOAD));
+    }
+  }
+
+  @Override
+  public boolean mustRegister(int session) {
+    return routing.reregistrations.tell(session);
+  }
+
+  @Override
+  public int ackIntervalMillis(int session, int sequence) {
+    return routing.intervals.take(session, sequence);
+  }
+
+  @Override
+  public void flush() {
+    for (int i = 0; i < local.size(); i++) {
+      local.get(i).flush();
+    }
+    if (!routed.isEmpty()) {
+      routing.send(routed, waitedNanos);
+      routed.clear();
+    }
+    waitedNanos = -1;
+  }
+
+  /** The beats for one shard of this node. */
+  private static final class Beats implements ShardLoop.Task {
+    private final ShardLoop shard;
+    private final boolean isOnThisLoop;
+    private final int[] sessions = new int[BEATS_MAX];
+    private final long[] tickets = new long[BEATS_MAX];
+    private final int[] sequences = new int[BEATS_MAX];
+    private int count;
+
+    Beats(ShardLoop shard, boolean isOnThisLoop) {
+      this.shard = shard;
+      this.isOnThisLoop = isOnThisLoop;
+    }
+
+    void add(int session, long ticket, int sequence) {
+      sessions[count] = session;
+      tickets[count] = ticket;
+      sequences[count++] = sequence;
+      if (count == BEATS_MAX) {
+        flush();
+      }
+    }
+
+    void flush() {
+      if (count > 0 && isOnThisLoop) {
+        shard.now(this);
+      } else if (count > 0) {
+        int[] ownSessions = Arrays.copyOf(sessions, count);
+        long[] ownTickets = Arrays.copyOf(tickets, count);
+        int[] ownSequences = Arrays.copyOf(sequences, count);
+        // A full queue drops and counts the batch. Its clients each lose a beat.
+        shard.offer(
+            (to, now) ->
+                to.owner()
+                    .onLocalBeats(ownSessions, ownTickets, ownSequences, ownSessions.length, now));
+      }
+      count = 0;
+    }
+
+    @Override
+    public void run(ShardLoop to, long nowNanos) {
+      to.owner().onLocalBeats(sessions, tickets, sequences, count, nowNanos);
+    }
+  }
+}

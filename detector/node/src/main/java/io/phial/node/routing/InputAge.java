@@ -1,0 +1,52 @@
+package io.phial.node.routing;
+
+import io.phial.core.routing.StallWatch;
+import io.vertx.core.internal.ContextInternal;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Tells how long input may have waited because the process or one of its event loops stalled. A
+ * loop is watched from its first input on, so an idle node needs only one timer. Thread-safe.
+ */
+final class InputAge {
+  private final StallWatch process = new StallWatch(System.nanoTime());
+  private final List<StallWatch> loops = new CopyOnWriteArrayList<>();
+  private final ThreadLocal<StallWatch> ofThread = ThreadLocal.withInitial(this::watchThisThread);
+
+  private StallWatch watchThisThread() {
+    ContextInternal context = ContextInternal.current();
+    if (context == null || !context.nettyEventLoop().inEventLoop()) {
+      return process;
+    }
+    StallWatch watch = new StallWatch(System.nanoTime());
+    long nanos = StallWatch.TICK_NANOS / 2;
+    var unused =
+        context
+            .nettyEventLoop()
+            .scheduleWithFixedDelay(
+                () -> watch.onTick(System.nanoTime()), nanos, nanos, TimeUnit.NANOSECONDS);
+    loops.add(watch);
+    return watch;
+  }
+
+  /** Call from one thread, at least every {@link StallWatch#TICK_NANOS}. */
+  void onTick(long nowNanos) {
+    process.onTick(nowNanos);
+  }
+
+  /** Returns the wait of input that the calling thread reads now; usually 0. */
+  long waitedNanos(long nowNanos) {
+    return Math.max(process.waitedNanos(nowNanos), ofThread.get().waitedNanos(nowNanos));
+  }
+
+  /** Returns the longest wait on any loop. */
+  long longestNanos(long nowNanos) {
+    long nanos = process.waitedNanos(nowNanos);
+    for (StallWatch loop : loops) {
+      nanos = Math.max(nanos, loop.waitedNanos(nowNanos));
+    }
+    return nanos;
+  }
+}

@@ -1,0 +1,618 @@
+package io.phial.node.routing;
+
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.Channel;
+import io.phial.core.member.Member;
+import io.phial.core.owner.Owner;
+import io.phial.core.owner.Takeover;
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.report.Message;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.core.routing.ConnectionListener;
+import io.phial.core.routing.RoutedConnection;
+import io.phial.core.routing.Router;
+import io.phial.core.routing.StallWatch;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.StreamPacket;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.ClusterStore;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.owner.ShardLoop;
+import io.phial.node.owner.Shards;
+import io.phial.node.sockets.DedicatedEventLoop;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.LongUnaryOperator;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs this node's {@link Router} and {@link Takeover}. Any thread may call them under one lock,
+ * which covers no I/O. Their timers and sockets have an event loop of their own. A plain beat for a
+ * shard of this node takes no lock. Thread-safe.
+ */
+public final class Routing implements ReportSink {
+  static final byte[] NO_PAYLOAD = {};
+
+  /** The least time between two flushes, so that requests and replies travel in batches. */
+  private static final long REQUEST_GAP_NANOS = 2 * MILLI;
+
+  private static final long BEAT_GAP_NANOS = 10 * MILLI;
+  private static final long SWEEP_MILLIS = 5_000;
+  private static final long STOP_NANOS_MAX = 2 * SECOND;
+  private static final long PROBLEM_NANOS = 600 * SECOND;
+  private static final int REQUESTS_MAX = 1 << 16;
+  private static final ClientSpec UNDECLARED = new ClientSpec("", 0, 0, Transport.TCP, 0, true);
+
+  final PendingReregistrations reregistrations = new PendingReregistrations();
+  final PendingIntervals intervals = new PendingIntervals();
+
+  private final Vertx vertx;
+  private final String selfId;
+  private final Shards shards;
+  private final ClusterStore store;
+  private final Supplier<Map<String, Takeover.LastEvent>> lastEvents;
+  private final ContextInternal loop;
+  private final StreamConnections connections;
+  private final StoreMergeWatch merges;
+  private final InputAge inputAge = new InputAge();
+  private final Map<Router.Outcome, Counter> outcomes = new EnumMap<>(Router.Outcome.class);
+  private volatile LongUnaryOperator admissionWait = nowNanos -> 0;
+  private volatile long horizonNanos = System.nanoTime();
+
+  // Copies for callers without the lock.
+  private volatile @Nullable View view;
+  private volatile boolean isRefusing = true;
+
+  private final Object lock = new Object();
+  private final Router router;
+  private final Takeover takeover;
+
+  /** What the holder of the lock does once it has released it. */
+  private List<Runnable> afterwards = new ArrayList<>();
+
+  private boolean isFlushWanted;
+  private long flushedNanos = System.nanoTime();
+  private long wakeNanos = flushedNanos + SECOND;
+  private long abandonedNanos = flushedNanos - PROBLEM_NANOS;
+
+  /**
+   * Creates the routing without a view.
+   *
+   * @param lastEvents returns the last event of each client; may take long
+   */
+  public Routing(
+      Vertx vertx,
+      NodeConfig config,
+      Shards shards,
+      ClusterBackend cluster,
+      Supplier<Map<String, Takeover.LastEvent>> lastEvents,
+      MeterRegistry meters) {
+    this.vertx = vertx;
+    this.selfId = config.node().id();
+    this.shards = shards;
+    this.store = cluster.store();
+    this.lastEvents = lastEvents;
+    this.loop = (ContextInternal) DedicatedEventLoop.of(vertx);
+    this.connections =
+        new StreamConnections(
+            vertx, loop.nettyEventLoop(), config, cluster.keys(), this::onPacket, meters);
+    this.merges = new StoreMergeWatch(vertx, store, this::reload);
+    int queueBytesMax =
+        (int) Math.min(16 << 20, Math.max(4 << 20, Runtime.getRuntime().maxMemory() / 64));
+    router =
+        new Router(
+            selfId,
+            System.currentTimeMillis() * 1_000,
+            REQUESTS_MAX,
+            queueBytesMax,
+            new RouterActions(),
+            System.nanoTime());
+    takeover =
+        new Takeover(
+            selfId,
+            shards.all().size(),
+            config.cluster().takeoverSpread().toNanos(),
+            router,
+            new TakeoverActions());
+    for (Router.Outcome outcome : Router.Outcome.values()) {
+      outcomes.put(
+          outcome,
+          meters.counter("phial.routing", "outcome", outcome.name().toLowerCase(Locale.ROOT)));
+    }
+    Gauge.builder("phial.routing.requests.waiting", this::requestsWaiting).register(meters);
+    Gauge.builder("phial.verdicts.held.seconds", () -> (double) heldNanos() / SECOND)
+        .register(meters);
+    reregistrations.meter(meters);
+    intervals.meter(meters);
+  }
+
+  /** Starts the timers. */
+  public void start() {
+    locked(this::wakeAt);
+    vertx.setPeriodic(
+        SWEEP_MILLIS,
+        timer -> {
+          reregistrations.sweep(System.nanoTime());
+          intervals.sweep(System.nanoTime());
+        });
+  }
+
+  /** Completes when all requests are answered, or after 2 s. */
+  public Future<Void> stop() {
+    return whenAnswered(System.nanoTime() + STOP_NANOS_MAX);
+  }
+
+  private Future<Void> whenAnswered(long endNanos) {
+    return requestsWaiting() == 0 || System.nanoTime() - endNanos >= 0
+        ? Future.succeededFuture()
+        : vertx.timer(20).compose(waited -> whenAnswered(endNanos));
+  }
+
+  private int requestsWaiting() {
+    synchronized (lock) {
+      return router.requestsWaiting();
+    }
+  }
+
+  /** Sets the function that says for how long this node has kept connecting clients waiting. */
+  public void watchAdmission(LongUnaryOperator waitingNanos) {
+    admissionWait = waitingNanos;
+  }
+
+  private void locked(LongConsumer task) {
+    locked(REQUEST_GAP_NANOS, task);
+  }
+
+  /** Runs a task with the time, and flushes what it queued this long after the last flush. */
+  private void locked(long gapNanos, LongConsumer task) {
+    List<Runnable> steps = List.of();
+    synchronized (lock) {
+      task.accept(System.nanoTime());
+      if (isFlushWanted) {
+        isFlushWanted = false;
+        wakeAt(flushedNanos + gapNanos);
+      }
+      if (!afterwards.isEmpty()) {
+        steps = afterwards;
+        afterwards = new ArrayList<>();
+      }
+    }
+    steps.forEach(Runnable::run);
+  }
+
+  private void wakeAt(long atNanos) {
+    if (atNanos - wakeNanos < 0) {
+      wakeNanos = atNanos;
+      Runnable wake = () -> loop.dispatch(onLoop -> locked(nowNanos -> onWake(atNanos, nowNanos)));
+      try {
+        var unused =
+            loop.nettyEventLoop().schedule(wake, atNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+      } catch (RejectedExecutionException stopped) {
+        // The node has stopped, and its last connections are closing.
+      }
+    }
+  }
+
+  private void onWake(long atNanos, long nowNanos) {
+    if (atNanos != wakeNanos) {
+      return;
+    }
+    flushedNanos = nowNanos;
+    wakeNanos = nowNanos + SECOND;
+    wakeAt(
+        nowNanos
+            + (router.isIdle() && takeover.isIdle() ? StallWatch.TICK_NANOS : Router.TICK_NANOS));
+    inputAge.onTick(nowNanos);
+    long backlogNanos =
+        Math.max(inputAge.longestNanos(nowNanos), admissionWait.applyAsLong(nowNanos));
+    router.flush(backlogNanos, nowNanos);
+    takeover.onTick(nowNanos);
+    horizonNanos = nowNanos - Math.max(backlogNanos, router.lagNanos(nowNanos));
+    isRefusing = router.isRefusing(nowNanos);
+  }
+
+  /** Returns the time up to which all reports for this node have been queued at its shards. */
+  public long horizonNanos() {
+    return horizonNanos;
+  }
+
+  private long heldNanos() {
+    long nanos = System.nanoTime() - horizonNanos;
+    return nanos > Owner.OVERDUE_NANOS ? Math.min(nanos, Owner.HOLD_NANOS_MAX) : 0;
+  }
+
+  /** Returns what an operator should know about the way of reports, one sentence each. */
+  public List<String> problems() {
+    List<String> problems = new ArrayList<>();
+    locked(
+        nowNanos -> {
+          for (Router.StreamState stream : router.streams(nowNanos)) {
+            if (stream.lagNanos() > 3 * SECOND) {
+              problems.add(
+                  "reports from node "
+                      + stream.peer()
+                      + " are overdue, so verdicts wait up to 15 s");
+            } else if (stream.relay() != null) {
+              problems.add(
+                  "reports to node " + stream.peer() + " take a detour through " + stream.relay());
+            }
+          }
+          if (Math.max(inputAge.longestNanos(nowNanos), admissionWait.applyAsLong(nowNanos))
+              > 3 * SECOND) {
+            problems.add(
+                "this node is behind with its clients' input, so verdicts wait up to 15 s");
+          }
+          if (nowNanos - abandonedNanos < PROBLEM_NANOS) {
+            problems.add(
+                "in the last 10 minutes, this node could not pass on a goodbye or another statement");
+          }
+        });
+    return problems;
+  }
+
+  /** Loads the clients of gained slots, drops those of lost ones, and routes by this view. */
+  public void onView(@Nullable View previous, View next) {
+    locked(
+        nowNanos -> {
+          takeover.onView(next, nowNanos);
+          view = next;
+          isRefusing = router.isRefusing(nowNanos);
+          isFlushWanted = true;
+        });
+    merges.onView(previous, next);
+  }
+
+  /** Reads the records of this node's slots again, because other nodes may have added some. */
+  public void reload() {
+    locked(takeover::reload);
+  }
+
+  /** Drops all clients without events, because other nodes judge them now. */
+  public void releaseAll() {
+    locked(nowNanos -> takeover.releaseAll());
+  }
+
+  /** As {@link #releaseAll}, and sends clients to other nodes until there is a new view. */
+  public void onOwnDeath() {
+    locked(
+        nowNanos -> {
+          view = null;
+          isRefusing = true;
+          takeover.releaseAll();
+          router.onOwnDeath();
+        });
+  }
+
+  /** Updates the nodes that share clients with this one. */
+  public void onMembers(List<Member> members) {
+    Map<String, Endpoint> addresses = new HashMap<>();
+    members.forEach(member -> addresses.put(member.node().id(), member.node().gossip()));
+    loop.runOnContext(onLoop -> connections.onPeers(addresses));
+    locked(nowNanos -> router.onMembers(members, nowNanos));
+  }
+
+  /** Takes over a connection to the gossip port that carries a stream. */
+  public void onStream(Channel channel, byte[] unread) {
+    connections.accept(channel, unread);
+  }
+
+  private void onPacket(StreamPacket packet) {
+    loop.dispatch(
+        onLoop ->
+            locked(
+                nowNanos -> {
+                  router.onPacket(packet, nowNanos);
+                  wakeAt(flushedNanos + Router.TICK_NANOS);
+                }));
+  }
+
+  /** Sends an owner's answer or notice to an access node, which may be this one. */
+  public void reply(String node, Message message) {
+    locked(
+        nowNanos -> {
+          router.reply(node, message, nowNanos);
+          isFlushWanted |= !node.equals(selfId);
+        });
+  }
+
+  long waitedNanos(long nowNanos) {
+    return inputAge.waitedNanos(nowNanos);
+  }
+
+  @Override
+  public long inputSinceNanos() {
+    long nowNanos = System.nanoTime();
+    return nowNanos - waitedNanos(nowNanos);
+  }
+
+  boolean isOwn(int slot) {
+    View current = view;
+    return current != null && current.owner(slot).id().equals(selfId);
+  }
+
+  boolean canRoute(int slot) {
+    if (!isRefusing) {
+      return true;
+    }
+    synchronized (lock) {
+      return router.refusal(slot, System.nanoTime()) == null;
+    }
+  }
+
+  @Override
+  public boolean isOwner(String id) {
+    return isOwn(Slots.slotOf(id));
+  }
+
+  @Override
+  public @Nullable NodeInfo otherOwner(String id) {
+    View current = view;
+    NodeInfo owner = current == null ? null : current.owner(Slots.slotOf(id));
+    return owner == null || owner.id().equals(selfId) ? null : owner;
+  }
+
+  @Override
+  public void send(Report report) {
+    send(List.of(report), waitedNanos(System.nanoTime()));
+  }
+
+  void send(List<Report> reports, long waitedNanos) {
+    locked(
+        BEAT_GAP_NANOS,
+        nowNanos -> reports.forEach(report -> router.send(report, waitedNanos, nowNanos)));
+  }
+
+  @Override
+  public void broadcast(Report.ForNode report) {
+    locked(nowNanos -> router.broadcast(report, nowNanos));
+  }
+
+  @Override
+  public Future<Reply> request(Report report, long sinceNanos) {
+    if (report instanceof Report.Register register) {
+      Reply.Refused later = shards.admission().refuseDatagrams(register.spec().id());
+      if (later != null) {
+        return Future.succeededFuture(later);
+      }
+    }
+    Promise<Reply> reply = Promise.promise();
+    locked(
+        nowNanos ->
+            router.request(report, Math.max(0, nowNanos - sinceNanos), answer(reply), nowNanos));
+    return reply.future();
+  }
+
+  private Consumer<Reply> answer(Promise<Reply> promise) {
+    return reply -> {
+      if (reply instanceof Reply.Applied applied && applied.session() != 0) {
+        // The client has just registered, so earlier instructions no longer apply.
+        reregistrations.remove(applied.session());
+        intervals.remove(applied.session());
+      }
+      afterwards.add(() -> promise.complete(reply));
+    };
+  }
+
+  @Override
+  public Connection connection(ConnectionListener listener) {
+    return new Handle(listener, inputSinceNanos());
+  }
+
+  @Override
+  public Datagrams datagrams(Context context) {
+    return new DatagramBatch(this, shards, context);
+  }
+
+  /** Doubles as the task of its own beats, so that a beat for this node allocates nothing. */
+  private final class Handle extends RoutedConnection implements Connection, ShardLoop.Task {
+    Handle(ConnectionListener listener, long openedNanos) {
+      super(UNDECLARED, listener, openedNanos);
+    }
+
+    @Override
+    public Future<Reply> declare(ClientSpec spec) {
+      boolean isNew = spec().equals(UNDECLARED);
+      Reply.Refused later =
+          isNew && !spec.anonymous() ? shards.admission().refuseConnection(spec.id()) : null;
+      if (later != null) {
+        Routing.this.send(
+            new Report.Deferred(new Sender.Named(spec.id()), later.retryAfterMillis()));
+        locked(nowNanos -> router.refuse(this, later, nowNanos));
+        return Future.succeededFuture(later);
+      }
+      Promise<Reply> reply = Promise.promise();
+      locked(
+          nowNanos -> {
+            if (isNew || number() != 0) {
+              router.open(this, spec, waitedNanos(nowNanos), answer(reply), nowNanos);
+            } else {
+              answer(reply).accept(Router.NOT_REACHED);
+            }
+          });
+      return reply.future();
+    }
+
+    @Override
+    public boolean isJob() {
+      return spec().isJob();
+    }
+
+    @Override
+    public void beat() {
+      long nowNanos = System.nanoTime();
+      int slot = Slots.slotOf(spec().id());
+      if (!isRefusing && (isOwn(slot) || spec().anonymous()) && waitedNanos(nowNanos) == 0) {
+        onBeat(nowNanos);
+        shards.ofSlot(slot).offer(this);
+      } else {
+        send(from -> new Report.Beat(from, NO_PAYLOAD));
+      }
+    }
+
+    @Override
+    public void run(ShardLoop shard, long nowNanos) {
+      int number = number();
+      if (number != 0) {
+        shard.owner().onLocalBeat(spec().id(), number, nowNanos);
+      }
+    }
+
+    @Override
+    public void send(Function<Sender, Report> report) {
+      Sender.Connected from = sender();
+      if (from.number() != 0) {
+        Routing.this.send(report.apply(from));
+      }
+    }
+
+    @Override
+    public Future<Reply> request(Function<Sender, Report> report) {
+      Sender.Connected from = sender();
+      return from.number() == 0
+          ? Future.succeededFuture(Router.NOT_REACHED)
+          : Routing.this.request(report.apply(from));
+    }
+  }
+
+  private final class RouterActions implements Router.Actions {
+    @Override
+    public boolean deliver(Delivery delivery) {
+      ShardLoop.Task task = (shard, nowNanos) -> shard.owner().onDelivery(delivery, nowNanos);
+      if (delivery.report() instanceof Report.Handover) {
+        takeover.onHandoverRequest(delivery);
+      } else if (delivery.report() instanceof Report.ForNode) {
+        shards.all().forEach(shard -> shard.offer(task));
+      } else {
+        return shards.ofSlot(delivery.report().slot()).offer(task);
+      }
+      return true;
+    }
+
+    @Override
+    public void onAccessNodeLost(String node) {
+      shards.command((shard, nowNanos) -> shard.owner().onAccessNodeLost(node, nowNanos));
+    }
+
+    @Override
+    public void onNotice(Sender.Datagram to, Reply reply) {
+      if (reply instanceof Reply.Applied applied) {
+        intervals.put(to.session(), to.sequence(), applied.intervalMillis(), System.nanoTime());
+      } else if (reply == Reply.Status.UNKNOWN) {
+        reregistrations.add(to.session(), System.nanoTime());
+      }
+    }
+
+    @Override
+    public void transmit(String node, StreamPacket packet) {
+      afterwards.add(() -> connections.transmit(node, packet));
+    }
+
+    @Override
+    public void reconnect(String node) {
+      afterwards.add(() -> connections.reconnect(node));
+    }
+
+    @Override
+    public void count(Router.Outcome outcome) {
+      Objects.requireNonNull(outcomes.get(outcome)).increment();
+      isFlushWanted |= outcome == Router.Outcome.FORWARDED;
+      if (outcome == Router.Outcome.ABANDONED) {
+        abandonedNanos = System.nanoTime();
+      }
+    }
+  }
+
+  private final class TakeoverActions implements Takeover.Actions {
+    private static final Logger LOG = LoggerFactory.getLogger(Takeover.class);
+
+    @Override
+    public void run(int shard, ObjLongConsumer<Owner> task) {
+      shards.all().get(shard).command((on, nowNanos) -> task.accept(on.owner(), nowNanos));
+    }
+
+    @Override
+    public void read(long load, BitSet slots) {
+      loop.runOnContext(
+          onLoop ->
+              store
+                  .readRecords(slots)
+                  .compose(
+                      records ->
+                          vertx.executeBlocking(() -> onRecords(load, slots, records), false))
+                  .onFailure(
+                      failure -> {
+                        LOG.warn("takeover is waiting for the store: {}", failure.toString());
+                        locked(nowNanos -> takeover.onReadFailed(load, nowNanos));
+                      }));
+    }
+
+    private boolean onRecords(long load, BitSet slots, List<ClientRecord> records) {
+      Map<Integer, List<ClientRecord>> byShard = takeover.byShard(records);
+      Map<String, Takeover.LastEvent> events = records.isEmpty() ? Map.of() : lastEvents.get();
+      locked(nowNanos -> takeover.onRecords(load, byShard, events));
+      LOG.info("takeover slots={} records={}", slots.cardinality(), records.size());
+      return true;
+    }
+
+    @Override
+    public void handOver(Delivery request) {
+      List<Future<Void>> released = new ArrayList<>();
+      for (ShardLoop shard : shards.all()) {
+        Promise<Void> done = loop.promise();
+        shard.command((on, nowNanos) -> done.complete());
+        released.add(done.future());
+      }
+      afterwards.add(
+          () ->
+              Future.all(released)
+                  .compose(all -> store.whenWritten(foreignSlots()))
+                  .onSuccess(
+                      written ->
+                          locked(
+                              nowNanos -> {
+                                takeover.onHandedOver(request, nowNanos);
+                                isFlushWanted = true;
+                              })));
+    }
+
+    private BitSet foreignSlots() {
+      BitSet slots = new BitSet(Slots.COUNT);
+      IntStream.range(0, Slots.COUNT).filter(slot -> !isOwn(slot)).forEach(slots::set);
+      return slots;
+    }
+  }
+}

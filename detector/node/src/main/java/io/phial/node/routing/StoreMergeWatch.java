@@ -1,0 +1,55 @@
+package io.phial.node.routing;
+
+import io.phial.core.placement.View;
+import io.phial.node.cluster.ClusterStore;
+import io.vertx.core.Vertx;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices when the stores of two groups of nodes have merged. After a partition or separate starts,
+ * gossip reconnects long before that, so a takeover misses the other group's records. Thread-safe.
+ */
+final class StoreMergeWatch {
+  private static final long CHECK_MILLIS = 15_000;
+
+  private final Vertx vertx;
+  private final ClusterStore store;
+  private final Runnable onMerged;
+
+  /** Counts the views after which a merge may come. */
+  private final AtomicInteger round = new AtomicInteger();
+
+  private volatile int nodes;
+
+  StoreMergeWatch(Vertx vertx, ClusterStore store, Runnable onMerged) {
+    this.vertx = vertx;
+    this.store = store;
+    this.onMerged = onMerged;
+  }
+
+  void onView(@Nullable View previous, View next) {
+    nodes = next.nodes().size();
+    boolean mayMerge =
+        previous == null || previous.nodes().size() == 1
+            ? nodes > 1
+            : next.epoch() == previous.epoch() && nodes > previous.nodes().size();
+    if (mayMerge) {
+      checkLater(round.incrementAndGet(), false);
+    }
+  }
+
+  // Records become readable a few seconds after their members join, so two checks must agree.
+  private void checkLater(int number, boolean wasWhole) {
+    vertx.setTimer(
+        CHECK_MILLIS,
+        timer -> {
+          boolean isWhole = store.members() >= nodes;
+          if (number == round.get() && wasWhole && isWhole) {
+            onMerged.run();
+          } else if (number == round.get()) {
+            checkLater(number, isWhole);
+          }
+        });
+  }
+}
