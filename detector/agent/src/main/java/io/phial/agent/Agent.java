@@ -188,10 +188,11 @@ final class Agent implements AutoCloseable {
     while (reporter.isWatching() && System.nanoTime() - begun < OUTLIVED_NANOS) {
       LockSupport.parkNanos(GLANCE_MILLIS * 1_000_000);
     }
+    // Stop the reporter first, because an interrupt would abandon a report that is under way.
+    reporter.stop();
     tasks.forEach(task -> task.cancel(false));
     watcher.shutdownNow();
     poller.shutdownNow();
-    reporter.stop();
     api.close();
     peers.close();
     if (health != null) {
@@ -229,11 +230,6 @@ final class Agent implements AutoCloseable {
     @Override
     public void beat(String payload) {
       phial.beat(payload);
-    }
-
-    @Override
-    public void left() {
-      phial.close();
     }
 
     @Override

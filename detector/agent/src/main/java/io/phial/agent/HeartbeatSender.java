@@ -7,16 +7,13 @@ interface HeartbeatSender {
   /** Sends a beat. Never blocks. */
   void beat(String payload);
 
-  /** Reports a clean exit and stops. May block for two seconds. */
-  void left();
-
-  /** Like {@link #left()}, with a reason. */
+  /** Reports a clean exit, with a reason that may be empty, and stops. May block for 10 s. */
   void left(String how);
 
-  /** Reports a crash and stops. May block for two seconds. */
+  /** Reports a crash and stops. May block for 10 s. */
   void gone(String how);
 
-  /** Announces that another agent will take over, and stops. May block for two seconds. */
+  /** Announces that another agent will take over, and stops. May block for 10 s. */
   void handedOver();
 
   /** Stops without reporting anything. */

@@ -39,13 +39,13 @@ final class LivenessReporter {
   private final String firstPayload;
   private final long exitWaitNanos;
   private final LongSupplier clock;
-  private @Nullable HeartbeatSender sender;
-  private Phase phase = Phase.WAITING;
-  private boolean leaving;
-  private boolean ending;
+  private volatile @Nullable HeartbeatSender sender;
+  private volatile Phase phase = Phase.WAITING;
+  private volatile boolean leaving;
+  private volatile boolean ending;
   private long birth;
-  private String detail = "";
-  private long lives;
+  private volatile String detail = "";
+  private volatile long lives;
   private boolean stopped;
   // An unannounced exit that is not reported yet, because the pod may be ending.
   private @Nullable WatchResult exit;
@@ -90,7 +90,8 @@ final class LivenessReporter {
   record Now(
       Phase phase, String detail, boolean leaving, long lives, @Nullable HeartbeatSender sender) {}
 
-  synchronized Now now() {
+  /** Takes no lock, so that health probes do not wait for a final message. */
+  Now now() {
     return new Now(phase, detail, leaving || ending, lives, sender);
   }
 
@@ -166,7 +167,7 @@ final class LivenessReporter {
     }
   }
 
-  private void alive(WatchResult seen, long seenBirth, String payload) {
+  private synchronized void alive(WatchResult seen, long seenBirth, String payload) {
     boolean another = sender == null;
     // A successor continues the incarnation, but not its predecessor's announcements.
     if (another || (seenBirth != 0 && birth != 0 && seenBirth != birth)) {
@@ -239,7 +240,7 @@ final class LivenessReporter {
       return;
     }
     if (inOrder) {
-      open.left();
+      open.left("");
     } else {
       open.gone(how);
     }

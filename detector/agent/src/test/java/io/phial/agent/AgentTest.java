@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -104,8 +105,11 @@ class AgentTest {
             LockSupport.parkNanos(20_000_000);
           }
           shouldListTheLivingFirst(port);
-          assertThat(send("PUT", port, "/v1/leave", "").statusCode()).isEqualTo(200);
+          var leave = new FutureTask<>(() -> send("PUT", port, "/v1/leave", ""));
+          new Thread(leave).start();
           assertThat(lines.readLine()).isEqualTo("BYE");
+          connection.getOutputStream().write("OK\n".getBytes(StandardCharsets.US_ASCII));
+          assertThat(leave.get().statusCode()).isEqualTo(200);
         }
         assertThat(send("GET", port, "/v1/self", "").body())
             .contains("\"id\":\"g/a\"", "\"phase\":\"LEFT\"", "\"verdict\":\"ALIVE\"");

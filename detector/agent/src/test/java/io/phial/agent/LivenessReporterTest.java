@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -22,6 +23,7 @@ class LivenessReporterTest {
   private final Log log =
       new Log(new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8));
   private long nowNanos;
+  private Runnable whileReporting = () -> {};
   private LivenessReporter reporter =
       new LivenessReporter(
           List.of(process, port), null, this::sender, log, "ip=10.0.0.1", 0, () -> 0);
@@ -48,18 +50,14 @@ class LivenessReporterTest {
       }
 
       @Override
-      public void left() {
-        said.add(life + " left");
-      }
-
-      @Override
       public void left(String how) {
-        said.add(life + " left " + how);
+        said.add((life + " left " + how).strip());
       }
 
       @Override
       public void gone(String how) {
         said.add(life + " gone " + how);
+        whileReporting.run();
       }
 
       @Override
@@ -89,6 +87,16 @@ class LivenessReporterTest {
     process.next = WatchResult.alive("process 7", birth);
     port.next = WatchResult.alive("port 80", 0);
     reporter.look();
+  }
+
+  @Test
+  void shouldAnswerProbesWhileAReportWaitsForTheCluster() {
+    bothAlive(1);
+    whileReporting =
+        () -> CompletableFuture.supplyAsync(reporter::now).orTimeout(30, TimeUnit.SECONDS).join();
+    process.next = WatchResult.gone("killed");
+    reporter.glance();
+    assertThat(drain()).endsWith("1 gone killed");
   }
 
   @Test

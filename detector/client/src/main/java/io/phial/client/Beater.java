@@ -14,11 +14,8 @@ sealed interface Beater permits UdpBeater, TcpBeater {
   /** Switches between foreground and background, and adjusts the interval. */
   void background(boolean value, long nowNanos);
 
-  /**
-   * Announces a silence in each beat until it is acknowledged, then stops beating until it ends. A
-   * silence that is already over cancels the previous one.
-   */
-  void quiet(AnnouncedSilence next, long nowNanos);
+  /** Repeats a statement until the cluster confirms it, or {@link Statements} gives up. */
+  void state(Statement statement, long nowNanos);
 
   /** Returns when {@link #onWake} is next due. */
   long wakeAtNanos();
@@ -32,26 +29,10 @@ sealed interface Beater permits UdpBeater, TcpBeater {
     throw new IllegalStateException("manual beats require TCP");
   }
 
-  /** Tries to report that the program is gone. {@link #isDone} soon becomes true. */
-  default void gone(String how, long nowNanos) {
-    throw new IllegalStateException("gone() requires TCP");
+  /** Tries to send a goodbye. {@link #isDone} becomes true within 10 s. */
+  default void goodbye(long nowNanos) {
+    state(Statement.of(Statement.Kind.GOODBYE, ""), nowNanos);
   }
-
-  /** Like {@link #goodbye}, with a reason if the transport can carry one. */
-  default void left(String how, long nowNanos) {
-    goodbye(nowNanos);
-  }
-
-  /**
-   * Tries to announce that the program is alive but beats will pause for up to {@code millis}.
-   * {@link #isDone} soon becomes true.
-   */
-  default void handOver(int millis, long nowNanos) {
-    throw new IllegalStateException("handOver() requires TCP");
-  }
-
-  /** Tries to send a goodbye. {@link #isDone} becomes true within a bounded time. */
-  void goodbye(long nowNanos);
 
   /** True when the client has stopped. */
   boolean isDone();

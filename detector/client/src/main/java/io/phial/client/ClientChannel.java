@@ -1,7 +1,7 @@
 package io.phial.client;
 
 import java.nio.channels.SelectionKey;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  */
 abstract class ClientChannel {
   private final BeatLoop loop;
-  private final CountDownLatch ended = new CountDownLatch(1);
+  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private volatile boolean closed;
   private volatile ConnectionStatus status;
   private long timerNanos;
@@ -60,8 +60,8 @@ abstract class ClientChannel {
     notifyAll();
   }
 
-  /** Counted down when the client is gone. */
-  CountDownLatch ended() {
+  /** Completes when the client is gone. */
+  CompletableFuture<Boolean> ended() {
     return ended;
   }
 
@@ -103,7 +103,7 @@ abstract class ClientChannel {
       publish(status);
       release();
       loop.ended();
-      ended.countDown();
+      ended.complete(true);
     }
   }
 

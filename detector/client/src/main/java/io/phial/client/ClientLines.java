@@ -36,13 +36,9 @@ final class ClientLines {
     return of("PING");
   }
 
-  static byte[] goodbye() {
-    return of("BYE");
-  }
-
   /** Reports how the watched program ended. */
   static byte[] ended(String command, String how) {
     int length = Math.min(how.length(), LineParser.GONE_CHARACTERS_MAX);
-    return of(command + " " + how.substring(0, length).replaceAll("[^ -~]", "?"));
+    return of((command + " " + how.substring(0, length).replaceAll("[^ -~]", "?")).strip());
   }
 }

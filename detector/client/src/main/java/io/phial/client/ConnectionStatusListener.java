@@ -35,4 +35,11 @@ public interface ConnectionStatusListener {
    * automatically. After a rejected silence it keeps beating.
    */
   default void onRefused(Endpoint node, String reason, Duration retryAfter) {}
+
+  /**
+   * The client gave up a statement that the cluster did not confirm. It may still take effect.
+   *
+   * @param statement "goodbye", "failure", "quiet", "handover" or "job beat"
+   */
+  default void onUnconfirmed(String statement, String reason) {}
 }

@@ -18,7 +18,7 @@ final class ConnectionStatusTracker {
   private int tried = NONE;
   private int unanswered;
   private boolean registered;
-  // The cluster still knows a client that follows a redirect, so its status stays registered.
+  // The cluster still knows a client that disconnects on purpose, so it stays registered.
   private boolean moving;
   private long beats;
   private long acknowledged;
@@ -47,8 +47,7 @@ final class ConnectionStatusTracker {
    * @return true if the target is not a configured node
    */
   boolean follow(Endpoint named) {
-    moving |= registered;
-    registered = false;
+    disconnected();
     Endpoint from = endpoint();
     int known = nodes.indexOf(named);
     if (known < 0 && nodes.size() > configured) {
@@ -109,6 +108,20 @@ final class ConnectionStatusTracker {
     problem = "";
     registrations++;
     listener.onRegistered(nodes.get(index), Duration.ofNanos(intervalNanos));
+  }
+
+  /** The client has disconnected for a redirect or a silence. */
+  void disconnected() {
+    moving |= registered;
+    registered = false;
+  }
+
+  String problem() {
+    return problem.isEmpty() ? "no answer from " + endpoint() : problem;
+  }
+
+  void unconfirmed(String statement, String why) {
+    listener.onUnconfirmed(statement, why);
   }
 
   void unregistered() {

@@ -15,6 +15,9 @@ final class ConnectionTimeouts {
   private static final long BROKEN_NANOS_MIN = 500_000_000L;
   private static final long BROKEN_NANOS_MAX = 5_000_000_000L;
 
+  // A node that hangs and one that waits for a takeover look alike. Five attempts fit in 10 s.
+  private static final long STATEMENT_NANOS = 2_000_000_000L;
+
   private final RoundTripEstimator roundTrip = new RoundTripEstimator();
   private long askedNanos;
   private boolean connecting;
@@ -54,6 +57,11 @@ final class ConnectionTimeouts {
   /** Returns the ack timeout: {@code usualNanos}, or more on a slow network. */
   long answerNanos(long usualNanos) {
     return Math.max(usualNanos, roundTrip.patienceNanos() + SEGMENT_REPEATED_NANOS);
+  }
+
+  /** How long a statement may wait for its confirmation at one node. */
+  long statementNanos() {
+    return answerNanos(STATEMENT_NANOS);
   }
 
   /** How long a beat may wait for its answer before its connection counts as broken. */

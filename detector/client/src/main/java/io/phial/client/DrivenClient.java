@@ -151,7 +151,7 @@ public final class DrivenClient {
     beater.rejoin(node, nowNanos);
   }
 
-  /** Sends a goodbye. Keep driving the client until {@link #isOver}, about a second. */
+  /** Sends a goodbye. Keep driving the client until {@link #isOver}, 10 s at most. */
   public void leave(long nowNanos) {
     beater.goodbye(nowNanos);
   }

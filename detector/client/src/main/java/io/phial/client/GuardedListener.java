@@ -2,12 +2,17 @@ package io.phial.client;
 
 import io.phial.core.wire.Endpoint;
 import java.time.Duration;
+import java.util.function.Consumer;
 
 /** Shields the state machine from exceptions thrown by the program's listener. */
 final class GuardedListener implements ConnectionStatusListener {
   private final ConnectionStatusListener listener;
+  private final String id;
+  private final Consumer<String> warnings;
 
-  GuardedListener(ConnectionStatusListener listener) {
+  GuardedListener(ConnectionStatusListener listener, String id, Consumer<String> warnings) {
+    this.id = id;
+    this.warnings = warnings;
     this.listener = listener;
   }
 
@@ -34,6 +39,15 @@ final class GuardedListener implements ConnectionStatusListener {
   @Override
   public void onRefused(Endpoint node, String reason, Duration retryAfter) {
     guard(() -> listener.onRefused(node, reason, retryAfter));
+  }
+
+  @Override
+  public void onUnconfirmed(String statement, String reason) {
+    guard(
+        () ->
+            warnings.accept(
+                "cannot report " + id + " (" + statement + " not confirmed): " + reason));
+    guard(() -> listener.onUnconfirmed(statement, reason));
   }
 
   private static void guard(Runnable call) {

@@ -2,6 +2,7 @@ package io.phial.client;
 
 import static io.phial.core.Bounds.check;
 
+import io.phial.client.Statement.Kind;
 import io.phial.client.access.CredentialsBuilder;
 import io.phial.client.access.NodeList;
 import io.phial.core.DurationText;
@@ -15,8 +16,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -50,18 +53,26 @@ import org.jspecify.annotations.Nullable;
  * phone.background(true);
  * }</pre>
  *
+ * <p>A goodbye, a failure, a silence and a job's beat are <em>statements</em>. The client repeats a
+ * statement for up to 10 s, at other nodes too, until the cluster confirms it. Otherwise it logs a
+ * warning. Methods that return the outcome block meanwhile. In a listener they return false at
+ * once.
+ *
  * <p>All clients of a process share one daemon thread. Thread-safe.
  */
 public final class Phial implements AutoCloseable {
-  private static final long ANSWER_WAIT_MILLIS = 2_000;
+  // Matters only if the beat thread is stuck.
+  private static final long WAIT_NANOS = Statements.REPEAT_NANOS + 2_000_000_000L;
 
   private final String id;
   private final ClientChannel channel;
   private final boolean manual;
+  private final boolean job;
 
-  private Phial(String id, ClientChannel channel, boolean manual) {
+  private Phial(String id, ClientChannel channel, BeaterOptions options) {
     this.id = id;
-    this.manual = manual;
+    this.manual = options.manual();
+    this.job = options.isJob();
     this.channel = channel;
   }
 
@@ -120,17 +131,14 @@ public final class Phial implements AutoCloseable {
    *
    * <p>Beats resume automatically. During the silence {@link #close} sends no goodbye, so the
    * program can exit and a successor with the same id can take over. Pass a time in the past to end
-   * the silence early.
+   * the silence early; that is a plain beat and returns true at once.
    *
-   * <p>Waits up to two seconds for an acknowledgement, unless called from a listener. The client
-   * repeats the announcement with every beat until it is acknowledged.
-   *
-   * <p>The cluster refuses a silence that is longer than its {@code silence-max}. This method then
-   * returns false, {@link ConnectionStatusListener#onRefused} gets the limit, and the client keeps
-   * beating. An earlier silence ends too.
+   * <p>The cluster refuses a silence that is longer than its {@code silence-max}. {@link
+   * ConnectionStatusListener#onRefused} then gets the limit. If the silence is refused or not
+   * confirmed, the client keeps beating. An earlier silence ends too.
    *
    * @param until at most 24 h from now
-   * @return true if the cluster accepted the silence, so the device may sleep
+   * @return true if the cluster confirmed the silence, so the device may sleep
    * @throws IllegalArgumentException if {@code until} is too far ahead
    * @throws IllegalStateException if the client uses manual beats
    */
@@ -142,19 +150,22 @@ public final class Phial implements AutoCloseable {
     if (left.compareTo(Duration.ofMillis(BeatCodec.SILENCE_MILLIS_MAX)) > 0) {
       throw new IllegalArgumentException("until must be at most 24 h from now, was " + until);
     }
-    CountDownLatch announced = new CountDownLatch(1);
+    // Use the wall clock, because the monotonic clock stops while a device sleeps.
     long end = left.isNegative() ? 0 : until.toEpochMilli();
-    AnnouncedSilence silence =
-        new AnnouncedSilence(end, System::currentTimeMillis, announced::countDown);
-    channel.submit(() -> channel.beater().quiet(silence, System.nanoTime()));
-    try {
-      return !channel.loop().isLoopThread()
-          && announced.await(ANSWER_WAIT_MILLIS, TimeUnit.MILLISECONDS)
-          && !silence.isRefused();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
+    return state(Statement.silence(Kind.QUIET, () -> end - System.currentTimeMillis()));
+  }
+
+  /**
+   * Sends a {@link Builder#grace job's} beat now. Call this before {@link #abandon} ends a run.
+   *
+   * @return true if the cluster confirmed the beat
+   * @throws IllegalStateException if the client is not a job
+   */
+  public boolean confirmBeat() {
+    if (!job) {
+      throw new IllegalStateException("confirmBeat() requires a grace, id=" + id);
     }
+    return state(Statement.of(Kind.JOB_BEAT, ""));
   }
 
   /** Beats now; only for a client with {@link Builder#manual manual} beats. Never blocks. */
@@ -178,44 +189,45 @@ public final class Phial implements AutoCloseable {
 
   /**
    * Reports that the watched program is gone and stops this client. The cluster declares it DEAD
-   * immediately. Blocks for up to two seconds. Use this when sending beats on behalf of another
-   * process.
+   * immediately. Use this when sending beats on behalf of another process.
    *
    * @param how a human-readable reason, truncated to 100 characters
+   * @return true if the cluster confirmed the failure
    * @throws IllegalStateException if the client does not use manual beats
    */
-  public void gone(String how) {
+  public boolean gone(String how) {
     requireManual();
-    channel.submit(() -> channel.beater().gone(how, System.nanoTime()));
-    awaitEnd();
+    return state(Statement.of(Kind.FAILURE, how));
   }
 
-  /** Like {@link #gone}, but reports a clean exit: the cluster lists the program as LEFT. */
-  public void left(String how) {
-    requireManual();
-    channel.submit(() -> channel.beater().left(how, System.nanoTime()));
-    awaitEnd();
+  /**
+   * Like {@link #close}, with a reason and a result.
+   *
+   * @param how as in {@link #gone}, or empty; only TCP carries it
+   * @return true if the cluster confirmed the goodbye, or the silence that replaces it
+   */
+  public boolean left(String how) {
+    return state(Statement.of(Kind.GOODBYE, how));
   }
 
   /**
    * Stops this client so that another can take over sending beats for a running program. The
-   * cluster issues no verdict until beats resume or the limit expires. Blocks for up to two
-   * seconds.
+   * cluster issues no verdict until beats resume or the limit expires.
    *
    * @param limit how long the handover may take, 10 ms to 24 h. If the cluster's {@code
    *     silence-max} is shorter, the client uses that and calls {@link
    *     ConnectionStatusListener#onRefused}
+   * @return true if the cluster confirmed the handover
    * @throws IllegalArgumentException if the limit is out of range
    * @throws IllegalStateException if the client does not use manual beats
    */
-  public void handOver(Duration limit) {
+  public boolean handOver(Duration limit) {
     requireManual();
     if (limit.compareTo(Duration.ofMillis(10)) < 0 || limit.compareTo(Duration.ofDays(1)) > 0) {
       throw new IllegalArgumentException(
           "limit must be 10ms to 24h, was " + DurationText.exact(limit));
     }
-    channel.submit(() -> channel.beater().handOver((int) limit.toMillis(), System.nanoTime()));
-    awaitEnd();
+    return state(Statement.silence(Kind.HANDOVER, limit::toMillis));
   }
 
   private static void requirePayload(String payload) {
@@ -233,27 +245,35 @@ public final class Phial implements AutoCloseable {
 
   /**
    * Sends a goodbye and stops, so the cluster lists this client as LEFT. During a silence announced
-   * with {@link #quietUntil}, it stops without a goodbye. Blocks for up to two seconds, unless
-   * called from a listener. Further calls do nothing.
+   * with {@link #quietUntil}, it stops without a goodbye. Further calls do nothing.
+   *
+   * <p>Blocks until the cluster confirms the goodbye, for up to 10 s. It gives up after about a
+   * second if every node refuses the connection or, over UDP, if the client has already lost
+   * contact.
    */
   @Override
   public void close() {
-    channel.submit(() -> channel.beater().goodbye(System.nanoTime()));
-    awaitEnd();
+    left("");
   }
 
-  private void awaitEnd() {
+  private boolean state(Statement statement) {
+    channel.submit(() -> channel.beater().state(statement, System.nanoTime()));
     if (channel.loop().isLoopThread()) {
-      return;
+      return false;
     }
+    CompletableFuture<Boolean> outcome =
+        statement.isLast() ? channel.ended() : statement.confirmed();
     try {
-      if (!channel.ended().await(ANSWER_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {
+      CompletableFuture.anyOf(outcome, channel.ended()).get(WAIT_NANOS, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException | ExecutionException | TimeoutException e) {
+      if (statement.isLast()) {
         abandon();
       }
-    } catch (InterruptedException e) {
-      abandon();
-      Thread.currentThread().interrupt();
+      if (e instanceof InterruptedException) {
+        Thread.currentThread().interrupt();
+      }
     }
+    return statement.confirmed().getNow(false);
   }
 
   /** Stops without a goodbye, as a crash would: the cluster sees silence or a closed connection. */
@@ -360,7 +380,7 @@ public final class Phial implements AutoCloseable {
     /**
      * Makes the client a job: it is DEAD once it has been silent for its interval plus this time,
      * even if it disconnects earlier. Over TCP, its interval may be up to 31 days. End a run with
-     * {@link Phial#abandon}, because a goodbye ends the schedule.
+     * {@link Phial#confirmBeat} and {@link Phial#abandon}, because a goodbye ends the schedule.
      *
      * @throws IllegalArgumentException when it is not 10 ms to 31 days
      */
@@ -428,7 +448,7 @@ public final class Phial implements AutoCloseable {
      */
     public Phial connect() {
       BeaterOptions options = options();
-      ConnectionStatusListener guarded = new GuardedListener(listener);
+      ConnectionStatusListener guarded = new GuardedListener(listener, id, credentials()::warn);
       BeatLoop loop = BeatLoop.shared();
       ClientChannel channel =
           switch (options.transport()) {
@@ -436,7 +456,7 @@ public final class Phial implements AutoCloseable {
             case TCP -> new TcpChannel(loop, options, guarded, random, security());
           };
       loop.execute(() -> channel.start(System.nanoTime()));
-      return new Phial(id, channel, manual);
+      return new Phial(id, channel, options);
     }
 
     /**
@@ -461,7 +481,10 @@ public final class Phial implements AutoCloseable {
       check(transport != Transport.TCP, "transport", "UDP", Transport.TCP);
       check(!security().needsHandshake(), "token and TLS", "unset for a driven client", "set");
       return new DrivenClient(
-          options().saying(payload), new GuardedListener(listener), random, network);
+          options().saying(payload),
+          new GuardedListener(listener, id, warning -> {}),
+          random,
+          network);
     }
 
     private ClientSecurity security() {

@@ -2,6 +2,7 @@ package io.phial.client;
 
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 
+import io.phial.client.Statement.Kind;
 import io.phial.client.access.AccessProblems;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.IntervalLine;
@@ -20,22 +21,18 @@ final class TcpBeater implements Beater {
   private enum State {
     PAUSING,
     CONNECTING,
-    OPEN,
-    CLOSING,
-    DONE
+    OPEN
   }
 
   private static final long MILLI = 1_000_000L;
   private static final long NEVER_NANOS = 365L * 24 * 3_600_000 * MILLI;
-  private static final long GOODBYE_TIMEOUT_NANOS = 500 * MILLI;
-  private static final long LAST_WORD_NANOS_MAX = 1_500 * MILLI;
-  private static final long LAST_WORD_PAUSE_NANOS = 50 * MILLI;
   private static final int LINE_BYTES_MAX = 512;
 
   private final BeaterOptions options;
   private final RandomGenerator random;
   private final TcpBeaterActions out;
   private final ConnectionStatusTracker tally;
+  private final Statements statements;
   private final Backoff backoff;
   private final BeatSchedule schedule;
   private final UnacknowledgedBeats waiting = new UnacknowledgedBeats();
@@ -55,16 +52,14 @@ final class TcpBeater implements Beater {
   private final ClientDeclaration declaration;
   private long writtenNanos;
   private long silenceNanos;
-  // A node has registered this client, so reconnect if needed to report its end.
+  // A node may have registered this client, or should, so connect if needed to report its end.
   private boolean known;
-  // The announced silence, until it ends.
-  private @Nullable AnnouncedSilence silence;
   // The announcement has its ACK, but an ERR may still follow before the PONG.
   private boolean confirming;
-  private boolean leaving;
+  private int quietMillisMax = Integer.MAX_VALUE;
+  // Consecutive attempts at which the connection or the credentials were refused.
+  private int refusals;
   private String closeReason = ""; // Set by a refusal or a line outside the protocol.
-  private byte @Nullable [] lastWord;
-  private long lastWordDueNanos;
 
   TcpBeater(
       BeaterOptions options,
@@ -75,6 +70,7 @@ final class TcpBeater implements Beater {
     this.random = random;
     this.out = out;
     this.tally = new ConnectionStatusTracker(options.nodes(), listener);
+    this.statements = new Statements(tally, this::onStatement);
     this.backoff = new Backoff(random);
     this.schedule = new BeatSchedule(options.intervalNanos());
     this.pace = new IntervalPolicy(options);
@@ -111,61 +107,51 @@ final class TcpBeater implements Beater {
   }
 
   @Override
-  public void quiet(AnnouncedSilence next, long nowNanos) {
-    boolean wasSilent = silence != null && silence.isKnown();
-    silence = next;
+  public void state(Statement statement, long nowNanos) {
+    statements.add(statement, nowNanos);
+  }
+
+  private void onStatement(long nowNanos) {
     confirming = false;
-    waiting.announcing(false);
-    if (next.isOver()) {
-      next.ended();
-    }
-    if (state == State.OPEN) {
-      schedule.start(nowNanos);
-    } else if (state == State.PAUSING && wasSilent) {
-      dueNanos = nowNanos;
+    waiting.unmarkStatement();
+    refusals = 0;
+    if (statements.isLast() && !known) {
+      statements.fail(tally.problem(), nowNanos);
+    } else if (state == State.PAUSING) {
+      backoff.reset();
+      connect(nowNanos);
+    } else if (state == State.OPEN && !sendEnd(nowNanos)) {
+      send(declaration.next(silenceMillis()), nowNanos);
     }
   }
 
-  /** True while an acknowledged silence lasts. Cleans up once it has ended. */
-  private boolean isSilent() {
-    AnnouncedSilence said = silence;
-    if (said == null || !said.isOver()) {
-      return said != null && said.isKnown();
+  /** Sends the pending goodbye or failure. Returns false if there is none. */
+  private boolean sendEnd(long nowNanos) {
+    if (isEnding()) {
+      waiting.add(nowNanos);
+      out.write(ClientLines.ended(statements.is(Kind.GOODBYE) ? "BYE" : "GONE", statements.how()));
     }
-    silence = null;
-    if (state == State.PAUSING) {
-      tally.unregistered();
-    }
-    if (!said.isKnown()) {
-      said.ended();
-    }
-    return false;
+    return isEnding();
   }
 
-  /** Returns the milliseconds of silence to announce, and starts waiting for the ack. */
-  private int silenceToSay() {
-    int millis = silence == null ? 0 : silence.millisLeft();
-    waiting.announcing(millis > 0);
-    return millis;
+  private boolean isEnding() {
+    return statements.is(Kind.GOODBYE) || statements.is(Kind.FAILURE);
   }
 
-  /** A node acknowledges the beat even if it then refuses the silence, so wait for a PONG. */
-  private void confirm(long nowNanos) {
-    confirming = true;
-    waiting.announcing(true);
-    waiting.add(nowNanos);
-    out.write(ClientLines.ping());
+  private int silenceMillis() {
+    return Math.min(statements.silenceMillis(), quietMillisMax);
   }
 
   /** Disconnects during the silence, because an idle connection might not survive it. */
   private void onPong(long nowNanos) {
     confirming = false;
-    if (waiting.acked(nowNanos) < 0 || !waiting.isAnnounced() || silence == null) {
+    if (waiting.acked(nowNanos) < 0 || !waiting.wasStatement()) {
       return;
     }
-    silence.acknowledged(1);
+    statements.confirm();
+    tally.disconnected();
     out.disconnect();
-    state = leaving ? State.DONE : State.PAUSING;
+    state = State.PAUSING;
     // Check once per interval for the end of the silence. Jitter spreads out returning clients.
     dueNanos = nowNanos + 1 + random.nextLong(schedule.intervalNanos());
   }
@@ -181,9 +167,7 @@ final class TcpBeater implements Beater {
       declare(nowNanos);
     } else if (pace.intervalNanos() != schedule.intervalNanos()) {
       schedule.interval(pace.intervalNanos(), nowNanos);
-      if (silence == null) {
-        schedule.startAtRandom(random, nowNanos);
-      }
+      schedule.startAtRandom(random, nowNanos);
     }
   }
 
@@ -198,12 +182,19 @@ final class TcpBeater implements Beater {
 
   private boolean mayConnect(long nowNanos) {
     return !options.manual()
-        || lastWord != null
+        || statements.isPending()
         || (wanted && nowNanos - wantedNanos < schedule.intervalNanos());
   }
 
   @Override
   public void beat(String text, long nowNanos) {
+    if (statements.forbidsBeats()) {
+      return;
+    }
+    if (options.isJob()) {
+      statements.onJobBeat(nowNanos);
+    }
+    known = true;
     payload = text.isEmpty() ? payload : text;
     wanted = true;
     wantedNanos = nowNanos;
@@ -216,8 +207,7 @@ final class TcpBeater implements Beater {
 
   private void connect(long nowNanos) {
     state = State.CONNECTING;
-    long limitNanos = patience.connectNanos(attempts, tally.size(), nowNanos);
-    dueNanos = nowNanos + (lastWord == null ? limitNanos : GOODBYE_TIMEOUT_NANOS);
+    dueNanos = nowNanos + patience.connectNanos(attempts, tally.size(), nowNanos);
     waiting.clear();
     confirming = false;
     line.setLength(0);
@@ -227,7 +217,7 @@ final class TcpBeater implements Beater {
 
   /** The socket has connected. {@link #onConnected} follows when TLS and the token are ready. */
   void onHandshake(long nowNanos) {
-    dueNanos = lastWord == null ? nowNanos + patience.handshakeNanos(nowNanos) : lastWordDueNanos;
+    dueNanos = nowNanos + patience.handshakeNanos(nowNanos);
   }
 
   void onConnected(long nowNanos) {
@@ -245,13 +235,19 @@ final class TcpBeater implements Beater {
     schedule.interval(pace.intervalNanos(), nowNanos);
     schedule.startAtRandom(random, nowNanos);
     writtenNanos = nowNanos;
-    send(declaration.first(payload, silenceToSay()), nowNanos);
-    if (lastWord != null) {
-      end(lastWord, nowNanos);
-    }
+    known = true;
+    statements.unreachable(false);
+    send(declaration.first(payload, silenceMillis()), nowNanos);
+    sendEnd(nowNanos);
   }
 
   private void send(byte[] bytes, long nowNanos) {
+    if (options.isJob()) {
+      statements.onJobBeat(nowNanos);
+    }
+    if (statements.isPending() && !isEnding()) {
+      waiting.markStatement();
+    }
     tally.beat();
     silenceNanos = nowNanos - writtenNanos;
     writtenNanos = nowNanos;
@@ -260,7 +256,7 @@ final class TcpBeater implements Beater {
   }
 
   void onBytes(byte[] data, int length, long nowNanos) {
-    for (int i = 0; i < length && (state == State.OPEN || state == State.CLOSING); i++) {
+    for (int i = 0; i < length && state == State.OPEN && !isDone(); i++) {
       if (data[i] == '\n') {
         String text = line.toString();
         line.setLength(0);
@@ -274,8 +270,8 @@ final class TcpBeater implements Beater {
   }
 
   private void onLine(String text, long nowNanos) {
-    if (state == State.CLOSING) {
-      shortenHandOver(text);
+    if (text.equals("OK") && isEnding()) {
+      statements.confirm();
     } else if (text.equals("ACK")) {
       onAck(nowNanos);
     } else if (text.equals("PONG")) {
@@ -283,7 +279,8 @@ final class TcpBeater implements Beater {
     } else if (IntervalLine.decode(text) > 0) {
       follow(IntervalLine.decode(text) * MILLI, nowNanos);
     } else if (RedirectPolicy.isHint(text)) {
-      onMoved(confirming ? null : hints.follow(text, tally.endpoint(), nowNanos), nowNanos);
+      boolean stays = statements.forbidsBeats();
+      onMoved(stays ? null : hints.follow(text, tally.endpoint(), nowNanos), nowNanos);
     } else if (text.startsWith("ERR ")) {
       onError(text, nowNanos);
     } else if (closeReason.isEmpty() && !text.isBlank()) {
@@ -298,19 +295,14 @@ final class TcpBeater implements Beater {
     boolean closes = retryAfterNanos > 0 || AccessProblems.isRefusal(text);
     closeReason = closes ? text.substring(4) : closeReason;
     tally.refused(tally.node(), text.substring(4), retryAfterNanos);
-    if (confirming && !closes && silence != null) {
-      waiting.announcing(false);
-      silence.refuse();
-      schedule.start(nowNanos);
-    }
-  }
-
-  /** Asks for the longest handover that the node allows, if it refused a longer one. */
-  private void shortenHandOver(String text) {
-    int millis = ClientLines.quietMillisMax(text);
-    if (millis > 0 && options.manual()) {
-      tally.refused(tally.node(), text.substring(4), 0);
-      out.write(ClientLines.quiet(millis));
+    int limitMillis = ClientLines.quietMillisMax(text);
+    if (closes && statements.isPending()) {
+      fail(closeReason, nowNanos);
+    } else if (confirming && statements.is(Kind.HANDOVER) && limitMillis > 0) {
+      quietMillisMax = limitMillis;
+      onStatement(nowNanos);
+    } else if (confirming) {
+      statements.fail(tally.problem(), nowNanos);
     }
   }
 
@@ -334,19 +326,27 @@ final class TcpBeater implements Beater {
     if (roundTripNanos < 0) {
       return;
     }
-    known = true;
     // Repeating a delivered beat on a later connection would move the deadline of a job.
     wanted &= !(options.isJob() && waiting.isEmpty());
-    patience.answered(roundTripNanos);
+    if (!statements.isPending()) {
+      // A statement delays the acks, which says nothing about the network.
+      patience.answered(roundTripNanos);
+    }
     if (!tally.isRegistered()) {
       attempts = 0;
       backoff.reset();
       tally.registered(tally.node(), schedule.intervalNanos());
     }
     tally.acknowledged(tally.node(), roundTripNanos);
-    if (waiting.isAnnounced() && silence != null) {
-      confirm(nowNanos);
-      return;
+    boolean wasStatement = waiting.wasStatement();
+    if (wasStatement && statements.is(Kind.JOB_BEAT)) {
+      statements.confirm();
+    } else if (wasStatement && statements.isPending()) {
+      // A node acknowledges the beat even if it then refuses the silence, so wait for a PONG.
+      confirming = true;
+      waiting.markStatement();
+      waiting.add(nowNanos);
+      out.write(ClientLines.ping());
     }
     if (waiting.isEmpty()) {
       pace.onAnswered(silenceNanos);
@@ -356,14 +356,17 @@ final class TcpBeater implements Beater {
 
   /** Handles a closed connection or a failed attempt, with a short reason. */
   void onDisconnected(String why, long nowNanos) {
-    if (state == State.CLOSING) {
-      state = State.DONE;
-    } else if (state == State.OPEN || state == State.CONNECTING) {
-      unanswered(nowNanos);
-      attempts++;
-      tally.unreachable(tally.node(), attempts, closeReason.isEmpty() ? why : closeReason);
-      moveOn(nowNanos);
+    if (state == State.PAUSING || isDone()) {
+      return;
     }
+    boolean timedOut = nowNanos - dueNanos >= 0;
+    boolean refused = state == State.OPEN ? AccessProblems.isRefusal(closeReason) : !timedOut;
+    refusals = refused ? refusals + 1 : 0;
+    statements.unreachable(refusals >= tally.size());
+    unanswered(nowNanos);
+    attempts++;
+    tally.unreachable(tally.node(), attempts, closeReason.isEmpty() ? why : closeReason);
+    moveOn(nowNanos);
   }
 
   private void fail(String why, long nowNanos) {
@@ -371,66 +374,45 @@ final class TcpBeater implements Beater {
     onDisconnected(why, nowNanos);
   }
 
-  private void finish() {
-    out.disconnect();
-    state = State.DONE;
-  }
-
   private void moveOn(long nowNanos) {
+    // A statement has time for few attempts, so it visits every node before it returns to one.
+    boolean hurries = statements.isPending();
     tally.unregistered();
-    tally.redirect(tally.next());
+    tally.redirect(hurries ? tally.after(tally.node()) : tally.next());
     state = State.PAUSING;
-    long pauseNanos = backoff.nextNanos(retryAfterNanos, schedule.intervalNanos());
-    dueNanos = nowNanos + (lastWord == null ? pauseNanos : LAST_WORD_PAUSE_NANOS);
+    dueNanos =
+        nowNanos + backoff.nextNanos(retryAfterNanos, hurries ? 0 : schedule.intervalNanos());
     retryAfterNanos = 0;
   }
 
   @Override
   public void onWake(long nowNanos) {
-    if (leaving && silence != null && silence.isOver()) {
-      // The client is closing and its silence expired unacknowledged.
-      silence = null;
-      end(ClientLines.goodbye(), nowNanos);
+    statements.onWake(nowNanos);
+    if (isDone() || (state != State.OPEN && nowNanos - dueNanos < 0)) {
+      return;
     }
-    boolean ending = state == State.PAUSING || state == State.CONNECTING;
-    if (ending && lastWord != null && nowNanos - lastWordDueNanos >= 0) {
-      finish();
-    }
-    switch (state) {
-      case PAUSING -> {
-        if (nowNanos - dueNanos >= 0) {
-          if (isSilent()) {
-            dueNanos = nowNanos + schedule.intervalNanos();
-          } else if (mayConnect(nowNanos)) {
-            connect(nowNanos);
-          } else {
-            wanted = false;
-          }
-        }
-      }
-      case CONNECTING -> {
-        if (nowNanos - dueNanos >= 0) {
-          fail("no answer", nowNanos);
-        }
-      }
-      case OPEN -> onWakeOpen(nowNanos);
-      case CLOSING -> {
-        if (nowNanos - dueNanos >= 0) {
-          finish();
-        }
-      }
-      case DONE -> {}
+    if (state == State.OPEN) {
+      onWakeOpen(nowNanos);
+    } else if (state == State.CONNECTING) {
+      fail("no answer", nowNanos);
+    } else if (statements.isSilent()) {
+      dueNanos = nowNanos + schedule.intervalNanos();
+    } else if (mayConnect(nowNanos)) {
+      connect(nowNanos);
+    } else {
+      wanted = false;
     }
   }
 
   private void onWakeOpen(long nowNanos) {
     // Give up sooner if the connection never got an ack, or the next beat is a long way off.
-    boolean hasty = !tally.isRegistered() || pace.isBackground() || waiting.isAnnouncing();
+    boolean hasty = !tally.isRegistered() || pace.isBackground();
     boolean late = waiting.isLate(ackTimeoutNanos(), nowNanos);
     if (late) {
       tally.silent();
     }
     if ((late && hasty) || nowNanos - brokenNanos(nowNanos + 1) >= 0) {
+      refusals = 0;
       unanswered(nowNanos);
       out.disconnect();
       moveOn(nowNanos);
@@ -438,10 +420,8 @@ final class TcpBeater implements Beater {
     }
     if (nowNanos - schedule.nextNanos() >= 0) {
       schedule.advance(nowNanos);
-      // Any beat after the announcement would end the silence.
-      boolean waits = !isSilent() && silence != null && waiting.isAnnouncing();
-      if (!options.manual() && !waits && !waiting.isFull()) {
-        send(declaration.next(silenceToSay()), nowNanos);
+      if (!options.manual() && !statements.forbidsBeats() && !waiting.isFull()) {
+        send(declaration.next(0), nowNanos);
       }
     }
   }
@@ -454,79 +434,37 @@ final class TcpBeater implements Beater {
   }
 
   private long brokenNanos(long otherwiseNanos) {
-    return waiting.waitedNanos(patience.brokenNanos(schedule.intervalNanos()), otherwiseNanos);
+    long usualNanos = patience.brokenNanos(schedule.intervalNanos());
+    return waiting.waitedNanos(
+        statements.isPending() ? patience.statementNanos() : usualNanos, otherwiseNanos);
   }
 
   private long ackTimeoutNanos() {
+    if (statements.isPending()) {
+      return patience.statementNanos();
+    }
     long usualNanos = Math.min(schedule.intervalNanos() / 2, ACK_TIMEOUT_NANOS_MAX);
     return patience.answerNanos(tally.isRegistered() ? usualNanos : ACK_TIMEOUT_NANOS_MAX);
   }
 
   @Override
-  public void goodbye(long nowNanos) {
-    if (silence != null && !silence.isOver()) {
-      // The client will return, so send no goodbye. Only wait for the announcement's ack.
-      leaving = true;
-      if (silence.isKnown() || (state != State.OPEN && !known)) {
-        finish();
-      }
-      return;
-    }
-    end(ClientLines.goodbye(), nowNanos);
-  }
-
-  @Override
-  public void gone(String how, long nowNanos) {
-    end(ClientLines.ended("GONE", how), nowNanos);
-  }
-
-  @Override
-  public void left(String how, long nowNanos) {
-    end(ClientLines.ended("BYE", how), nowNanos);
-  }
-
-  @Override
-  public void handOver(int millis, long nowNanos) {
-    end(ClientLines.quiet(millis), nowNanos);
-  }
-
-  private void end(byte[] word, long nowNanos) {
-    if (state == State.OPEN) {
-      state = State.CLOSING;
-      dueNanos = nowNanos + GOODBYE_TIMEOUT_NANOS;
-      out.write(word);
-    } else if (known && (state == State.PAUSING || state == State.CONNECTING)) {
-      // Reconnect to send the final line, or the exit would look like a crash.
-      if (lastWord == null) {
-        lastWord = word;
-        lastWordDueNanos = nowNanos + LAST_WORD_NANOS_MAX;
-      }
-      if (state == State.PAUSING) {
-        connect(nowNanos);
-      }
-    } else if (state != State.CLOSING) {
-      finish();
-    }
-  }
-
-  @Override
   public long wakeAtNanos() {
-    if (state == State.PAUSING && options.manual() && !wanted && lastWord == null) {
+    if (state == State.PAUSING && options.manual() && !wanted && !statements.isPending()) {
       // The next beat wakes it.
       return dueNanos + NEVER_NANOS;
     }
     if (state != State.OPEN) {
-      return dueNanos;
+      return statements.wakeAtNanos(dueNanos);
     }
     long broken = brokenNanos(schedule.nextNanos());
     long next = broken - schedule.nextNanos() < 0 ? broken : schedule.nextNanos();
     long ackDue = waiting.dueNanos(ackTimeoutNanos(), next);
-    return ackDue - next < 0 ? ackDue : next;
+    return statements.wakeAtNanos(ackDue - next < 0 ? ackDue : next);
   }
 
   @Override
   public boolean isDone() {
-    return state == State.DONE;
+    return statements.isDone();
   }
 
   @Override

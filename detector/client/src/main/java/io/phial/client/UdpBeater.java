@@ -3,6 +3,7 @@ package io.phial.client;
 import static io.phial.client.BeaterOptions.ACK_TIMEOUT_NANOS_MAX;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.phial.client.Statement.Kind;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.IntervalCode;
@@ -11,25 +12,21 @@ import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.Tickets;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The UDP client protocol.
  *
  * <p>A client that gets no acks for a long time registers again but keeps beating, because only the
  * acks may be getting lost. It retries an unacknowledged beat on the next node with the same
- * counter, so the cluster counts it once.
+ * counter, so the cluster counts it once. It repeats a statement in the same way, at one node after
+ * another.
  */
 final class UdpBeater implements Beater {
   private static final long MILLI = 1_000_000L;
   private static final long NEVER = Long.MAX_VALUE / 4;
-  private static final int GOODBYES_MAX = 3;
-  private static final long GOODBYE_TIMEOUT_NANOS_MAX = 200 * MILLI;
+  private static final long REPEAT_NANOS = 250 * MILLI;
   private static final long LOST_NANOS_MIN = 10_000 * MILLI;
   private static final int SENT = 16;
-  // An acknowledged announcement can still be lost between nodes, and no later beat would make up
-  // for it.
-  private static final int ANNOUNCEMENTS = 2;
   // For this many beats after a registration, another node may still send the old interval.
   // Ignoring it is safe: nodes repeat a new interval until the client adopts it.
   private static final int BEATS_OF_OLD_INTERVALS = 4;
@@ -40,6 +37,7 @@ final class UdpBeater implements Beater {
   private final TicketSender tickets;
   private final ConnectionStatusTracker tally;
   private final UdpRegistration registration;
+  private final Statements statements;
   private final BeatSchedule schedule;
   private final RoundTripEstimator roundTrip = new RoundTripEstimator();
 
@@ -62,21 +60,16 @@ final class UdpBeater implements Beater {
   private long ackDueNanos;
   private long answeredNanos;
 
-  // The announced silence, and a bit mask of the recent beats that announced it.
-  private @Nullable AnnouncedSilence silence;
-  private int announcements;
-  private boolean leaving;
+  // A bit mask of the recent datagrams that carry the pending statement.
+  private int carriers;
+  // True from the announcement of a silence until the first beat after it.
+  private boolean resting;
   private boolean backgroundLater;
   private boolean background;
 
   // Used to restore the interval that the cluster chose for the foreground.
   private boolean inBackground;
   private long foregroundNanos;
-
-  private int goodbyes;
-  private long goodbyeDueNanos;
-  private boolean closing;
-  private boolean done;
 
   UdpBeater(
       BeaterOptions options,
@@ -88,6 +81,7 @@ final class UdpBeater implements Beater {
     this.out = out;
     this.tickets = new TicketSender(out);
     this.tally = new ConnectionStatusTracker(options.nodes(), listener);
+    this.statements = new Statements(tally, this::onStatement);
     this.schedule = new BeatSchedule(options.intervalNanos());
     this.registration = new UdpRegistration(options, tally, schedule, random, out);
     this.foregroundNanos = options.intervalNanos();
@@ -107,7 +101,8 @@ final class UdpBeater implements Beater {
 
   /** Registers again at this node, as after a network outage. */
   void rejoin(int node, long nowNanos) {
-    if (!closing && !done && session != 0) {
+    if (!isClosing() && session != 0) {
+      carriers = 0;
       tally.unregistered();
       tally.redirect(node);
       registration.start(nowNanos);
@@ -120,7 +115,7 @@ final class UdpBeater implements Beater {
       rejoin(tally.node(), nowNanos); // An open node restarted with a new secret.
     }
     tickets.onDatagram(data, length);
-    if (done || length < BeatCodec.ACK_BYTES) {
+    if (isDone() || length < BeatCodec.ACK_BYTES) {
       return;
     }
     if (BeatCodec.session(data) == 0) {
@@ -128,7 +123,7 @@ final class UdpBeater implements Beater {
       if (answer instanceof RegistrationMessage.Welcome welcome
           && registration.isAwaited(welcome)) {
         onWelcome(node, welcome, nowNanos);
-      } else if (answer != null && !closing) {
+      } else if (answer != null && !isClosing()) {
         registration.onAnswer(node, answer, nowNanos);
       }
     } else if (session != 0 && BeatCodec.session(data) == session) {
@@ -138,7 +133,7 @@ final class UdpBeater implements Beater {
 
   void onSessionResponse(String json, long nowNanos) {
     RegistrationMessage.Welcome welcome = registration.onSessionResponse(json, nowNanos);
-    if (welcome != null && !done) {
+    if (welcome != null && !isDone()) {
       onWelcome(tally.node(), welcome, nowNanos);
     }
   }
@@ -149,10 +144,6 @@ final class UdpBeater implements Beater {
 
   private void onWelcome(int node, RegistrationMessage.Welcome welcome, long nowNanos) {
     registration.succeed(welcome, nowNanos);
-    if (closing) {
-      onLateWelcome(welcome, nowNanos);
-      return;
-    }
     int from = node < 0 ? registration.node() : node;
     key = welcome.key();
     tickets.use(welcome.ticket());
@@ -165,6 +156,10 @@ final class UdpBeater implements Beater {
     pending = false;
     beatsSinceWelcome = 0;
     answeredNanos = nowNanos;
+    if (isClosing()) {
+      onStatement(nowNanos);
+      return;
+    }
     boolean first = !tally.isRegistered();
     schedule.interval(welcome.intervalMillis() * MILLI, nowNanos);
     if (welcome.firstBeatMillis() >= 0) {
@@ -172,25 +167,10 @@ final class UdpBeater implements Beater {
     } else if (first) {
       schedule.startAtRandom(random, nowNanos);
     }
-    if (silence != null) {
-      // A registration counts as a beat and ends the silence, so announce it again.
-      schedule.start(nowNanos);
-    }
     tally.registered(from, schedule.intervalNanos());
-    registration.refuseIfTooLong(silence);
-  }
-
-  /** Handles a registration that completes while the client is closing. */
-  private void onLateWelcome(RegistrationMessage.Welcome welcome, long nowNanos) {
-    if (session != welcome.session()) {
-      session = welcome.session();
-      key = welcome.key();
-      tickets.use(welcome.ticket());
-      counter = 0;
-      goodbyes = 0;
-      Arrays.fill(awaited, false);
-      remember(nowNanos);
-      sendGoodbye(nowNanos);
+    if (statements.isPending()) {
+      // The old session may have dropped the statement, and a registration ends a silence.
+      onStatement(nowNanos);
     }
   }
 
@@ -206,14 +186,19 @@ final class UdpBeater implements Beater {
     awaited[slot] = false;
     answeredNanos = nowNanos;
     boolean latest = sentCounter[slot] == counter;
-    if (closing) {
-      done = latest && !registration.isProven();
+    boolean isStatement = isCarrier(sentCounter[slot]) && statements.isPending();
+    if (isClosing()) {
+      if (isStatement) {
+        onGoodbyeAck(ack, nowNanos);
+      }
       return;
     }
     int from = node >= 0 ? node : latest && pending ? pendingNode : tally.node();
     // The ack may be for the retry. Use the shorter sample to avoid inflating the timeout.
     boolean again = latest && repeated && from == pendingNode;
-    roundTrip.took(nowNanos - (again ? repeatedNanos : sentNanos[slot]));
+    if (!isStatement) {
+      roundTrip.took(nowNanos - (again ? repeatedNanos : sentNanos[slot]));
+    }
     pending = pending && sentCounter[slot] != asked;
     if (pending && !repeated && from == tally.node()) {
       ackDueNanos = sentNanos[asked & (SENT - 1)] + ackTimeoutNanos();
@@ -221,67 +206,56 @@ final class UdpBeater implements Beater {
     tickets.onAck(from);
     tally.acknowledged(from, nowNanos - sentNanos[slot]);
     follow(ack, nowNanos);
-    if (isAnnouncement(sentCounter[slot]) && !ack.registerAgain()) {
-      onAnnounced(nowNanos);
+    if (isStatement && !ack.registerAgain()) {
+      statements.confirm();
+      carriers = 0;
+      if (statements.isSilent()) {
+        // Check once per interval for the end of the silence. Jitter spreads out returning clients.
+        schedule.startAtRandom(random, nowNanos);
+        pending = false;
+      }
     }
   }
 
-  private void onAnnounced(long nowNanos) {
-    AnnouncedSilence said = silence;
-    if (said == null || said.isKnown()) {
-      return;
-    }
-    said.acknowledged(ANNOUNCEMENTS);
-    if (said.isKnown()) {
-      // Check once per interval for the end of the silence. Jitter spreads out returning clients.
-      schedule.startAtRandom(random, nowNanos);
-      pending = false;
-      done = leaving;
+  private void onGoodbyeAck(BeatCodec.Ack ack, long nowNanos) {
+    pending = false;
+    if (!ack.registerAgain()) {
+      statements.confirm();
+    } else if (registration.isProven()) {
+      statements.unreachable(true); // Wait briefly for the new session.
     } else {
-      schedule.start(nowNanos);
+      statements.fail("the cluster no longer knows this session", nowNanos);
     }
   }
 
-  private boolean isAnnouncement(int sent) {
-    return (announcements >> (sent & (SENT - 1)) & 1) != 0;
+  private boolean isCarrier(int sent) {
+    return (carriers >> (sent & (SENT - 1)) & 1) != 0;
   }
 
   @Override
-  public void quiet(AnnouncedSilence next, long nowNanos) {
-    if (closing || done) {
+  public void state(Statement statement, long nowNanos) {
+    statements.add(statement, nowNanos);
+  }
+
+  private void onStatement(long nowNanos) {
+    carriers = 0;
+    pending = false;
+    if (registration.refuseIfTooLong(statements, nowNanos)) {
       return;
     }
-    announcements = 0;
-    silence = next;
-    registration.refuseIfTooLong(next);
-    if (next.isOver()) {
-      next.ended();
-    }
-    if (session != 0) {
+    resting |= statements.is(Kind.QUIET);
+    statements.unreachable(session == 0 || isLost(nowNanos));
+    if (!isClosing()) {
       schedule.start(nowNanos);
+    } else if (session != 0) {
+      send(nowNanos);
+    } else if (!registration.isProven()) {
+      statements.fail(tally.problem(), nowNanos);
     }
   }
 
-  /** True while an acknowledged silence lasts. Cleans up once it has ended. */
-  private boolean isSilent(long nowNanos) {
-    AnnouncedSilence said = silence;
-    if (said == null) {
-      return false;
-    }
-    if (!said.isOver()) {
-      return said.isKnown();
-    }
-    silence = null;
-    announcements = 0;
-    answeredNanos = nowNanos;
-    if (!said.isKnown()) {
-      said.ended();
-    }
-    if (backgroundLater) {
-      backgroundLater = false;
-      background(background, nowNanos);
-    }
-    return false;
+  private boolean isClosing() {
+    return statements.isLast() || isDone();
   }
 
   private void follow(BeatCodec.Ack ack, long nowNanos) {
@@ -304,27 +278,16 @@ final class UdpBeater implements Beater {
 
   @Override
   public void onWake(long nowNanos) {
-    if (done) {
-      return;
+    statements.onWake(nowNanos);
+    if (!isClosing()) {
+      registration.onWake(resting && session != 0, nowNanos);
     }
-    if (leaving && silence != null && silence.isOver()) {
-      // The client is closing and its silence expired unacknowledged.
-      silence = null;
-      goodbye(nowNanos);
-    }
-    if (closing) {
-      if (nowNanos - goodbyeDueNanos >= 0) {
-        sendGoodbye(nowNanos);
-      }
-      return;
-    }
-    registration.onWake(silence != null && session != 0, nowNanos);
-    if (pending && nowNanos - ackDueNanos >= 0) {
+    if (!isDone() && pending && nowNanos - ackDueNanos >= 0) {
       onUnacknowledged(nowNanos);
     }
-    if (session != 0 && nowNanos - schedule.nextNanos() >= 0) {
+    if (!isClosing() && session != 0 && nowNanos - schedule.nextNanos() >= 0) {
       schedule.advance(nowNanos);
-      if (!isSilent(nowNanos)) {
+      if (!statements.isSilent()) {
         beat(nowNanos);
       }
     }
@@ -332,13 +295,15 @@ final class UdpBeater implements Beater {
 
   private void onUnacknowledged(long nowNanos) {
     pending = false;
-    if (repeated) {
+    if (repeated && !statements.isPending()) {
       return;
     }
-    tally.silent();
-    int next = tally.after(tally.node());
-    if (tally.unanswered() >= 2) {
-      tally.redirect(next);
+    int next = tally.after(repeated ? pendingNode : tally.node());
+    if (!repeated && !isClosing()) {
+      tally.silent();
+      if (tally.unanswered() >= 2) {
+        tally.redirect(next);
+      }
     }
     out.refresh(next);
     repeated = true;
@@ -350,17 +315,37 @@ final class UdpBeater implements Beater {
     tickets.sendWithTicket(next, latest());
   }
 
-  private void beat(long nowNanos) {
+  private boolean isLost(long nowNanos) {
     long answersNanos = options.answerEvery() * schedule.intervalNanos();
-    long lostNanos = Math.max(3 * answersNanos, LOST_NANOS_MIN);
-    if (nowNanos - answeredNanos > lostNanos && !registration.isRunning()) {
+    return !resting && nowNanos - answeredNanos > Math.max(3 * answersNanos, LOST_NANOS_MIN);
+  }
+
+  private void beat(long nowNanos) {
+    if (resting && !statements.is(Kind.QUIET)) {
+      resting = false;
+      answeredNanos = nowNanos;
+      if (backgroundLater) {
+        backgroundLater = false;
+        background(background, nowNanos);
+      }
+    }
+    if (isLost(nowNanos) && !registration.isRunning()) {
       rejoin(tally.node(), nowNanos);
+    }
+    if (options.isJob()) {
+      statements.onJobBeat(nowNanos);
     }
     tally.beat();
     beatsSinceWelcome++;
+    send(nowNanos);
+  }
+
+  private void send(long nowNanos) {
     remember(nowNanos);
-    if (silence != null && !registration.isRunning() && !registration.isProven()) {
-      announcements |= 1 << (counter & (SENT - 1));
+    // A registration that is under way would end the silence, so announce it afterwards.
+    boolean registers = registration.isRunning() || registration.isProven();
+    if (statements.isPending() && !(registers && statements.is(Kind.QUIET))) {
+      carriers |= 1 << (counter & (SENT - 1));
     }
     boolean waits = pending && !repeated;
     repeated = false;
@@ -374,17 +359,20 @@ final class UdpBeater implements Beater {
     if (!waits) {
       ackDueNanos = nowNanos + ackTimeoutNanos();
     }
-    if (silence == null) {
-      tickets.send(pendingNode, latest());
-    } else {
+    if (statements.isPending()) {
       tickets.sendWithTicket(pendingNode, latest());
+    } else {
+      tickets.send(pendingNode, latest());
     }
   }
 
-  /** Encodes the latest beat, as an announcement if one is pending. */
+  /** Encodes the latest datagram: the pending statement or a beat. */
   private byte[] latest() {
-    if (silence != null && isAnnouncement(counter)) {
-      return BeatCodec.announcement(key, session, counter, silence.millisLeft());
+    if (statements.is(Kind.GOODBYE)) {
+      return BeatCodec.goodbye(key, session, counter);
+    }
+    if (statements.is(Kind.QUIET) && isCarrier(counter)) {
+      return BeatCodec.announcement(key, session, counter, statements.silenceMillis());
     }
     return options.payload().isEmpty()
         ? BeatCodec.beat(key, session, counter)
@@ -395,14 +383,14 @@ final class UdpBeater implements Beater {
   private boolean asksForAnswer() {
     return (counter - 1) % options.answerEvery() == 0
         || tally.unanswered() > 0
-        || silence != null
+        || statements.isPending()
         || !tally.isRegistered();
   }
 
   private void remember(long nowNanos) {
     counter = (counter + 1) & 0xffff;
     int slot = counter & (SENT - 1);
-    announcements &= ~(1 << slot);
+    carriers &= ~(1 << slot);
     sentCounter[slot] = counter;
     sentNanos[slot] = nowNanos;
     awaited[slot] = true;
@@ -410,16 +398,17 @@ final class UdpBeater implements Beater {
 
   private long ackTimeoutNanos() {
     long usualNanos = Math.min(schedule.intervalNanos() / 2, ACK_TIMEOUT_NANOS_MAX);
-    return Math.max(usualNanos, roundTrip.patienceNanos());
+    return Math.max(
+        statements.forbidsBeats() ? REPEAT_NANOS : usualNanos, roundTrip.patienceNanos());
   }
 
   @Override
   public void background(boolean value, long nowNanos) {
     ClientTraits.Mode mode = value ? ClientTraits.Mode.BACKGROUND : ClientTraits.Mode.FOREGROUND;
-    if (closing || done) {
+    if (isClosing()) {
       return;
     }
-    if (silence != null) {
+    if (resting) {
       // Sending the change now would end the silence.
       background = value;
       backgroundLater = true;
@@ -439,43 +428,9 @@ final class UdpBeater implements Beater {
   }
 
   @Override
-  public void goodbye(long nowNanos) {
-    if (closing || done) {
-      return;
-    }
-    if (silence != null && !silence.isOver()) {
-      // The client will return, so send no goodbye. Only wait for the announcement's ack.
-      leaving = true;
-      done = silence.isKnown() || (session == 0 && !registration.isProven());
-      return;
-    }
-    closing = true;
-    if (session != 0) {
-      remember(nowNanos);
-      sendGoodbye(nowNanos);
-    } else if (registration.isProven()) {
-      // Wait for the session. Without a goodbye the client would be declared DEAD.
-      goodbyeDueNanos = nowNanos + ACK_TIMEOUT_NANOS_MAX;
-    } else {
-      done = true;
-    }
-  }
-
-  private void sendGoodbye(long nowNanos) {
-    if (goodbyes == GOODBYES_MAX || session == 0) {
-      done = true;
-      return;
-    }
-    int node = (tally.node() + goodbyes) % tally.size();
-    goodbyes++;
-    goodbyeDueNanos = nowNanos + GOODBYE_TIMEOUT_NANOS_MAX;
-    tickets.sendWithTicket(node, BeatCodec.goodbye(key, session, counter));
-  }
-
-  @Override
   public long wakeAtNanos() {
-    if (closing) {
-      return goodbyeDueNanos;
+    if (isClosing()) {
+      return statements.wakeAtNanos(pending ? ackDueNanos : answeredNanos + NEVER);
     }
     // Use times relative to the last ack, so comparisons survive clock wraparound.
     long in = registration.dueNanos(answeredNanos + NEVER) - answeredNanos;
@@ -485,12 +440,12 @@ final class UdpBeater implements Beater {
     if (pending) {
       in = Math.min(in, ackDueNanos - answeredNanos);
     }
-    return answeredNanos + in;
+    return statements.wakeAtNanos(answeredNanos + in);
   }
 
   @Override
   public boolean isDone() {
-    return done;
+    return statements.isDone();
   }
 
   @Override

@@ -281,12 +281,14 @@ final class UdpRegistration {
   }
 
   /** Refuses a silence above the limit in the last welcome, because nodes would shorten it. */
-  void refuseIfTooLong(@Nullable AnnouncedSilence silence) {
-    if (silence != null && silence.millisLeft() > quietMillisMax) {
+  boolean refuseIfTooLong(Statements statements, long nowNanos) {
+    boolean isTooLong = statements.silenceMillis() > quietMillisMax;
+    if (isTooLong) {
       String limit = DurationText.exact(quietMillisMax * 1_000_000L);
       tally.refused(tally.node(), "quiet is above silence-max of " + limit, 0);
-      silence.refuse();
+      statements.fail(tally.problem(), nowNanos);
     }
+    return isTooLong;
   }
 
   void succeed(Welcome welcome, long nowNanos) {

@@ -9,14 +9,14 @@ final class UnacknowledgedBeats {
   private final ArrayDeque<Long> sentNanos = new ArrayDeque<>();
   // The number of beats already reported as late.
   private int told;
-  // Acks remaining until the announcement is acknowledged; 0 if none is pending.
-  private int acksToAnnouncement;
+  // Acks remaining until the statement is acknowledged; 0 if none is pending.
+  private int acksToStatement;
 
   /** Resets the state for a new connection. */
   void clear() {
     sentNanos.clear();
     told = 0;
-    acksToAnnouncement = 0;
+    acksToStatement = 0;
   }
 
   boolean isEmpty() {
@@ -32,13 +32,13 @@ final class UnacknowledgedBeats {
     sentNanos.add(nowNanos);
   }
 
-  /** Marks the next beat as an announcement, or clears the mark. */
-  void announcing(boolean next) {
-    acksToAnnouncement = next ? sentNanos.size() + 1 : 0;
+  /** Marks the next line as the statement, unless an earlier line has the mark. */
+  void markStatement() {
+    acksToStatement = acksToStatement > 0 ? acksToStatement : sentNanos.size() + 1;
   }
 
-  boolean isAnnouncing() {
-    return acksToAnnouncement > 0;
+  void unmarkStatement() {
+    acksToStatement = 0;
   }
 
   /** Records an ack. Returns the round-trip time, or -1 if no beat is pending. */
@@ -51,9 +51,9 @@ final class UnacknowledgedBeats {
     return nowNanos - sent;
   }
 
-  /** True if the latest ack was for the announcement. Call once per ack. */
-  boolean isAnnounced() {
-    return acksToAnnouncement > 0 && --acksToAnnouncement == 0;
+  /** True if the latest ack was for the statement. Call once per ack. */
+  boolean wasStatement() {
+    return acksToStatement > 0 && --acksToStatement == 0;
   }
 
   /** True once for each beat that is late. */

@@ -2,6 +2,7 @@ package io.phial.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.client.Statement.Kind;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.Endpoint;
@@ -27,7 +28,7 @@ class AnnouncedSilenceTest {
   private final List<byte[]> datagrams = new ArrayList<>();
   private long now = Long.MAX_VALUE - SECOND;
   private long wallMillis = 1_800_000_000_000L;
-  private boolean known;
+  private Statement last = Statement.of(Kind.QUIET, "");
   private int quietMillisMax = BeatCodec.SILENCE_MILLIS_MAX;
 
   private final UdpBeater udp =
@@ -79,8 +80,10 @@ class AnnouncedSilenceTest {
             }
           });
 
-  private AnnouncedSilence silence(long millis) {
-    return new AnnouncedSilence(wallMillis + millis, () -> wallMillis, () -> known = true);
+  private Statement silence(long millis) {
+    long until = wallMillis + millis;
+    last = Statement.silence(Kind.QUIET, () -> until - wallMillis);
+    return last;
   }
 
   /** Advances both clocks to the next wake-up and runs it. */
@@ -120,16 +123,13 @@ class AnnouncedSilenceTest {
   }
 
   @Test
-  void shouldAnnounceItTwiceByDatagramsAndBeSilentThen() {
+  void shouldAnnounceItByDatagramsAndBeSilentThen() {
     registered();
-    udp.quiet(silence(600_000), now);
+    udp.state(silence(600_000), now);
     next(udp);
     assertThat(said(datagrams.get(0))).isBetween(599_000, 600_000);
     answer(datagrams.remove(0), 0);
-    assertThat(known).as("one of them may get lost between two nodes").isFalse();
-    next(udp);
-    answer(datagrams.remove(0), 0);
-    assertThat(known).isTrue();
+    assertThat(last.confirmed()).isCompletedWithValue(true);
 
     long until = wallMillis + 590_000;
     while (wallMillis < until) {
@@ -147,11 +147,9 @@ class AnnouncedSilenceTest {
   @Test
   void shouldNoticeThatTheDeviceSlept() {
     registered();
-    udp.quiet(silence(600_000), now);
-    for (int i = 0; i < 2; i++) {
-      next(udp);
-      answer(datagrams.remove(0), 0);
-    }
+    udp.state(silence(600_000), now);
+    next(udp);
+    answer(datagrams.remove(0), 0);
     // Only the wall clock advances while a device sleeps.
     wallMillis += 600_000;
     next(udp);
@@ -161,35 +159,47 @@ class AnnouncedSilenceTest {
   @Test
   void shouldRepeatAnAnnouncementThatNobodyAcknowledges() {
     registered();
-    udp.quiet(silence(600_000), now);
+    udp.state(silence(600_000), now);
     for (int i = 0; i < 6; i++) {
       next(udp);
     }
     assertThat(datagrams).hasSizeGreaterThan(2).allMatch(datagram -> said(datagram) > 590_000);
-    assertThat(known).isFalse();
+    assertThat(last.confirmed()).isNotDone();
+  }
+
+  @Test
+  void shouldBeatAgainWhenNobodyConfirmsTheSilenceInTenSeconds() {
+    registered();
+    long begun = now;
+    udp.state(silence(600_000), now);
+    while (!last.confirmed().isDone()) {
+      next(udp);
+    }
+    assertThat(now - begun).isEqualTo(10 * SECOND);
+    assertThat(last.confirmed()).isCompletedWithValue(false);
+    assertThat(recorder.drain()).contains("unconfirmed quiet");
+    assertThat(said(datagrams.get(datagrams.size() - 1))).as("a plain beat").isEqualTo(-1);
   }
 
   @Test
   void shouldAnnounceItAgainAfterARegistration() {
     registered();
-    udp.quiet(silence(600_000), now);
+    udp.state(silence(600_000), now);
     next(udp);
     answer(datagrams.remove(0), BeatCodec.REGISTER_AGAIN);
     welcome();
     next(udp);
     assertThat(said(datagrams.get(0))).isPositive();
-    assertThat(known).isFalse();
+    assertThat(last.confirmed()).isNotDone();
   }
 
   @Test
   void shouldSayNoGoodbyeInASilence() {
     registered();
-    udp.quiet(silence(600_000), now);
+    udp.state(silence(600_000), now);
     next(udp);
     udp.goodbye(now);
     assertThat(udp.isDone()).as("while the announcement may be lost").isFalse();
-    answer(datagrams.remove(0), 0);
-    next(udp);
     answer(datagrams.remove(0), 0);
     assertThat(udp.isDone()).isTrue();
     assertThat(datagrams).isEmpty();
@@ -198,7 +208,7 @@ class AnnouncedSilenceTest {
   @Test
   void shouldSayGoodbyeWhenASilenceIsOverThatNobodyKnowsOf() {
     registered();
-    udp.quiet(silence(5_000), now);
+    udp.state(silence(5_000), now);
     next(udp);
     udp.goodbye(now);
     for (int i = 0; i < 100 && !udp.isDone(); i++) {
@@ -212,8 +222,7 @@ class AnnouncedSilenceTest {
   @Test
   void shouldSayGoodbyeOverAConnectionLikewise() {
     connected();
-    tcp.quiet(silence(5_000), now);
-    next(tcp);
+    tcp.state(silence(5_000), now);
     tcp.goodbye(now);
     for (int i = 0; i < 100 && !tcp.isDone(); i++) {
       next(tcp);
@@ -228,14 +237,11 @@ class AnnouncedSilenceTest {
   @Test
   void shouldEndASilenceEarly() {
     registered();
-    udp.quiet(silence(600_000), now);
-    for (int i = 0; i < 2; i++) {
-      next(udp);
-      answer(datagrams.remove(0), 0);
-    }
-    known = false;
-    udp.quiet(silence(-1), now);
-    assertThat(known).isTrue();
+    udp.state(silence(600_000), now);
+    next(udp);
+    answer(datagrams.remove(0), 0);
+    udp.state(silence(-1), now);
+    assertThat(last.confirmed()).isCompletedWithValue(true);
     long before = now;
     next(udp);
     assertThat(now).isEqualTo(before);
@@ -246,13 +252,13 @@ class AnnouncedSilenceTest {
   void shouldKeepBeatingWhenASilenceExceedsTheLimitInTheWelcome() {
     quietMillisMax = 10_000;
     registered();
-    AnnouncedSilence tooLong = silence(10_001);
-    udp.quiet(tooLong, now);
-    assertThat(tooLong.isRefused()).isTrue();
+    Statement tooLong = silence(10_001);
+    udp.state(tooLong, now);
+    assertThat(tooLong.confirmed()).isCompletedWithValue(false);
     next(udp);
     assertThat(said(datagrams.remove(0))).as("a plain beat").isEqualTo(-1);
 
-    udp.quiet(silence(10_000), now);
+    udp.state(silence(10_000), now);
     next(udp);
     assertThat(said(datagrams.remove(0))).isEqualTo(10_000);
   }
@@ -260,11 +266,11 @@ class AnnouncedSilenceTest {
   @Test
   void shouldRefuseASilenceThatBeganBeforeTheWelcome() {
     quietMillisMax = 10_000;
-    AnnouncedSilence tooLong = silence(60_000);
+    Statement tooLong = silence(60_000);
     udp.start(now);
-    udp.quiet(tooLong, now);
+    udp.state(tooLong, now);
     welcome();
-    assertThat(tooLong.isRefused()).isTrue();
+    assertThat(tooLong.confirmed()).isCompletedWithValue(false);
     next(udp);
     assertThat(said(datagrams.get(0))).as("a plain beat").isEqualTo(-1);
   }
@@ -272,40 +278,33 @@ class AnnouncedSilenceTest {
   @Test
   void shouldKeepBeatingWhenAnErrorFollowsTheAck() {
     connected();
-    AnnouncedSilence tooLong = silence(60_000);
-    tcp.quiet(tooLong, now);
-    next(tcp);
+    Statement tooLong = silence(60_000);
+    tcp.state(tooLong, now);
     refusal();
     line("PONG");
-    assertThat(tooLong.isRefused()).isTrue();
-    next(tcp);
+    assertThat(tooLong.confirmed()).isCompletedWithValue(false);
     assertThat(done).containsExactly("HEARTBEAT quiet=60000ms", "PING", "HEARTBEAT");
   }
 
   @Test
   void shouldSayGoodbyeWhenTheSilenceOfAClosingClientIsRefused() {
     connected();
-    tcp.quiet(silence(60_000), now);
-    next(tcp);
+    tcp.state(silence(60_000), now);
     tcp.goodbye(now);
     refusal();
-    next(tcp);
     assertThat(done).endsWith("BYE");
   }
 
   @Test
   void shouldNotApplyARefusalToTheNextSilence() {
     connected();
-    tcp.quiet(silence(60_000), now);
-    next(tcp);
-    AnnouncedSilence shorter = silence(5_000);
-    tcp.quiet(shorter, now);
-    next(tcp);
+    tcp.state(silence(60_000), now);
+    Statement shorter = silence(5_000);
+    tcp.state(shorter, now);
     refusal();
     line("ACK");
     line("PONG");
-    assertThat(shorter.isKnown()).isTrue();
-    assertThat(shorter.isRefused()).isFalse();
+    assertThat(shorter.confirmed()).isCompletedWithValue(true);
   }
 
   private void refusal() {
@@ -328,14 +327,13 @@ class AnnouncedSilenceTest {
   @Test
   void shouldLeaveItsConnectionForASilence() {
     connected();
-    tcp.quiet(silence(60_000), now);
-    next(tcp);
+    tcp.state(silence(60_000), now);
     assertThat(done).containsExactly("HEARTBEAT quiet=60000ms");
     line("ACK");
-    assertThat(known).as("an error may follow").isFalse();
+    assertThat(last.confirmed()).as("an error may follow").isNotDone();
     assertThat(done).endsWith("PING");
     line("PONG");
-    assertThat(known).isTrue();
+    assertThat(last.confirmed()).isCompletedWithValue(true);
     assertThat(done).endsWith("disconnect");
     done.clear();
     long begun = wallMillis;
@@ -351,7 +349,7 @@ class AnnouncedSilenceTest {
   @Test
   void shouldSendNothingBehindAnAnnouncementButGoToTheNextNodeWithIt() {
     connected();
-    tcp.quiet(silence(60_000), now);
+    tcp.state(silence(60_000), now);
     while (!done.contains("connect 1")) {
       next(tcp);
     }
@@ -363,8 +361,7 @@ class AnnouncedSilenceTest {
   @Test
   void shouldEndWithoutAGoodbyeInASilence() {
     connected();
-    tcp.quiet(silence(60_000), now);
-    next(tcp);
+    tcp.state(silence(60_000), now);
     tcp.goodbye(now);
     assertThat(tcp.isDone()).isFalse();
     line("ACK");

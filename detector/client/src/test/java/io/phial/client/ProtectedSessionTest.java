@@ -136,7 +136,7 @@ class ProtectedSessionTest implements UdpBeaterActions {
   @Test
   void shouldNotRenewItsKeyDuringASilence() {
     grant(KEY, 9);
-    beater.quiet(new AnnouncedSilence(100_000, () -> now / 1_000_000, () -> {}), now);
+    beater.state(Statement.silence(Statement.Kind.QUIET, () -> 100_000 - now / 1_000_000), now);
     while (now < 90 * SECOND) {
       wake();
       acknowledge(true);

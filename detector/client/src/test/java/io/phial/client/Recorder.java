@@ -34,6 +34,11 @@ final class Recorder implements ConnectionStatusListener {
     told.add("refused " + node.port() + " " + reason + " " + retryAfter.toMillis());
   }
 
+  @Override
+  public void onUnconfirmed(String statement, String reason) {
+    told.add("unconfirmed " + statement);
+  }
+
   /** Returns the callbacks recorded since the last call. */
   List<String> drain() {
     List<String> result = List.copyOf(told);

@@ -2,6 +2,7 @@ package io.phial.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.client.Statement.Kind;
 import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class TcpBeaterTest {
   private static final long MILLI = 1_000_000L;
@@ -213,7 +217,7 @@ class TcpBeaterTest {
     assertThat(drain())
         .containsExactly(
             "connect 0", "HEARTBEAT a interval=1000ms incarnation=5 can=moved,interval", "BYE");
-    beater.onDisconnected("closed", now);
+    bytes("OK\n");
     assertThat(beater.isDone()).isTrue();
   }
 
@@ -222,7 +226,7 @@ class TcpBeaterTest {
     beater.onConnected(now);
     bytes("ACK\n");
     beater.onDisconnected("closed", now);
-    beater.gone("killed", now);
+    beater.state(Statement.of(Kind.FAILURE, "killed"), now);
     for (int i = 0; i < 1000 && !beater.isDone(); i++) {
       now = beater.wakeAtNanos();
       beater.onWake(now);
@@ -316,10 +320,9 @@ class TcpBeaterTest {
     manual.onConnected(now);
     bytes("ACK\n");
     drain();
-    manual.handOver(30_000, now);
+    manual.state(Statement.silence(Kind.HANDOVER, () -> 30_000), now);
     assertThat(drain()).containsExactly("HEARTBEAT quiet=30000ms");
-    passTime();
-    assertThat(drain()).containsExactly("disconnect");
+    bytes("ACK\nPONG\n");
     assertThat(manual.isDone()).isTrue();
   }
 
@@ -330,9 +333,10 @@ class TcpBeaterTest {
     manual.onConnected(now);
     bytes("ACK\n");
     drain();
-    manual.handOver(300_000, now);
+    manual.state(Statement.silence(Kind.HANDOVER, () -> 300_000), now);
     bytes("ACK\nERR quiet is above profiles.shop.silence-max of 1m30s\n");
-    assertThat(drain()).containsExactly("HEARTBEAT quiet=300000ms", "HEARTBEAT quiet=90000ms");
+    assertThat(drain())
+        .containsExactly("HEARTBEAT quiet=300000ms", "PING", "HEARTBEAT quiet=90000ms");
   }
 
   @Test
@@ -343,13 +347,11 @@ class TcpBeaterTest {
     bytes("ACK\n");
     manual.onDisconnected("reset", now);
     drain();
-    manual.handOver(30_000, now);
+    manual.state(Statement.silence(Kind.HANDOVER, () -> 30_000), now);
     manual.onConnected(now);
     assertThat(drain())
         .containsExactly(
-            "connect 1",
-            "HEARTBEAT a interval=1000ms incarnation=5 can=moved",
-            "HEARTBEAT quiet=30000ms");
+            "connect 1", "HEARTBEAT a interval=1000ms incarnation=5 can=moved quiet=30000ms");
   }
 
   @Test
@@ -358,10 +360,10 @@ class TcpBeaterTest {
     manual.beat("", now);
     manual.onConnected(now);
     drain();
-    manual.gone("process 7 is gone", now);
+    manual.state(Statement.of(Kind.FAILURE, "process 7 is gone"), now);
     assertThat(drain()).containsExactly("GONE process 7 is gone");
     assertThat(manual.isDone()).isFalse();
-    manual.onDisconnected("closed", now);
+    bytes("OK\n");
     assertThat(manual.isDone()).isTrue();
   }
 
@@ -444,16 +446,97 @@ class TcpBeaterTest {
     beater.goodbye(now);
     assertThat(drain()).containsExactly("BYE");
     assertThat(beater.isDone()).isFalse();
-    beater.onDisconnected("closed", now);
+    bytes("OK\n");
     assertThat(beater.isDone()).isTrue();
   }
 
   @Test
-  void shouldNotWaitForeverForTheEnd() {
+  void shouldRepeatAGoodbyeAtEachNodeUntilOneSaysOk() {
     connected();
-    beater.goodbye(now);
-    passTime();
-    assertThat(beater.isDone()).isTrue();
+    Statement goodbye = state(Kind.GOODBYE);
+    beater.onDisconnected("closed", now);
+    reconnect();
+    bytes("ACK\nERR busy, retry after 100 ms\n");
+    reconnect();
+    String name = "HEARTBEAT a interval=1000ms incarnation=5 can=moved,interval";
+    assertThat(drain())
+        .containsExactly("BYE", "connect 1", name, "BYE", "disconnect", "connect 0", name, "BYE");
+    bytes("ACK\n");
+    assertThat(goodbye.confirmed()).isNotDone();
+    bytes("OK\n");
+    assertThat(goodbye.confirmed()).isCompletedWithValue(true);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Kind.class)
+  void shouldGiveUpAStatementAfterTenSeconds(Kind kind) {
+    connected();
+    long begun = now;
+    Statement statement = state(kind);
+    while (!statement.confirmed().isDone()) {
+      passTime();
+      beater.onConnected(now);
+    }
+    assertThat(now - begun).isEqualTo(10 * SECOND);
+    assertThat(statement.confirmed()).isCompletedWithValue(false);
+    assertThat(drain()).contains("connect 1", "connect 0");
+    assertThat(recorder.drain()).filteredOn(told -> told.startsWith("unconfirmed")).hasSize(1);
+    assertThat(beater.isDone()).isEqualTo(statement.isLast());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"GOODBYE, 1", "HANDOVER, 1", "FAILURE, 10", "JOB_BEAT, 10"})
+  void shouldNotHoldUpAShutdownWhenEveryNodeRefusesTheConnection(Kind kind, int seconds) {
+    connected();
+    beater.onDisconnected("closed", now);
+    long begun = now;
+    Statement statement = state(kind);
+    while (!statement.confirmed().isDone()) {
+      beater.onDisconnected("connection refused", now);
+      passTime();
+    }
+    assertThat(now - begun).isEqualTo(seconds * SECOND);
+  }
+
+  @Test
+  void shouldRepeatTheBeatOfAJobForLongerThanItsInterval() {
+    beater = beater(1, true, 5_000);
+    beater.start(now);
+    beater.beat("", now);
+    for (int i = 0; i < 3; i++) {
+      reconnect();
+      drain();
+      while (!done.contains("disconnect")) {
+        passTime();
+      }
+    }
+    reconnect();
+    assertThat(drain()).last().asString().startsWith("HEARTBEAT a ");
+  }
+
+  @Test
+  void shouldNotConfirmAJobsBeatWithTheAckOfAnEarlierOne() {
+    beater.onConnected(now);
+    Statement beat = state(Kind.JOB_BEAT);
+    bytes("ACK\n");
+    assertThat(beat.confirmed()).isNotDone();
+    bytes("ACK\n");
+    assertThat(beat.confirmed()).isCompletedWithValue(true);
+  }
+
+  private Statement state(Kind kind) {
+    boolean isSilence = kind == Kind.QUIET || kind == Kind.HANDOVER;
+    Statement statement =
+        isSilence ? Statement.silence(kind, () -> 60_000) : Statement.of(kind, "");
+    beater.state(statement, now);
+    return statement;
+  }
+
+  private void reconnect() {
+    while (!done.get(done.size() - 1).startsWith("connect")) {
+      passTime();
+    }
+    beater.onConnected(now);
   }
 
   @Property(tries = 300, seed = "47")

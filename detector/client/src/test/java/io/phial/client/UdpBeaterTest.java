@@ -361,20 +361,60 @@ class UdpBeaterTest {
   }
 
   @Test
-  void shouldSayGoodbyeAFewTimes() {
+  void shouldSayGoodbyeAtEachNodeForTenSeconds() {
     register();
     passTime();
     ack(0, nextBeat(0), 0, 0);
     beater.goodbye(now);
-    for (int node = 0; node < 3; node++) {
+    long begun = now;
+    for (int attempt = 0; now - begun < 10 * SECOND; attempt++) {
       Sent sent = outbox.sent.remove();
-      assertThat(sent.node).isEqualTo(node);
+      assertThat(sent.node).isEqualTo(attempt % 3);
       assertThat(BeatCodec.kindOf(sent.data, sent.data.length)).isEqualTo(BeatCodec.Kind.GOODBYE);
       assertThat(BeatCodec.counter(sent.data)).isEqualTo(2);
       assertThat(beater.isDone()).isFalse();
       passTime();
     }
     assertThat(beater.isDone()).isTrue();
+    assertThat(recorder.drain()).endsWith("unconfirmed goodbye");
+  }
+
+  @Test
+  void shouldNotHoldUpAShutdownWhenItHasLostContact() {
+    register();
+    now += 11 * SECOND;
+    long begun = now;
+    beater.goodbye(now);
+    while (!beater.isDone()) {
+      passTime();
+    }
+    assertThat(now - begun).isEqualTo(SECOND);
+  }
+
+  @Test
+  void shouldStopUnconfirmedWhenTheOwnerDoesNotKnowTheSession() {
+    register();
+    beater.goodbye(now);
+    ack(0, 1, BeatCodec.REGISTER_AGAIN, 0);
+    assertThat(beater.isDone()).isTrue();
+    assertThat(recorder.drain()).containsExactly("unconfirmed goodbye");
+  }
+
+  @Test
+  void shouldRepeatTheBeatOfAJobAtEachNodeAndInANewSession() {
+    welcome(0, nextHello(0), SESSION, 3_600_000);
+    Statement beat = Statement.of(Statement.Kind.JOB_BEAT, "");
+    beater.state(beat, now);
+    beater.onWake(now);
+    for (int attempt = 0; attempt < 5; attempt++) {
+      passUntilBeat(attempt % 3, SESSION, 1);
+    }
+    ack(1, 1, BeatCodec.REGISTER_AGAIN, 0);
+    welcome(0, nextHello(0), SESSION, 3_600_000);
+    beater.onWake(now);
+    assertThat(beat.confirmed()).isNotDone();
+    ack(0, nextBeat(0), 0, 0);
+    assertThat(beat.confirmed()).isCompletedWithValue(true);
   }
 
   @Test

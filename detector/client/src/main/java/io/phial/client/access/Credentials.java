@@ -28,33 +28,33 @@ public final class Credentials {
   private final @Nullable TokenSource token;
   private final @Nullable RotatedFile<SSLContext> trusted;
   private final Consumer<String> warning;
+  private final AtomicBoolean warnedOfExposure;
 
   private Credentials(
       @Nullable TokenSource token,
       @Nullable RotatedFile<SSLContext> trusted,
-      Consumer<String> warning) {
+      Consumer<String> warning,
+      AtomicBoolean warnedOfExposure) {
     this.token = token;
     this.trusted = trusted;
     this.warning = warning;
+    this.warnedOfExposure = warnedOfExposure;
   }
 
-  /** Like {@link #NONE}, with another receiver for the one warning about an unencrypted token. */
+  /** Like {@link #NONE}, with another receiver for the SDK's warnings. */
   public static Credentials warningTo(Consumer<String> log) {
-    AtomicBoolean warned = new AtomicBoolean();
-    return new Credentials(
-        null,
-        null,
-        text -> {
-          if (!warned.getAndSet(true)) {
-            log.accept(text);
-          }
-        });
+    return new Credentials(null, null, log, new AtomicBoolean());
+  }
+
+  /** Logs a warning. */
+  public void warn(String text) {
+    warning.accept(text);
   }
 
   /** Returns a copy with a {@linkplain CredentialsBuilder#token fixed token}. */
   public Credentials withToken(String value) {
     String checked = checked(value);
-    return new Credentials(() -> checked, trusted, warning);
+    return new Credentials(() -> checked, trusted, warning, warnedOfExposure);
   }
 
   /** Returns a copy with a {@linkplain CredentialsBuilder#tokenFile token file}. */
@@ -64,13 +64,16 @@ public final class Credentials {
       throw new IllegalArgumentException("the token file must be a path, not the token itself");
     }
     RotatedFile<String> file = new RotatedFile<>("token file", path, Credentials::checked);
-    return new Credentials(file::read, trusted, warning);
+    return new Credentials(file::read, trusted, warning, warnedOfExposure);
   }
 
   /** Returns a copy with a {@linkplain CredentialsBuilder#caFile CA file}. */
   public Credentials withCaFile(Path path) {
     return new Credentials(
-        token, new RotatedFile<>("CA file", path, TlsContexts::trusting), warning);
+        token,
+        new RotatedFile<>("CA file", path, TlsContexts::trusting),
+        warning,
+        warnedOfExposure);
   }
 
   /** Returns a copy with the settings that are not empty. The token file wins over the token. */
@@ -103,7 +106,7 @@ public final class Credentials {
 
   /** Call before using a connection without TLS. Warns once if a token will leave this host. */
   public void warnIfExposed(InetAddress node) {
-    if (hasToken() && !node.isLoopbackAddress()) {
+    if (hasToken() && !node.isLoopbackAddress() && !warnedOfExposure.getAndSet(true)) {
       warning.accept(
           "the token travels unencrypted to "
               + node.getHostAddress()

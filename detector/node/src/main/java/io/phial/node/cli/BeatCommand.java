@@ -26,6 +26,7 @@ import picocli.CommandLine.Spec;
 @Command(name = "beat", description = "Send heartbeats until Ctrl-C, then send a goodbye.")
 final class BeatCommand implements Callable<Integer> {
   private static final long POLL_MILLIS = 20;
+  private static final long STOP_MILLIS_MAX = 15_000; // The goodbye may take 10 s.
   private static final Duration SLACK = Duration.ofSeconds(10);
 
   private final StopSignals signals;
@@ -84,7 +85,7 @@ final class BeatCommand implements Callable<Integer> {
     if (isOnce) {
       return once(every);
     }
-    signals.install(SLACK.toMillis());
+    signals.install(STOP_MILLIS_MAX);
     Phial client = connect(every);
     running = client;
     try {
@@ -93,20 +94,20 @@ final class BeatCommand implements Callable<Integer> {
       output.print(
           Fields.empty().with("beats", status.beats()).with("acknowledged", status.acknowledged()),
           terminal -> "beats " + status.beats() + " acknowledged " + status.acknowledged() + "\n");
-      return isDone ? Main.OK : Main.FAILED;
+      return client.left("") && isDone ? Main.OK : Main.FAILED;
     } finally {
       client.close();
       signals.finished();
     }
   }
 
-  private int once(Duration every) throws InterruptedException {
+  private int once(Duration every) {
     if (count > 0) {
       throw new ParameterException(spec.commandLine(), "--count must not be used with --once");
     }
     Phial client = connect(every);
     try {
-      return options.awaitDelivery(client, 0, SLACK, () -> {}) ? Main.OK : Main.FAILED;
+      return client.confirmBeat() ? Main.OK : Main.FAILED;
     } finally {
       client.abandon();
     }

@@ -10,7 +10,6 @@ import io.phial.node.config.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -84,32 +83,6 @@ final class ClientOptions {
           option + " must be " + bound + ", was " + text + AddressCharacterException.hint(e),
           e);
     }
-  }
-
-  /**
-   * Waits until the client is registered and has this many acks. Prints the problem on timeout.
-   *
-   * @param retry runs repeatedly while the client is not registered
-   */
-  boolean awaitDelivery(Phial client, long acknowledged, Duration limit, Runnable retry)
-      throws InterruptedException {
-    long begun = System.nanoTime();
-    // Look twice: over TCP, a busy node sends its refusal just after the ack.
-    for (int seen = 0; seen < 2; ) {
-      TimeUnit.MILLISECONDS.sleep(100);
-      ConnectionStatus status = client.status();
-      seen = status.registered() && status.acknowledged() >= acknowledged ? seen + 1 : 0;
-      if (seen == 0 && System.nanoTime() - begun > limit.toNanos()) {
-        spec.commandLine()
-            .getErr()
-            .println("phial: cannot report " + client.id() + ": " + problem(status));
-        return false;
-      }
-      if (!status.registered()) {
-        retry.run();
-      }
-    }
-    return true;
   }
 
   static String problem(ConnectionStatus status) {

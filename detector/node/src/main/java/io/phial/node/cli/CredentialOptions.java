@@ -1,5 +1,6 @@
 package io.phial.node.cli;
 
+import io.phial.client.access.AccessProblems;
 import io.phial.client.access.Credentials;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +37,12 @@ final class CredentialOptions {
     if (credentials == null) {
       try {
         credentials =
-            Credentials.warningTo(text -> command.getErr().println("warning: " + text))
+            Credentials.warningTo(
+                    text ->
+                        command
+                            .getErr()
+                            .println(
+                                "warning: " + Terminal.escape(AccessProblems.withAdvice(text))))
                 .withSettings(token, tokenFile, caFile);
       } catch (IllegalArgumentException e) {
         String source = tokenFile.isEmpty() ? "PHIAL_TOKEN: " : "--token-file: ";

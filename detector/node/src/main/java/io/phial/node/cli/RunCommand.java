@@ -26,8 +26,6 @@ import picocli.CommandLine.Spec;
     })
 final class RunCommand implements Callable<Integer> {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
-  // The client waits five seconds for a node that hangs, and then needs time to reach another.
-  private static final Duration REPORT_LIMIT = Duration.ofSeconds(10);
   private static final long BEAT_MILLIS_MAX = 10_000;
   private static final int NOT_STARTED = 127;
   private static final int SIGTERM = 15;
@@ -113,15 +111,15 @@ final class RunCommand implements Callable<Integer> {
     }
   }
 
-  private int report(Phial client, int exitCode, String how) throws InterruptedException {
-    long acknowledged = client.status().acknowledged();
-    client.beat();
-    // The client drops a beat that is older than its interval, and a TLS handshake can take longer.
-    options.awaitDelivery(client, acknowledged + 1, REPORT_LIMIT, client::beat);
+  // The SDK warns of an unconfirmed report. It must not make a scheduler repeat a successful
+  // command.
+  private int report(Phial client, int exitCode, String how) {
     if (exitCode != 0) {
       client.gone(how);
     } else if (every == null) {
       client.close();
+    } else {
+      client.confirmBeat();
     }
     return exitCode;
   }

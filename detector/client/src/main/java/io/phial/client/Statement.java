@@ -1,0 +1,41 @@
+package io.phial.client;
+
+import io.phial.core.wire.BeatCodec;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+
+/**
+ * A message that no later beat would repair, so the cluster must confirm it.
+ *
+ * @param how why the program ended; may be empty
+ * @param millisLeft the time until a silence ends
+ * @param confirmed completes with the outcome
+ */
+record Statement(
+    Kind kind, String how, LongSupplier millisLeft, CompletableFuture<Boolean> confirmed) {
+  enum Kind {
+    JOB_BEAT,
+    QUIET,
+    HANDOVER,
+    GOODBYE,
+    FAILURE
+  }
+
+  static Statement of(Kind kind, String how) {
+    return new Statement(kind, how, () -> 0, new CompletableFuture<>());
+  }
+
+  static Statement silence(Kind kind, LongSupplier millisLeft) {
+    return new Statement(kind, "", millisLeft, new CompletableFuture<>());
+  }
+
+  /** Returns the silence to announce, or 0 if there is none or it is over. */
+  int silenceMillis() {
+    return (int) Math.max(0, Math.min(BeatCodec.SILENCE_MILLIS_MAX, millisLeft.getAsLong()));
+  }
+
+  /** True if the client stops after this statement. */
+  boolean isLast() {
+    return kind != Kind.JOB_BEAT && kind != Kind.QUIET;
+  }
+}

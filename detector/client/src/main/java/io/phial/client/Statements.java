@@ -1,0 +1,150 @@
+package io.phial.client;
+
+import io.phial.client.Statement.Kind;
+import java.util.Locale;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which statement a client repeats, and for how long. The transport sends it and reports
+ * the answer. A new statement replaces the pending one. Not thread-safe.
+ */
+final class Statements {
+  static final long REPEAT_NANOS = 10_000_000_000L;
+  // A cluster that is down must not hold up every shutdown.
+  private static final long UNREACHABLE_NANOS = 1_000_000_000L;
+
+  private final ConnectionStatusTracker tally;
+  private final LongConsumer send;
+  private @Nullable Statement pending;
+  private long begunNanos;
+  private boolean unreachable;
+  // The confirmed silence, and a goodbye that is needed only if the pending silence fails.
+  private @Nullable Statement silence;
+  private @Nullable Statement goodbye;
+  private boolean done;
+
+  /** {@code send} gets the time, and sends the pending statement or else a plain beat. */
+  Statements(ConnectionStatusTracker tally, LongConsumer send) {
+    this.tally = tally;
+    this.send = send;
+  }
+
+  void add(Statement next, long nowNanos) {
+    if (done || isLast() || goodbye != null) {
+      next.confirmed().complete(false);
+    } else if (next.kind() == Kind.GOODBYE && isSilent()) {
+      next.confirmed().complete(true);
+      done = true;
+    } else if (next.kind() == Kind.GOODBYE && is(Kind.QUIET)) {
+      goodbye = next;
+    } else {
+      settle(false);
+      begin(next, nowNanos);
+      if (is(Kind.QUIET) && next.silenceMillis() == 0) {
+        settle(true);
+      }
+      send.accept(nowNanos);
+    }
+  }
+
+  /** Awaits the confirmation of a job's beat, unless another statement is pending. */
+  void onJobBeat(long nowNanos) {
+    if (pending == null) {
+      begin(Statement.of(Kind.JOB_BEAT, ""), nowNanos);
+    }
+  }
+
+  private void begin(Statement next, long nowNanos) {
+    pending = next;
+    begunNanos = nowNanos;
+    unreachable = false;
+    silence = null;
+  }
+
+  private void settle(boolean confirmed) {
+    if (pending != null) {
+      done = pending.isLast();
+      pending.confirmed().complete(confirmed);
+      pending = null;
+    }
+  }
+
+  void confirm() {
+    silence = is(Kind.QUIET) ? pending : null;
+    settle(true);
+    if (goodbye != null) {
+      goodbye.confirmed().complete(true);
+      done = true;
+    }
+  }
+
+  /** Gives up the pending statement and warns. After a silence has failed, beats resume. */
+  void fail(String why, long nowNanos) {
+    if (pending == null) {
+      return;
+    }
+    Kind kind = pending.kind();
+    tally.unconfirmed(kind.name().toLowerCase(Locale.ROOT).replace('_', ' '), why);
+    settle(false);
+    if (kind == Kind.QUIET) {
+      // Keep the deadline, so that close() does not wait twice.
+      pending = goodbye;
+      goodbye = null;
+      send.accept(nowNanos);
+    }
+  }
+
+  /** Records whether all nodes seem to be down, which shortens a goodbye or a handover. */
+  void unreachable(boolean value) {
+    unreachable = value && isLast() && !is(Kind.FAILURE);
+  }
+
+  void onWake(long nowNanos) {
+    boolean isOver = is(Kind.QUIET) && silenceMillis() == 0;
+    if (pending != null && (isOver || nowNanos - wakeAtNanos(nowNanos + 1) >= 0)) {
+      fail(tally.problem(), nowNanos);
+    }
+  }
+
+  /** Returns the earlier of the given time and the pending statement's deadline. */
+  long wakeAtNanos(long otherNanos) {
+    long dueNanos = begunNanos + (unreachable ? UNREACHABLE_NANOS : REPEAT_NANOS);
+    return pending != null && dueNanos - otherNanos < 0 ? dueNanos : otherNanos;
+  }
+
+  boolean isPending() {
+    return pending != null;
+  }
+
+  boolean is(Kind kind) {
+    return pending != null && pending.kind() == kind;
+  }
+
+  boolean isLast() {
+    return pending != null && pending.isLast();
+  }
+
+  /** True if a beat would undo the pending statement. */
+  boolean forbidsBeats() {
+    return pending != null && !is(Kind.JOB_BEAT);
+  }
+
+  String how() {
+    return pending == null ? "" : pending.how();
+  }
+
+  int silenceMillis() {
+    return pending == null ? 0 : pending.silenceMillis();
+  }
+
+  /** True while a confirmed silence lasts. */
+  boolean isSilent() {
+    return silence != null && silence.silenceMillis() > 0;
+  }
+
+  /** True when the last statement was confirmed or given up. */
+  boolean isDone() {
+    return done;
+  }
+}
