@@ -2,10 +2,10 @@ package io.phial.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.ValueSeal;
+import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.access.AlternativeEndpoints;
-import io.phial.node.access.BeatSink;
-import io.phial.node.access.SessionlessBeatSink;
+import io.phial.node.access.ClientProfiles;
+import io.phial.node.access.broker.BrokerConnector;
 import io.phial.node.access.http.HttpIngress;
 import io.phial.node.access.mqtt.MqttIngress;
 import io.phial.node.access.mqtt.MqttIngressOptions;
@@ -20,13 +20,14 @@ import io.phial.node.access.websocket.WebSocketIngressOptions;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
-import io.phial.node.clients.ClientMonitor;
-import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
+import io.phial.node.events.StatusFeed;
+import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.ServerSocketSetup;
+import io.phial.node.view.SlotOwners;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -35,6 +36,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -42,7 +44,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The servers that receive beats, one for each protocol in use. Opens, drains and closes them. */
+/**
+ * The servers that receive sink, profiles, one for each protocol in use. Opens, drains and closes
+ * them.
+ */
 final class Ingresses {
   private static final Logger LOG = LoggerFactory.getLogger(Ingresses.class);
 
@@ -67,55 +72,75 @@ final class Ingresses {
   private final @Nullable WebSocketIngress webSocket;
   private final @Nullable MqttIngress mqtt;
   private final @Nullable Prober prober;
+  private final @Nullable BrokerConnector broker;
   private Future<List<ClientEndpoints>> others = Future.succeededFuture(List.of());
 
   Ingresses(
       Vertx vertx,
       NodeConfig config,
-      ClientMonitor clients,
-      ClusterBackend cluster,
+      ReportSink sink,
+      Supplier<SessionMasterSecret> secrets,
+      SlotOwners slots,
+      StatusFeed feed,
+      Supplier<List<String>> nodeUrls,
+      NodeBus bus,
       Authenticator authenticator,
       MeterRegistry meters) {
     this.config = config;
     this.protocols = config.protocols();
     this.bind = config.node().bind();
-    this.bus = cluster.bus();
-    BeatSink beats = clients.beats();
-    SessionlessBeatSink sessionless = clients.sessionlessBeats();
+    this.bus = bus;
+    ClientProfiles profiles = new ClientProfiles(config.clients(), meters);
     sockets =
         ServerSocketSetup.of(vertx, protocols.sockets(), meters)
             .withTlsWeight(config.clients().tlsWeight());
     tcp =
         new TcpIngress(
-            vertx, tcpOptions(), sockets, config.tcp().tlsPort(), authenticator, beats, meters);
-    ValueSeal seal =
-        HttpIngress.seal(config.cluster().name(), cluster.keys(), authenticator.isOpen());
+            vertx,
+            tcpOptions(),
+            sockets,
+            config.tcp().tlsPort(),
+            authenticator,
+            sink,
+            profiles,
+            meters);
     SessionIssuer sessions =
         new SessionIssuer(
-            clients.secrets(),
+            secrets,
             authenticator.isOpen(),
             config.clients().secret().isGenerated(),
             config.clients().max(),
-            beats);
-    udp = new UdpIngress(udpOptions(), sessions, beats, meters);
-    http =
-        new HttpIngress(
-            vertx, sessionless, payloadBytesMax(), config.http().forwardsMax(), seal, meters);
-    var origins = new OriginPolicy(bind, config.http().corsOrigins(), clients.queries()::nodeUrls);
+            sink,
+            profiles);
+    udp = new UdpIngress(udpOptions(), sessions, sink, meters);
+    http = new HttpIngress(vertx, sink, profiles, payloadBytesMax(), meters);
+    var origins = new OriginPolicy(bind, config.http().corsOrigins(), nodeUrls);
     ClientProtocolSettings.WebSocket ws = protocols.webSocket();
     webSocket =
         isOff(ws.port(), ws.tlsPort())
             ? null
             : new WebSocketIngress(
-                vertx, options(ws), sockets, ws.tlsPort(), authenticator, origins, beats, meters);
+                vertx,
+                options(ws),
+                sockets,
+                ws.tlsPort(),
+                authenticator,
+                origins,
+                sink,
+                profiles,
+                meters);
     ClientProtocolSettings.Mqtt m = protocols.mqtt();
     mqtt =
         isOff(m.port(), m.tlsPort())
             ? null
             : new MqttIngress(
-                vertx, options(m), sockets, m.tlsPort(), authenticator, beats, meters);
+                vertx, options(m), sockets, m.tlsPort(), authenticator, sink, profiles, meters);
     ClientProtocolSettings.Probes probes = protocols.probes();
-    prober = probes.targets().isEmpty() ? null : new Prober(vertx, probes, sessionless, meters);
+    prober = probes.targets().isEmpty() ? null : new Prober(vertx, probes, sink, meters);
+    broker =
+        protocols.broker() == null
+            ? null
+            : new BrokerConnector(vertx, config, slots, feed, sink, profiles, meters);
   }
 
   /**
@@ -156,6 +181,18 @@ final class Ingresses {
       opening.add(prober.start());
     }
     return Future.all(opening).onSuccess(opened -> logPorts()).mapEmpty();
+  }
+
+  /** Connects to the MQTT broker, if there is one, whenever this node is the holder. */
+  void startBroker() {
+    if (broker != null) {
+      broker.start();
+    }
+  }
+
+  /** Closes the connection to the MQTT broker for good, if this node holds one. */
+  Future<Void> leaveBroker() {
+    return broker == null ? Future.succeededFuture() : broker.stop();
   }
 
   private void logPorts() {
@@ -204,7 +241,7 @@ final class Ingresses {
             .map(done -> answers.stream().map(Future::result).filter(Objects::nonNull).toList());
     udp.draining(true);
     others.onSuccess(
-        known -> tcp.drain(elsewhere(known, ClientEndpoints::tcp, ClientEndpoints::tcpTls)));
+        known -> tcp.drain(alternatives(known, ClientEndpoints::tcp, ClientEndpoints::tcpTls)));
     if (mqtt != null) {
       others.onSuccess(known -> mqtt.drain(toMqtt(known)));
     }
@@ -221,7 +258,7 @@ final class Ingresses {
     if (webSocket != null) {
       stopping.add(
           webSocket.stop(
-              elsewhere(known, ClientEndpoints::webSocket, ClientEndpoints::webSocketTls)));
+              alternatives(known, ClientEndpoints::webSocket, ClientEndpoints::webSocketTls)));
     }
     if (mqtt != null) {
       stopping.add(mqtt.stop(toMqtt(known)));
@@ -233,10 +270,10 @@ final class Ingresses {
   }
 
   private static AlternativeEndpoints toMqtt(List<ClientEndpoints> known) {
-    return elsewhere(known, ClientEndpoints::mqtt, ClientEndpoints::mqttTls);
+    return alternatives(known, ClientEndpoints::mqtt, ClientEndpoints::mqttTls);
   }
 
-  private static AlternativeEndpoints elsewhere(
+  private static AlternativeEndpoints alternatives(
       List<ClientEndpoints> known,
       ToIntFunction<ClientEndpoints> plain,
       ToIntFunction<ClientEndpoints> secure) {
@@ -268,7 +305,8 @@ final class Ingresses {
         plain.idleMillisMax(),
         config.tcp().firstBeatTimeout().toMillis(),
         plain.errorsMax(),
-        plain.beatGapNanosMin());
+        plain.beatGapNanosMin(),
+        config.clients().redirect());
   }
 
   private UdpIngressOptions udpOptions() {

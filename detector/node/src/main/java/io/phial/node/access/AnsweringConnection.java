@@ -6,7 +6,7 @@ import io.netty.channel.Channel;
  * A connection that replies to each message and applies backpressure. It stops reading while too
  * many replies are unsent, which bounds their memory.
  */
-public abstract class AnsweringConnection extends NettyConnection {
+public abstract class AnsweringConnection extends ClientConnection {
   private static final int ANSWERS_WAITING_MAX = 1_024;
 
   private int answersWaiting;

@@ -30,10 +30,10 @@ public final class IngressCounters {
   /** Accepted registrations. */
   public final Counter registrations;
 
-  /** Registrations rejected by the {@link BeatSink} or by an ingress limit. */
+  /** Registrations that were rejected, and statements that were not confirmed. */
   public final Counter refused;
 
-  /** Hellos dropped because the queue was full. Their clients retry. */
+  /** Hellos and statements dropped because too many were waiting. Their clients retry. */
   public final Counter dropped;
 
   /** Hellos answered by a challenge. */

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   // How long a client gets to read the remaining output of a closing connection.
   private static final long CLOSING_MILLIS_MAX = 5_000;
+  // How long held output may wait for the reply to a statement.
+  private static final long HELD_MILLIS_MAX = 8_000;
   // The name of the handler that Vert.x installs on accepted connections.
   private static final String SOCKET = "handler";
 
@@ -196,7 +198,7 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
   }
 
   /** Like {@link #write}, but returns a future that completes when the message is sent. */
-  final ChannelFuture written(Object message) {
+  protected final ChannelFuture written(Object message) {
     ChannelFuture written = reading ? channel.write(message) : channel.writeAndFlush(message);
     return written.addListener(sent -> check(sent.isSuccess()));
   }
@@ -242,11 +244,11 @@ public abstract class NettyConnection extends ChannelInboundHandlerAdapter {
     closeSoon();
   }
 
-  /** Resets the connection if it is still open after {@value #CLOSING_MILLIS_MAX} ms. */
+  /** Resets the connection if it is still open {@value #CLOSING_MILLIS_MAX} ms after its output. */
   protected final void closeSoon() {
     if (channel.isOpen()) {
-      var late =
-          channel.eventLoop().schedule(this::reset, CLOSING_MILLIS_MAX, TimeUnit.MILLISECONDS);
+      long millis = CLOSING_MILLIS_MAX + (HeldOutput.of(channel) == null ? 0 : HELD_MILLIS_MAX);
+      var late = channel.eventLoop().schedule(this::reset, millis, TimeUnit.MILLISECONDS);
       channel.closeFuture().addListener(closed -> late.cancel(false));
     }
   }

@@ -139,11 +139,11 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
       pool.refund(this);
       deliver();
       channel.pipeline().remove(this);
-      channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+      channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, HeldOutput.of(channel) != null);
     }
     if (held == null) {
       if (hasInputEnded) {
-        var unused = channel.close();
+        HeldOutput.closeWhenSent(channel);
       }
     } else if (input.left(System.nanoTime()) > 0 && channel.isWritable()) {
       pool.enqueue(this, channel.eventLoop());

@@ -108,9 +108,15 @@ public final class HttpApi {
   /** Accepts beats and goodbyes too. Call before starting. */
   public void beats(HttpIngress ingress) {
     for (String operation : List.of("putBeat", "postBeat", "sayGoodbye")) {
-      routes.add(operation, ingress::take, ingress::refuseInvalid);
+      routes.add(
+          operation,
+          () -> {
+            long sinceNanos = ingress.inputSinceNanos();
+            return (request, parameters, rights) ->
+                ingress.take(request, parameters, rights, sinceNanos);
+          },
+          ingress::refuseInvalid);
     }
-    routes.others(request -> ingress.takeForwarded(request, routes::identified));
   }
 
   /** Serves the endpoints for administrators too. Call before starting. */

@@ -58,7 +58,7 @@ final class HttpRoutes {
     void handle(HttpServerRequest request, String id, String reason);
   }
 
-  private record Handlers(Action action, Refusal refusal) {}
+  private record Handlers(Supplier<Action> onHead, Refusal refusal) {}
 
   private final Vertx vertx;
   private final HttpMeters meters;
@@ -99,11 +99,12 @@ final class HttpRoutes {
 
   /** Serves an operation of the document. This port answers 404 for those that are not added. */
   void add(String operationId, Action action) {
-    add(operationId, action, (request, id, reason) -> answers.error(request, 400, reason));
+    add(operationId, () -> action, (request, id, reason) -> answers.error(request, 400, reason));
   }
 
-  void add(String operationId, Action action, Refusal refusal) {
-    operations.put(operationId, new Handlers(action, refusal));
+  /** Serves an operation whose action is created when a request's head is read. */
+  void add(String operationId, Supplier<Action> onHead, Refusal refusal) {
+    operations.put(operationId, new Handlers(onHead, refusal));
   }
 
   /** Adds {@code /livez} with its own timeout, {@code /readyz} and {@code /metrics}. */
@@ -163,12 +164,6 @@ final class HttpRoutes {
         .exceptionHandler(cause -> meters.broken())
         .listen(port, bind)
         .onSuccess(bound -> connections.limitPort(bound.actualPort(), options.isSsl()));
-  }
-
-  /** Lifts all limits of a connection from another node, which forwards for many subjects. */
-  void identified(HttpServerRequest request, String subject) {
-    room.identified(request.connection(), subject);
-    connections.trust(channelOf(request));
   }
 
   private static Channel channelOf(HttpServerRequest request) {
@@ -242,6 +237,7 @@ final class HttpRoutes {
     RequiredRight required = RequiredRight.of(operation);
     return call -> {
       HttpServerRequest request = call.request();
+      Action action = handlers.onHead().get();
       // Beats have their own counters.
       if (operation.getHttpMethod().equals(HttpMethod.GET)) {
         meters.asked(label);
@@ -261,7 +257,7 @@ final class HttpRoutes {
                   validator.validate(call.pathParams(), request.query()),
                   rights,
                   required,
-                  handlers.action());
+                  action);
             } catch (Unreadable e) {
               handlers
                   .refusal()

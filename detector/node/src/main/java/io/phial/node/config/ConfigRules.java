@@ -344,7 +344,6 @@ final class ConfigRules {
         of(Settings.HTTP_TLS_PORT),
         DerivedLimits.HTTP_CONNECTIONS,
         NodeConfig.Http.IDLE_TIMEOUT,
-        DerivedLimits.HTTP_CONNECTIONS,
         of(Settings.HTTP_QUERY_TIMEOUT),
         DerivedLimits.EVENT_READERS,
         of(Settings.HTTP_EVENT_KEEP_ALIVE),

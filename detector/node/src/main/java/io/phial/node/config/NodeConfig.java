@@ -158,7 +158,6 @@ public record NodeConfig(
    * @param tlsPort TLS port; 0 for any free one, {@link ClientProtocolSettings#OFF} for none
    * @param connectionsMax maximum number of open connections
    * @param idleTimeout a connection without traffic is closed after this long
-   * @param forwardsMax maximum number of beats being forwarded to other nodes
    * @param queryTimeout time until a query fails with 503
    * @param eventReadersMax maximum number of event stream readers
    * @param eventKeepAlive time between two comment lines on a quiet event stream
@@ -169,7 +168,6 @@ public record NodeConfig(
       int tlsPort,
       int connectionsMax,
       Duration idleTimeout,
-      int forwardsMax,
       Duration queryTimeout,
       int eventReadersMax,
       Duration eventKeepAlive,
@@ -186,7 +184,6 @@ public record NodeConfig(
         int tlsPort,
         int connectionsMax,
         Duration idleTimeout,
-        int forwardsMax,
         Duration queryTimeout,
         int eventReadersMax,
         Duration eventKeepAlive) {
@@ -195,7 +192,6 @@ public record NodeConfig(
           tlsPort,
           connectionsMax,
           idleTimeout,
-          forwardsMax,
           queryTimeout,
           eventReadersMax,
           eventKeepAlive,

@@ -2,30 +2,37 @@ package io.phial.node.access.broker;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.wire.BrokerReport;
-import io.phial.core.wire.BrokerReport.Item;
-import io.phial.core.wire.BrokerReport.Kind;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.IntervalPreferences;
+import io.phial.core.registry.Transport;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
 import io.phial.core.wire.ClientIds;
-import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.Frame;
+import io.phial.core.wire.ClientTraits;
+import io.phial.node.access.ClientProfiles;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.config.BrokerSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.TopicPattern;
 import io.phial.node.events.StatusFeed;
+import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.view.SlotOwners;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import java.time.Duration;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.BiConsumer;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,9 +52,13 @@ public final class BrokerConnector {
   private static final int ECHO_PONGS_MAX = 12;
   private static final int RETRY_TICKS = 4;
   private static final int WARN_TICKS = 240;
+  private static final int WILLS_MAX = 50_000;
+
+  /** The reasons of the refusals that mean that the owner may have missed a report. */
+  private static final Set<String> MISSED = Set.of("busy", "owner not reached");
 
   /** A last will, and the number of pings that were sent before it arrived. */
-  private record HeldWill(Item item, long pings) {}
+  private record HeldWill(Report.Will report, long pings) {}
 
   private final Vertx vertx;
   private final Context loop;
@@ -55,11 +66,15 @@ public final class BrokerConnector {
   private final String clientId;
   private final SlotOwners slots;
   private final IngressCounters counters;
-  private final ReportSender reports;
+  private final ReportSink sink;
+  private final ClientProfiles profiles;
   private final RetainedStatuses statuses;
 
   /** A broker that shuts down sends all wills. They count only if it answers a later ping. */
   private final Map<String, HeldWill> wills = new LinkedHashMap<>();
+
+  /** Changes whenever messages may have been missed. Random, to differ from other holders'. */
+  private final AtomicLong generation = new AtomicLong(ThreadLocalRandom.current().nextLong());
 
   private @Nullable BrokerConnection connection;
   private volatile boolean connected;
@@ -69,17 +84,14 @@ public final class BrokerConnector {
   private long warnTick;
   private String warnedReason = "";
 
-  /**
-   * Creates the connector without connecting.
-   *
-   * @param network sends a frame to a node's gossip port
-   */
+  /** Creates the connector without connecting. */
   public BrokerConnector(
       Vertx vertx,
       NodeConfig config,
       SlotOwners slots,
       StatusFeed feed,
-      BiConsumer<Endpoint, Frame> network,
+      ReportSink sink,
+      ClientProfiles profiles,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.loop = DedicatedEventLoop.of(vertx);
@@ -87,7 +99,8 @@ public final class BrokerConnector {
     this.clientId = config.cluster().name() + "-" + slots.selfId();
     this.slots = slots;
     this.counters = new IngressCounters(meters, "broker");
-    this.reports = new ReportSender(slots, network, counters.dropped);
+    this.sink = sink;
+    this.profiles = profiles;
     this.statuses =
         new RetainedStatuses(loop, feed, slots::isConfirmed, settings.discovery(), counters.unsent);
     Gauge.builder("phial.broker.connected", () -> connected ? 1 : 0).register(meters);
@@ -109,11 +122,6 @@ public final class BrokerConnector {
         });
   }
 
-  /** Handles an owner's acknowledgement. */
-  public void onAck(BrokerReport.Ack ack) {
-    loop.runOnContext(v -> reports.onAck(ack));
-  }
-
   private void tick() {
     if (stopped) {
       return;
@@ -125,11 +133,11 @@ public final class BrokerConnector {
       release();
       return;
     }
-    reports.tick();
     if (connection != null) {
       connection.tick();
     } else if (ticks >= retryTick) {
       wills.clear();
+      generation.incrementAndGet();
       statuses.restart();
       connection = new BrokerConnection(vertx, settings, clientId, new Events());
       connection.open(filters());
@@ -145,7 +153,7 @@ public final class BrokerConnector {
   }
 
   private void release() {
-    reports.restart();
+
     if (connection != null) {
       LOG.info("this node no longer holds the connection to the MQTT broker {}", settings.url());
       connection.close();
@@ -160,14 +168,14 @@ public final class BrokerConnector {
   }
 
   /** Returns what a message says about a client, or null. Will topics take precedence. */
-  private @Nullable Item interpret(String[] topic, Buffer payload, boolean retained) {
-    Item online = null;
+  private @Nullable Report interpret(String[] topic, Buffer payload, boolean retained) {
+    String online = null;
     for (TopicPattern pattern : settings.willTopics()) {
       String id = pattern.idIn(topic);
       if (id != null && payload.toString().strip().equalsIgnoreCase(pattern.payload())) {
-        return new Item(retained ? Kind.RETAINED_WILL : Kind.WILL, id);
+        return new Report.Will(new Sender.Named(id), retained);
       } else if (id != null) {
-        online = new Item(Kind.ONLINE, id);
+        online = id;
       }
     }
     // An empty message on a will topic only deletes the retained will.
@@ -177,11 +185,39 @@ public final class BrokerConnector {
     for (TopicPattern pattern : settings.topics()) {
       String id = pattern.idIn(topic);
       if (id != null) {
-        return new Item(
-            Kind.MESSAGE, id, pattern.interval().toMillis(), pattern.grace().toMillis());
+        return new Report.BrokerMessage(
+            spec(id, pattern.interval(), pattern.grace()), /* mayRegister= */ true);
       }
     }
-    return online;
+    return online == null
+        ? null
+        : new Report.BrokerMessage(
+            spec(online, Duration.ZERO, Duration.ZERO), /* mayRegister= */ false);
+  }
+
+  private ClientSpec spec(String id, Duration interval, Duration grace) {
+    ClientSpec plain = new ClientSpec(id, 0, 0, Transport.UDP, interval.toNanos(), false);
+    return profiles
+        .profiled(plain, ClientTraits.NONE, /* mayChoose= */ false)
+        .withTerms(IntervalPreferences.BROKER)
+        .withGrace(grace.toNanos());
+  }
+
+  private void request(Report report) {
+    sink.request(report)
+        .onSuccess(
+            reply -> {
+              if (reply instanceof Reply.Refused refused && MISSED.contains(refused.reason())) {
+                counters.dropped.increment();
+                generation.incrementAndGet();
+              } else if (reply instanceof Reply.Refused) {
+                counters.refused.increment();
+              }
+            });
+  }
+
+  private void broadcastState() {
+    sink.broadcast(new Report.BrokerState(connected, generation.get()));
   }
 
   private final class Events implements BrokerConnection.Listener {
@@ -192,27 +228,28 @@ public final class BrokerConnector {
       LOG.info("connected to the MQTT broker {}", settings.url());
       counters.connectionsOpened.increment();
       connected = true;
-      reports.toAll(Kind.CONNECTED);
+      broadcastState();
     }
 
     @Override
     public void onMessage(String topic, Buffer payload, boolean retained) {
       echoed |= !retained && topic.equals(RetainedStatuses.AVAILABILITY);
-      Item item =
+      Report report =
           statuses.take(topic, payload) ? null : interpret(topic.split("/", -1), payload, retained);
-      if (item == null) {
+      if (report == null) {
         return;
       }
-      String problem = ClientIds.problem(item.id());
+      String id = ((Sender.Named) report.from()).id();
+      String problem = ClientIds.problem(id);
       if (problem != null) {
-        counters.logRefused(item.id(), "topic " + ClientIds.printable(topic), "id " + problem);
+        counters.logRefused(id, "topic " + ClientIds.printable(topic), "id " + problem);
         counters.malformed.increment();
-      } else if (item.kind() == Kind.MESSAGE || item.kind() == Kind.ONLINE) {
+      } else if (!(report instanceof Report.Will will)) {
         counters.beats.increment();
-        wills.remove(item.id());
-        reports.toOwner(item);
-      } else if (wills.size() < ReportSender.QUEUE_MAX) {
-        wills.put(item.id(), new HeldWill(item, Objects.requireNonNull(connection).pings()));
+        wills.remove(id);
+        request(report);
+      } else if (wills.size() < WILLS_MAX) {
+        wills.put(id, new HeldWill(will, Objects.requireNonNull(connection).pings()));
       } else {
         counters.dropped.increment();
       }
@@ -228,13 +265,14 @@ public final class BrokerConnector {
             settings.url());
       }
       warnTick = 0;
-      for (HeldWill will : List.copyOf(wills.values())) {
+      for (Iterator<HeldWill> held = wills.values().iterator(); held.hasNext(); ) {
+        HeldWill will = held.next();
         if (will.pings() < pongs) {
-          wills.remove(will.item().id());
-          reports.toOwner(will.item());
+          held.remove();
+          request(will.report());
         }
       }
-      reports.toAll(Kind.CONNECTED);
+      broadcastState();
       statuses.step(Objects.requireNonNull(connection)::retain);
     }
 
@@ -251,7 +289,7 @@ public final class BrokerConnector {
       }
       disconnected();
       retryTick = ticks + RETRY_TICKS;
-      reports.toAll(Kind.AWAY);
+      broadcastState();
     }
   }
 }

@@ -10,11 +10,12 @@ import io.netty.handler.codec.mqtt.MqttProperties.StringProperty;
 import io.netty.handler.codec.mqtt.MqttProperties.UserProperty;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
+import io.phial.core.report.Reply.Refused;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.ClientTraitsText;
-import io.phial.node.access.BeatSink;
-import io.phial.node.access.BeatSink.Registration.Refused;
+import io.phial.node.access.ClientConnection;
+import io.phial.node.access.ClientProfiles;
 import io.phial.node.access.Denial;
 import java.util.HexFormat;
 import java.util.List;
@@ -29,17 +30,12 @@ import org.jspecify.annotations.Nullable;
  * @param id the client id, or a generated id for an observer
  * @param isObserver true if the client has no id of its own
  * @param terms the parameters of this connection
- * @param profile the profile number
  * @param zone the client's failure domain; may be empty
  * @param graceNanos the grace of a job, otherwise 0
  */
 record ConnectOutcome(
-    String id,
-    boolean isObserver,
-    SessionParameters terms,
-    int profile,
-    String zone,
-    long graceNanos) {
+    String id, boolean isObserver, SessionParameters terms, String zone, long graceNanos) {
+
   private static final int VERSION_5 = 5;
   private static final long SECOND = 1_000_000_000L;
   private static final String PROPERTY_PREFIX = "phial-";
@@ -60,7 +56,7 @@ record ConnectOutcome(
   static Outcome of(
       MqttConnectMessage connect,
       MqttIngressOptions options,
-      BeatSink sink,
+      ClientProfiles profiles,
       @Nullable List<String> leavingFor) {
     MqttConnectVariableHeader header = connect.variableHeader();
     boolean v5 = header.version() >= VERSION_5;
@@ -73,7 +69,7 @@ record ConnectOutcome(
           : refused(MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_UNAVAILABLE);
     }
     MqttConnectReturnCode fault = fault(connect, v5);
-    return fault == null ? accepted(connect, options, sink, v5) : refused(fault);
+    return fault == null ? accepted(connect, options, profiles, v5) : refused(fault);
   }
 
   private static Outcome refused(MqttConnectReturnCode code) {
@@ -106,42 +102,42 @@ record ConnectOutcome(
   }
 
   private static Outcome accepted(
-      MqttConnectMessage connect, MqttIngressOptions options, BeatSink sink, boolean v5) {
+      MqttConnectMessage connect, MqttIngressOptions options, ClientProfiles profiles, boolean v5) {
     MqttConnectVariableHeader header = connect.variableHeader();
-    MqttProperties asked = header.properties();
+    MqttProperties requested = header.properties();
     String given = connect.payload().clientIdentifier();
     boolean observer = isObserverId(given);
     String id = given.isEmpty() ? assigned() : given;
     int wanted = header.keepAliveTimeSeconds();
     int longest = options.keepAliveSecondsMax();
-    ClientSpec profiled = profiled(observer ? "" : given, asked, wanted, sink, v5);
+    ClientSpec profiled = profiled(observer ? "" : given, requested, wanted, profiles, v5);
     int chosen = (int) ((profiled.intervalNanos() + SECOND - 1) / SECOND);
     int keepAlive = v5 && (chosen == 0 || chosen > longest) ? longest : chosen;
-    MqttProperties told = new MqttProperties();
+    MqttProperties granted = new MqttProperties();
     if (v5) {
       if (keepAlive != wanted) {
-        told.add(new IntegerProperty(MqttProperties.SERVER_KEEP_ALIVE, keepAlive));
+        granted.add(new IntegerProperty(MqttProperties.SERVER_KEEP_ALIVE, keepAlive));
       }
       if (given.isEmpty()) {
-        told.add(new StringProperty(MqttProperties.ASSIGNED_CLIENT_IDENTIFIER, id));
+        granted.add(new StringProperty(MqttProperties.ASSIGNED_CLIENT_IDENTIFIER, id));
       }
-      if (number(asked, MqttProperties.SESSION_EXPIRY_INTERVAL, 0) != 0) {
-        told.add(new IntegerProperty(MqttProperties.SESSION_EXPIRY_INTERVAL, 0));
+      if (number(requested, MqttProperties.SESSION_EXPIRY_INTERVAL, 0) != 0) {
+        granted.add(new IntegerProperty(MqttProperties.SESSION_EXPIRY_INTERVAL, 0));
       }
-      told.add(new IntegerProperty(MqttProperties.MAXIMUM_QOS, 1));
-      told.add(new IntegerProperty(MqttProperties.MAXIMUM_PACKET_SIZE, options.messageBytesMax()));
-      told.add(new IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER_AVAILABLE, 0));
-      told.add(new IntegerProperty(MqttProperties.SHARED_SUBSCRIPTION_AVAILABLE, 0));
+      granted.add(new IntegerProperty(MqttProperties.MAXIMUM_QOS, 1));
+      granted.add(
+          new IntegerProperty(MqttProperties.MAXIMUM_PACKET_SIZE, options.messageBytesMax()));
+      granted.add(new IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER_AVAILABLE, 0));
+      granted.add(new IntegerProperty(MqttProperties.SHARED_SUBSCRIPTION_AVAILABLE, 0));
     }
     ConnectOutcome negotiation =
         new ConnectOutcome(
             id,
             observer,
-            new SessionParameters(v5, keepAlive, wanted),
-            profiled.profile(),
+            new SessionParameters(v5, keepAlive, wanted, profiled.profile()),
             profiled.zone(),
             profiled.graceNanos());
-    return new Outcome(MqttConnectReturnCode.CONNECTION_ACCEPTED, told, negotiation);
+    return new Outcome(MqttConnectReturnCode.CONNECTION_ACCEPTED, granted, negotiation);
   }
 
   static boolean isObserverId(String given) {
@@ -154,20 +150,24 @@ record ConnectOutcome(
 
   /** Only MQTT 5 lets the server override the requested keep-alive. */
   private static ClientSpec profiled(
-      String id, MqttProperties asked, int keepAliveSeconds, BeatSink sink, boolean v5) {
+      String id,
+      MqttProperties requested,
+      int keepAliveSeconds,
+      ClientProfiles profiles,
+      boolean v5) {
     ClientSpec spec =
         new ClientSpec(id, 0, 0, Transport.TCP, keepAliveSeconds * SECOND, id.isEmpty());
     ClientTraits usage = ClientTraits.NONE;
     for (MqttProperties.MqttProperty<?> property :
-        asked.getProperties(MqttProperties.USER_PROPERTY)) {
+        requested.getProperties(MqttProperties.USER_PROPERTY)) {
       if (property.value() instanceof MqttProperties.StringPair pair
           && pair.key.startsWith(PROPERTY_PREFIX)) {
         String key = pair.key.substring(PROPERTY_PREFIX.length());
-        ClientTraits said = ClientTraitsText.parse(key, pair.value);
-        usage = said == null ? usage : said.after(usage);
+        ClientTraits declared = ClientTraitsText.parse(key, pair.value);
+        usage = declared == null ? usage : declared.after(usage);
       }
     }
-    return id.isEmpty() ? spec : sink.profiled(spec, usage, v5);
+    return id.isEmpty() ? spec : profiles.profiled(spec, usage, v5);
   }
 
   private static long number(MqttProperties properties, int id, long whenAbsent) {
@@ -220,20 +220,21 @@ record ConnectOutcome(
   static MqttProperties retry(Refused refused) {
     MqttProperties properties = new MqttProperties();
     String millis = Integer.toString(refused.retryAfterMillis());
-    String sentence = refused.reason() + ", retry after " + millis + " ms";
-    properties.add(new StringProperty(MqttProperties.REASON_STRING, sentence));
+
+    properties.add(
+        new StringProperty(MqttProperties.REASON_STRING, ClientConnection.text(refused)));
     properties.add(new UserProperty(PROPERTY_PREFIX + "retry-after-ms", millis));
     return properties;
   }
 
-  /** Returns the client to register with the {@link BeatSink}. */
+  /** Returns the client to register. */
   ClientSpec spec() {
     long intervalMillis =
         terms.keepAliveSeconds() == 0
             ? ClientIds.INTERVAL_MILLIS_MAX
             : terms.patienceSeconds() * 1000L;
     return new ClientSpec(id, 0, 0, Transport.TCP, 0, false)
-        .withProfile(profile, intervalMillis * 1_000_000L)
+        .withProfile(terms.profile(), intervalMillis * 1_000_000L)
         .withZone(zone)
         .withGrace(graceNanos);
   }

@@ -1,6 +1,7 @@
 package io.phial.node.access.mqtt;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.mqtt.MqttConnectMessage;
@@ -18,23 +19,22 @@ import io.netty.handler.codec.mqtt.MqttTopicSubscription;
 import io.netty.handler.codec.mqtt.MqttUnacceptableProtocolVersionException;
 import io.netty.handler.codec.mqtt.MqttUnsubscribeMessage;
 import io.netty.util.ReferenceCountUtil;
-import io.phial.core.registry.ClientSpec;
+import io.phial.core.report.Reply.Refused;
+import io.phial.core.report.Report;
+import io.phial.core.report.Report.Closed.Cause;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.access.AnsweringConnection;
-import io.phial.node.access.BeatSink;
-import io.phial.node.access.BeatSink.Connected;
-import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.access.BeatUrlParameters;
-import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.Denial;
+import io.phial.node.access.IngressCounters;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** One MQTT connection. Confined to its event loop. */
-final class MqttConnection extends AnsweringConnection
-    implements BeatSink.Listener, ConnectionTimingWheel.Item {
+final class MqttConnection extends AnsweringConnection {
   // How often to check a connection until its CONNECT sets the keep-alive.
   private static final long STRANGER_NANOS = 500_000_000L;
   private static final int CODE_NOT_AUTHORIZED = 0x87;
@@ -45,13 +45,15 @@ final class MqttConnection extends AnsweringConnection
   // Both are set by CONNECT.
   private String clientId = "";
   private @Nullable SessionParameters terms;
-  private @Nullable Connected client;
+
+  // True once the client has its CONNACK.
+  private boolean isAccepted;
   private volatile @Nullable Refused refusal;
   // A partially received packet.
   private @Nullable ByteBuf begun;
   // When the last packet arrived. Initially, when the connection opened.
   private long heardNanos;
-  private long beatNanos;
+
   private long dueNanos;
   // True once the client is known to use the negotiated keep-alive.
   private boolean isPunctual;
@@ -63,7 +65,7 @@ final class MqttConnection extends AnsweringConnection
     super(channel);
     this.shared = shared;
     this.heardNanos = nowNanos;
-    this.beatNanos = nowNanos;
+
     this.dueNanos = nowNanos + STRANGER_NANOS;
   }
 
@@ -78,7 +80,7 @@ final class MqttConnection extends AnsweringConnection
       }
     } catch (RuntimeException e) {
       // A bug in the node must affect only this connection.
-      shared.counters().defect(e);
+      counters().defect(e);
       end(Disconnect.UNSPECIFIED_ERROR);
     }
     if (ended) {
@@ -127,10 +129,10 @@ final class MqttConnection extends AnsweringConnection
 
   private void onMalformed(Throwable cause) {
     boolean tooLong = cause instanceof TooLongFrameException;
-    (tooLong ? shared.counters().oversized : shared.counters().malformed).increment();
+    (tooLong ? counters().oversized : counters().malformed).increment();
     if (terms == null) {
       String why = ClientIds.printable(String.valueOf(cause.getMessage()));
-      shared.counters().logRefused("", address(), "unreadable CONNECT: " + why);
+      counters().logRefused("", address(), "unreadable CONNECT: " + why);
     }
     if (terms == null && cause instanceof MqttUnacceptableProtocolVersionException) {
       // Use the 3.1.1 code, since the client does not support 5 (MQTT 5, section 3.1.2.2).
@@ -151,50 +153,52 @@ final class MqttConnection extends AnsweringConnection
     String id = connect.payload().clientIdentifier();
     Denial denial = admit(shared.guard(), ConnectOutcome.isObserverId(id) ? null : id);
     if (denial != null) {
-      shared.counters().denied(id, address(), denial);
+      counters().denied(id, address(), denial);
       send(ConnectOutcome.denial(denial, connect));
       close();
       return;
     }
     ConnectOutcome.Outcome outcome =
-        ConnectOutcome.of(connect, shared.options(), shared.sink(), shared.leavingFor(isSsl()));
+        ConnectOutcome.of(connect, shared.options(), shared.profiles(), shared.leavingFor(isSsl()));
     ConnectOutcome accepted = outcome.negotiation();
     if (accepted == null) {
       String problem = ClientIds.problem(id);
       if (problem != null) {
-        shared.counters().logRefused(id, address(), "id " + problem);
+        counters().logRefused(id, address(), "id " + problem);
       }
-      shared.counters().refused.increment();
+      counters().refused.increment();
       send(OutgoingPackets.connAck(outcome.code(), outcome.properties()));
       close();
       return;
     }
+    terms = shared.terms(accepted.terms());
     if (!accepted.isObserver()) {
-      Connected speaker = shared.sink().connect(accepted.spec(), this);
+      if (!declare(shared.sink(), shared.profiles(), accepted.spec())) {
+        return;
+      }
       Refused known = refusal;
       if (known != null) {
         // Reject in the CONNACK: many clients reconnect immediately if accepted and then
         // disconnected.
-        shared.counters().refused.increment();
-        send(ConnectOutcome.refusal(known, accepted.terms().isV5()));
-        close();
+        refuse(known);
         return;
       }
-      client = speaker;
-      shared.counters().registrations.increment();
+      counters().registrations.increment();
     }
     clientId = accepted.id();
-    terms = shared.terms(accepted.terms());
-    suit(shared.sockets(), shared.sink().longestIntervalNanos(accepted.spec()));
+
+    suit(shared.sockets(), shared.profiles().longestIntervalNanos(accepted.spec()));
     isPunctual = terms.patienceSeconds() == terms.keepAliveSeconds();
     dueNanos = heardNanos + terms.limitNanos();
-    send(OutgoingPackets.connAck(outcome.code(), outcome.properties()));
+    isAccepted = !isHolding();
+    MqttMessage connAck = OutgoingPackets.connAck(outcome.code(), outcome.properties());
+    var unused = written(shared.codec(terms).write(connAck)).addListener(sent -> isAccepted = true);
   }
 
   private void takeOfClient(MqttMessage packet, long idleNanos) {
     switch (packet.fixedHeader().messageType()) {
       case PINGREQ -> {
-        beat();
+        beat(NO_PAYLOAD);
         lookAtPace(idleNanos);
         answer(OutgoingPackets.pingResp());
       }
@@ -202,7 +206,7 @@ final class MqttConnection extends AnsweringConnection
       case PUBREL -> {
         if (!silent) {
           // In a quiet period, PUBREL only completes delivery of the announcement.
-          beat();
+          beat(NO_PAYLOAD);
         }
         int id = ((MqttMessageIdVariableHeader) packet.variableHeader()).messageId();
         answer(OutgoingPackets.reply(MqttMessageType.PUBCOMP, id, 0));
@@ -216,12 +220,10 @@ final class MqttConnection extends AnsweringConnection
 
   // Ping timing shows whether the client adopted a shorter keep-alive than it requested.
   private void lookAtPace(long idleNanos) {
-    SessionParameters known = java.util.Objects.requireNonNull(terms);
+    SessionParameters known = Objects.requireNonNull(terms);
     if (!isPunctual && known.isTold(idleNanos)) {
       isPunctual = true;
-      if (client != null) {
-        client.keeps(known.keepAliveSeconds() * 1000);
-      }
+      report(from -> new Report.Interval(from, known.keepAliveSeconds() * 1000));
     }
   }
 
@@ -248,59 +250,51 @@ final class MqttConnection extends AnsweringConnection
   }
 
   private int payload(String topic, MqttPublishMessage publish) {
-    Connected speaker = client;
     int bytes = publish.payload().readableBytes();
-    if (speaker != null && clientId.equals(Topics.silenceOf(topic))) {
-      return silence(speaker, publish);
+    if (hasClient() && clientId.equals(Topics.silenceOf(topic))) {
+      return silence(publish);
     }
-    if (!clientId.equals(Topics.beatOf(topic)) || speaker == null) {
-      shared.counters().refused.increment();
-      beat();
+    if (!clientId.equals(Topics.beatOf(topic)) || !hasClient()) {
+      counters().refused.increment();
+      beat(NO_PAYLOAD);
       return CODE_NOT_AUTHORIZED;
     }
     if (bytes > shared.options().payloadBytesMax()) {
-      shared.counters().oversized.increment();
-      beat();
+      counters().oversized.increment();
+      beat(NO_PAYLOAD);
       return CODE_QUOTA;
     }
-    byte[] payload = new byte[bytes];
-    publish.payload().getBytes(publish.payload().readerIndex(), payload);
-    shared.counters().beats.increment();
-    beatNanos = heardNanos;
-    silent = false;
-    speaker.beat(payload);
+    boolean fits =
+        shared.profiles().isPayloadWithin(Objects.requireNonNull(terms).profile(), bytes);
+    beat(fits ? ByteBufUtil.getBytes(publish.payload()) : NO_PAYLOAD);
     return 0;
   }
 
-  private int silence(Connected speaker, MqttPublishMessage publish) {
+  private int silence(MqttPublishMessage publish) {
     try {
       int millis =
           BeatUrlParameters.silenceMillis(publish.payload().toString(StandardCharsets.US_ASCII));
-      speaker.checkQuiet(millis);
-      shared.counters().beats.increment();
-      beatNanos = heardNanos;
+      String tooLong =
+          shared.profiles().quietProblem(Objects.requireNonNull(terms).profile(), millis);
+      if (tooLong != null) {
+        throw new BeatUrlParameters.Unreadable(tooLong);
+      }
+      counters().beats.increment();
       silent = true;
-      speaker.silent(millis);
+      reportQuiet(millis);
       return 0;
     } catch (BeatUrlParameters.Unreadable e) {
-      shared.counters().malformed.increment();
-      beat();
+      counters().malformed.increment();
+      beat(NO_PAYLOAD);
       return CODE_PAYLOAD_INVALID;
     }
   }
 
-  private void beat() {
+  private void beat(byte[] payload) {
     silent = false;
-    Connected speaker = client;
-    if (speaker == null) {
-      return;
-    }
-    shared.counters().beats.increment();
-    if (heardNanos - beatNanos < shared.options().beatGapNanosMin()) {
-      shared.counters().coalesced.increment();
-    } else {
-      beatNanos = heardNanos;
-      speaker.beat();
+    if (hasClient()) {
+      counters().beats.increment();
+      reportBeat(payload, heardNanos, shared.options().beatGapNanosMin());
     }
   }
 
@@ -309,18 +303,10 @@ final class MqttConnection extends AnsweringConnection
         packet.variableHeader() instanceof MqttReasonCodeAndPropertiesVariableHeader header
             ? header.reasonCode() & 0xFF
             : 0;
-    if (reason < 0x80) {
-      Connected leaving = client;
-      client = null;
-      if (leaving != null) {
-        if (silent) {
-          // The client is going to sleep and intends to reconnect.
-          leaving.closed();
-        } else {
-          shared.counters().goodbyes.increment();
-          leaving.goodbye();
-        }
-      }
+    // A client in a quiet period is going to sleep and intends to reconnect.
+    if (reason < 0x80 && hasClient() && !silent) {
+      counters().goodbyes.increment();
+      var unused = release(from -> new Report.Goodbye(from, ""));
     }
     close();
   }
@@ -331,7 +317,7 @@ final class MqttConnection extends AnsweringConnection
     List<Integer> reasons = new ArrayList<>();
     for (MqttTopicSubscription wanted : packet.payload().topicSubscriptions()) {
       if (Topics.isOwn(wanted.topicFilter())) {
-        shared.counters().refused.increment();
+        counters().refused.increment();
         reasons.add(isV5() ? CODE_NOT_AUTHORIZED : MqttQoS.FAILURE.value());
       } else {
         reasons.add(MqttQoS.AT_MOST_ONCE.value());
@@ -342,7 +328,7 @@ final class MqttConnection extends AnsweringConnection
       expel(Disconnect.PROTOCOL_ERROR);
       return;
     }
-    beat();
+    beat(NO_PAYLOAD);
     answer(OutgoingPackets.subAck(packet.variableHeader().messageId(), reasons));
   }
 
@@ -352,7 +338,7 @@ final class MqttConnection extends AnsweringConnection
       expel(Disconnect.PROTOCOL_ERROR);
       return;
     }
-    beat();
+    beat(NO_PAYLOAD);
     answer(OutgoingPackets.unsubAck(packet.variableHeader().messageId(), filters, isV5()));
   }
 
@@ -374,9 +360,9 @@ final class MqttConnection extends AnsweringConnection
 
   /** Closes the connection of a misbehaving client. */
   private void expel(Disconnect reason) {
-    shared.counters().connectionsExpelled.increment();
+    counters().connectionsExpelled.increment();
     if (reason == Disconnect.PROTOCOL_ERROR || reason == Disconnect.TOPIC_NAME_INVALID) {
-      shared.counters().malformed.increment();
+      counters().malformed.increment();
     }
     end(reason);
   }
@@ -411,7 +397,7 @@ final class MqttConnection extends AnsweringConnection
     if (known == null) {
       dueNanos = nowNanos + STRANGER_NANOS;
       if (nowNanos - heardNanos >= shared.sockets().handshakeNanosMax()) {
-        shared.counters().connectionsExpelled.increment();
+        counters().connectionsExpelled.increment();
         close();
       }
       return;
@@ -420,13 +406,13 @@ final class MqttConnection extends AnsweringConnection
       dueNanos = nowNanos + known.limitNanos();
       return;
     }
-    long toldNanos = known.limitNanos();
-    long limitNanos = isPunctual ? toldNanos : known.patienceNanos();
+    long agreedNanos = known.limitNanos();
+    long limitNanos = isPunctual ? agreedNanos : known.patienceNanos();
     long leftNanos = limitNanos - (nowNanos - heardNanos);
     // Check early, because the client may turn out to use the shorter keep-alive.
-    dueNanos = nowNanos + Math.min(toldNanos, leftNanos);
+    dueNanos = nowNanos + Math.min(agreedNanos, leftNanos);
     if (leftNanos <= 0) {
-      shared.counters().connectionsExpelled.increment();
+      counters().connectionsExpelled.increment();
       end(Disconnect.KEEP_ALIVE_TIMEOUT);
     }
   }
@@ -447,54 +433,50 @@ final class MqttConnection extends AnsweringConnection
   }
 
   @Override
-  public void refused(ClientSpec refused, Refused told) {
-    refusal = told;
-    later(
-        () -> {
-          if (client != null) {
-            // The CONNACK was already sent.
-            shared.counters().refused.increment();
-            client = null;
-            end(Disconnect.SERVER_BUSY, ConnectOutcome.retry(told));
-          }
-        });
+  public void refused(Refused refused) {
+    refusal = refused;
+    super.refused(refused);
   }
 
   @Override
-  public void takenOver() {
+  protected void onRefused(Refused refused) {
+    // This packet replaces the output that was held back, which may include the close.
+    ended = false;
+    if (isAccepted) {
+      end(Disconnect.SERVER_BUSY, ConnectOutcome.retry(refused));
+    } else {
+      send(ConnectOutcome.refusal(refused, isV5()));
+      close();
+    }
+  }
+
+  @Override
+  public void replaced() {
     later(
         () -> {
-          client = null;
+          reportClosed(Cause.REDIRECTED);
           end(Disconnect.SESSION_TAKEN_OVER);
         });
   }
 
   /** Redirects the client without a verdict because this node is leaving. */
   void leave() {
-    Connected dropped = client;
-    client = null;
-    if (dropped != null) {
-      dropped.dropped();
-    }
+    reportClosed(Cause.RELEASED);
     end(Disconnect.USE_ANOTHER_SERVER, ConnectOutcome.reference(shared.leavingFor(isSsl())));
   }
 
   @Override
-  protected void onUnsent() {
-    shared.counters().unsent.increment();
+  protected IngressCounters counters() {
+    return shared.counters();
   }
 
   @Override
   protected void onClosed() {
-    shared.counters().connectionsClosed.increment();
+    counters().connectionsClosed.increment();
     shared.connections().remove(this);
     ended = true;
     ReferenceCountUtil.release(begun);
     begun = null;
-    Connected gone = client;
-    client = null;
-    if (gone != null) {
-      gone.closed();
-    }
+    reportClosed(Cause.LOST);
   }
 }

@@ -3,7 +3,7 @@ package io.phial.node.access.mqtt;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.phial.node.access.AlternativeEndpoints;
-import io.phial.node.access.BeatSink;
+import io.phial.node.access.ClientProfiles;
 import io.phial.node.access.ConnectionGuard;
 import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
@@ -11,6 +11,7 @@ import io.phial.node.access.PlainAndTlsListener;
 import io.phial.node.access.TimerOnDemand;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
+import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
@@ -46,7 +47,12 @@ public final class MqttIngress {
   private final TimerOnDemand turns;
 
   /** Creates an ingress without TLS or access control. Does not open the port. */
-  public MqttIngress(Vertx vertx, MqttIngressOptions options, BeatSink sink, MeterRegistry meters) {
+  public MqttIngress(
+      Vertx vertx,
+      MqttIngressOptions options,
+      ReportSink sink,
+      ClientProfiles profiles,
+      MeterRegistry meters) {
     this(
         vertx,
         options,
@@ -54,6 +60,7 @@ public final class MqttIngress {
         ClientProtocolSettings.OFF,
         Authenticator.OPEN,
         sink,
+        profiles,
         meters);
   }
 
@@ -68,7 +75,8 @@ public final class MqttIngress {
       ServerSocketSetup sockets,
       int tlsPort,
       Authenticator authenticator,
-      BeatSink sink,
+      ReportSink sink,
+      ClientProfiles profiles,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.options = options;
@@ -83,7 +91,7 @@ public final class MqttIngress {
     this.turns =
         new TimerOnDemand(
             vertx, ConnectionTimingWheel.TICK_MILLIS, () -> rounds.turn(System.nanoTime()));
-    this.shared = new SharedIngressState(options, sockets, sink, guard, counters);
+    this.shared = new SharedIngressState(options, sockets, sink, profiles, guard, counters);
   }
 
   /** Opens the ports on a dedicated event loop. Call once. */

@@ -7,8 +7,9 @@ package io.phial.node.access.mqtt;
  * @param isV5 true for MQTT 5
  * @param keepAliveSeconds the negotiated keep-alive, or 0 for none
  * @param askedSeconds the requested keep-alive, or 0
+ * @param profile the client's profile
  */
-record SessionParameters(boolean isV5, int keepAliveSeconds, int askedSeconds) {
+record SessionParameters(boolean isV5, int keepAliveSeconds, int askedSeconds, int profile) {
   private static final long SECOND = 1_000_000_000L;
   private static final double PUNCTUAL = 1.25;
   private static final long UNWATCHED_NANOS = 3600 * SECOND;

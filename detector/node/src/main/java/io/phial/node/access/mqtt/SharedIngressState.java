@@ -1,10 +1,11 @@
 package io.phial.node.access.mqtt;
 
 import io.phial.node.access.AlternativeEndpoints;
-import io.phial.node.access.BeatSink;
+import io.phial.node.access.ClientProfiles;
 import io.phial.node.access.ConnectionGroup;
 import io.phial.node.access.ConnectionGuard;
 import io.phial.node.access.IngressCounters;
+import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.ServerSocketSetup;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,8 @@ final class SharedIngressState {
 
   private final MqttIngressOptions options;
   private final ServerSocketSetup sockets;
-  private final BeatSink sink;
+  private final ReportSink sink;
+  private final ClientProfiles profiles;
   private final ConnectionGuard guard;
   private final IngressCounters counters;
   private final SessionParameters[] known = new SessionParameters[KNOWN_TERMS];
@@ -30,12 +32,14 @@ final class SharedIngressState {
   SharedIngressState(
       MqttIngressOptions options,
       ServerSocketSetup sockets,
-      BeatSink sink,
+      ReportSink sink,
+      ClientProfiles profiles,
       ConnectionGuard guard,
       IngressCounters counters) {
     this.options = options;
     this.sockets = sockets;
     this.sink = sink;
+    this.profiles = profiles;
     this.guard = guard;
     this.counters = counters;
     this.unauthenticated = new PacketCodec(options.messageBytesMax(), false);
@@ -61,7 +65,11 @@ final class SharedIngressState {
     return sockets;
   }
 
-  BeatSink sink() {
+  ClientProfiles profiles() {
+    return profiles;
+  }
+
+  ReportSink sink() {
     return sink;
   }
 

@@ -7,10 +7,12 @@ import io.netty.resolver.dns.DnsNameResolver;
 import io.phial.core.DurationText;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Report;
 import io.phial.node.access.ConnectionTimingWheel;
-import io.phial.node.access.SessionlessBeatSink;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
+import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.ConnectFailures;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.UnpooledRequest;
@@ -48,7 +50,7 @@ public final class Prober {
 
   private final Vertx vertx;
   private final ClientProtocolSettings.Probes config;
-  private final SessionlessBeatSink sink;
+  private final ReportSink sink;
   private final HttpClientAgent http;
   private final NetClient tcp;
   private final HealthClient grpc;
@@ -60,15 +62,12 @@ public final class Prober {
   private final ConnectionTimingWheel<Turn> rounds = new ConnectionTimingWheel<>(System.nanoTime());
   private @Nullable Context context;
   private long timer;
-  private int underWay;
+  private int running;
   private boolean stopped;
 
   /** Creates a prober without starting it. */
   public Prober(
-      Vertx vertx,
-      ClientProtocolSettings.Probes config,
-      SessionlessBeatSink sink,
-      MeterRegistry meters) {
+      Vertx vertx, ClientProtocolSettings.Probes config, ReportSink sink, MeterRegistry meters) {
     this.vertx = vertx;
     this.config = config;
     this.sink = sink;
@@ -111,14 +110,14 @@ public final class Prober {
   }
 
   private void probe(ProbeTarget target) {
-    if (!(sink.ownerOf(target.id()) instanceof SessionlessBeatSink.Owner.Here)) {
+    if (!sink.isOwner(target.id())) {
       return;
     }
-    if (underWay >= config.concurrencyMax()) {
+    if (running >= config.concurrencyMax()) {
       leftOut.increment();
       return;
     }
-    underWay++;
+    running++;
     Context own = Vertx.currentContext();
     ask(target)
         .timeout(target.timeout().toMillis() + stayOpenMillis(target), TimeUnit.MILLISECONDS)
@@ -126,7 +125,7 @@ public final class Prober {
             answer ->
                 own.runOnContext(
                     nothing -> {
-                      underWay--;
+                      running--;
                       report(target, answer.cause());
                     }));
   }
@@ -139,9 +138,10 @@ public final class Prober {
       return;
     }
     if (failure == null) {
-      sink.beat(spec, "probe", NOTHING).onFailure(e -> failed.increment());
+      sink.send(new Report.DeclaredBeat(spec, Caller.UNKNOWN, "probe", NOTHING, 0));
     } else {
-      sink.probeFailed(spec, target.host() + ":" + target.port() + ": " + cause(target, failure));
+      String address = target.host() + ":" + target.port();
+      sink.send(new Report.ProbeFailed(spec, address + ": " + cause(target, failure)));
     }
   }
 

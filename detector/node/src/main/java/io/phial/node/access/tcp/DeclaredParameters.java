@@ -5,7 +5,7 @@ import io.phial.core.registry.Transport;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
-import io.phial.node.access.BeatSink;
+import io.phial.node.access.ClientProfiles;
 import org.jspecify.annotations.Nullable;
 
 /** Compares a beat line with the values that the client has already declared. */
@@ -38,7 +38,11 @@ final class DeclaredParameters {
 
   /** Returns the client to register. Values that the line omits keep their current value. */
   static ClientSpec spec(
-      String id, BeatLine line, @Nullable ClientSpec current, ClientTraits usage, BeatSink sink) {
+      String id,
+      BeatLine line,
+      @Nullable ClientSpec current,
+      ClientTraits usage,
+      ClientProfiles profiles) {
     boolean anonymous = line.id().isEmpty() && (current == null || current.anonymous());
     long intervalNanos = nanos(line);
     long incarnation = line.incarnation();
@@ -52,7 +56,7 @@ final class DeclaredParameters {
     // clients that declare one, because only they know how long their idle connection survives.
     boolean follows = line.canFollow() || (current != null && current.terms().follows());
     boolean keeps = usage.mode() == ClientTraits.Mode.BACKGROUND && line.intervalMillis() > 0;
-    ClientSpec profiled = sink.profiled(declared, usage, follows && !keeps);
+    ClientSpec profiled = profiles.profiled(declared, usage, follows && !keeps);
     return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
   }
 

@@ -4,20 +4,24 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.report.Reply.Refused;
+import io.phial.core.report.Report;
+import io.phial.core.report.Report.Closed.Cause;
+import io.phial.core.report.Sender;
 import io.phial.core.wire.BeatLine;
 import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.IntervalLine;
 import io.phial.core.wire.LineParser;
 import io.phial.core.wire.LineParserListener;
+import io.phial.core.wire.NodeInfo;
 import io.phial.node.access.AlternativeEndpoints;
-import io.phial.node.access.BeatSink.Connected;
-import io.phial.node.access.BeatSink.Registration.Refused;
-import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.access.ClientConnection;
 import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.Denial;
 import io.phial.node.access.IngressCounters;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,8 +45,9 @@ final class TcpConnection extends ClientConnection
   private ClientTraits usage = ClientTraits.NONE;
   // Allocated only while a reply is pending, because most connections are idle.
   private @Nullable StringBuilder answer;
+  // True if the current chunk had a beat.
   private boolean beaten;
-  private long beatNanos;
+
   private boolean ended;
   // The client's capabilities.
   private boolean canPing;
@@ -82,7 +87,7 @@ final class TcpConnection extends ClientConnection
       boolean goesOn = read(bytes);
       if (beaten && !ended) {
         beaten = false;
-        passBeatOn(heardNanos);
+        passBeatOn();
       }
       send(goesOn);
     } catch (RuntimeException e) {
@@ -103,16 +108,22 @@ final class TcpConnection extends ClientConnection
     return goesOn;
   }
 
-  private void passBeatOn(long nowNanos) {
-    if (client == null) {
+  /** Counts a beat of the current chunk. A job's beat is reported at once, ahead of its reply. */
+  private void noteBeat() {
+    if (!beaten && isJob()) {
+      writeAnswer();
+      reportBeat(NO_PAYLOAD, heardNanos, 0);
+    }
+    beaten = true;
+  }
+
+  private void passBeatOn() {
+    if (!hasClient()) {
       if (mayRegister("")) {
-        identify(new BeatLine("", 0, 0), nowNanos);
+        identify(new BeatLine("", 0, 0));
       }
-    } else if (nowNanos - beatNanos < ingress.options().beatGapNanosMin()) {
-      counters().coalesced.increment();
-    } else {
-      beatNanos = nowNanos;
-      client.beat();
+    } else if (!isJob()) {
+      reportBeat(NO_PAYLOAD, heardNanos, ingress.options().beatGapNanosMin());
     }
   }
 
@@ -123,12 +134,17 @@ final class TcpConnection extends ClientConnection
     answer.append(text);
   }
 
-  private void send(boolean goesOn) {
-    StringBuilder words = answer;
+  /** Writes the replies so far. Call it before a statement, which holds back later output. */
+  private void writeAnswer() {
+    StringBuilder text = answer;
     answer = null;
-    if (words != null && !ended) {
-      write(ByteBufUtil.writeUtf8(alloc(), words));
+    if (text != null && !ended) {
+      write(ByteBufUtil.writeUtf8(alloc(), text));
     }
+  }
+
+  private void send(boolean goesOn) {
+    writeAnswer();
     if (!goesOn) {
       close();
     } else if (!isWritable()) {
@@ -140,7 +156,7 @@ final class TcpConnection extends ClientConnection
   public void onBeat() {
     endSilence();
     counters().beats.increment();
-    beaten = true;
+    noteBeat();
     say("ACK");
   }
 
@@ -148,7 +164,7 @@ final class TcpConnection extends ClientConnection
   public void onShortBeat() {
     endSilence();
     counters().beats.increment();
-    beaten = true;
+    noteBeat();
     say(".");
   }
 
@@ -156,7 +172,9 @@ final class TcpConnection extends ClientConnection
   public void onPong() {
     counters().beats.increment();
     // A reply to a ping sent before the quiet period does not end that period.
-    beaten |= !silent;
+    if (!silent) {
+      noteBeat();
+    }
   }
 
   @Override
@@ -179,41 +197,49 @@ final class TcpConnection extends ClientConnection
       return;
     }
     silent = false;
-    if (!acked) {
-      counters().beats.increment();
-      say("ACK");
-    }
-    say("\n");
     canPing |= line.canPing();
     canMove |= line.canMove();
+    if (!acked) {
+      counters().beats.increment();
+    }
     if (registers) {
-      identify(line, heardNanos);
-      beaten = false;
-      nameInterval(line, current);
-      nameOwner();
-    } else if (!acked) {
-      beaten = true;
+      identify(line);
+    }
+    ClientSpec declared = spec;
+    if (ended || declared == null) {
+      return;
     }
     watch();
-    if (client != null && !line.payload().isEmpty()) {
-      client.payload(line.payload());
+    int quietMillis = line.silenceMillis();
+    String tooLong = ingress.profiles().quietProblem(declared.profile(), quietMillis);
+    if (!line.payload().isEmpty()) {
+      report(from -> new Report.Payload(from, line.payload().getBytes(StandardCharsets.US_ASCII)));
     }
-    if (client != null && line.silenceMillis() > 0) {
-      try {
-        client.checkQuiet(line.silenceMillis());
-      } catch (Unreadable e) {
-        onError(String.valueOf(e.getMessage()), false);
-        return;
-      }
-      beaten = false;
-      beatNanos = heardNanos;
-      silent = true;
-      if (watched) {
-        // Do not ping during the quiet period, because the reply would end it.
-        dueNanos += line.silenceMillis() * 1_000_000L;
-      }
-      client.silent(line.silenceMillis());
+    if (quietMillis > 0 && tooLong == null) {
+      startSilence(quietMillis);
+    } else if (!registers && !acked) {
+      noteBeat();
     }
+    if (tooLong == null) {
+      say(acked ? "\n" : "ACK\n");
+    } else {
+      onError(tooLong, false);
+    }
+    if (registers) {
+      nameInterval(line, current);
+      nameOwner();
+    }
+  }
+
+  private void startSilence(int millis) {
+    beaten = false;
+    silent = true;
+    if (watched) {
+      // Do not ping during the quiet period, because the reply would end it.
+      dueNanos += millis * 1_000_000L;
+    }
+    writeAnswer();
+    reportQuiet(millis);
   }
 
   /** Checks the right to an id, or the quota for an empty one. Closes the connection if denied. */
@@ -255,16 +281,16 @@ final class TcpConnection extends ClientConnection
   }
 
   @Override
-  public void interval(ClientSpec told, int millis) {
-    later(() -> follow(told, millis));
+  public void interval(ClientSpec declared, int millis) {
+    later(() -> follow(declared, millis));
   }
 
-  private void follow(ClientSpec told, int millis) {
+  private void follow(ClientSpec declared, int millis) {
     LineParser current = parser;
     // Mid-message, the line would look like part of the reply. The node will repeat the request.
-    if (!ended && isLatest(told) && (current == null || current.isBetweenMessages())) {
+    if (!ended && isLatest(declared) && (current == null || current.isBetweenMessages())) {
       long nanos = millis * 1_000_000L;
-      spec = told.withProfile(told.profile(), nanos);
+      spec = declared.withProfile(declared.profile(), nanos);
       // On the old schedule, the ping could be skipped after a recent beat and the next would be
       // too late.
       dueNanos = watched ? Math.max(dueNanos, heardNanos + nanos) : dueNanos;
@@ -280,23 +306,24 @@ final class TcpConnection extends ClientConnection
         && spec.equals(registered.withProfile(registered.profile(), spec.intervalNanos()));
   }
 
-  // Redirect to the slot's owner, which can handle a closed connection without consulting other
-  // nodes. TLS clients stay, because only the owner's plain port is known here.
+  // Redirect to the slot's owner, so that the client's reports need not cross to another node.
+  // TLS clients stay, because only the owner's plain port is known here.
   private void nameOwner() {
     if (canMove
+        && ingress.options().redirects()
         && movedNanos == null
         && spec != null
         && !spec.anonymous()
         && !isSsl()
         && !spec.isJob()) {
-      String owner = ingress.sink().elsewhere(spec.id());
+      NodeInfo owner = ingress.sink().otherOwner(spec.id());
       if (owner != null) {
-        sendElsewhere(owner);
+        redirect(owner.tcp().toString());
       }
     }
   }
 
-  private void sendElsewhere(String where) {
+  private void redirect(String where) {
     movedNanos = System.nanoTime();
     say("MOVED " + where + "\n");
   }
@@ -305,7 +332,7 @@ final class TcpConnection extends ClientConnection
   void move(AlternativeEndpoints others, int turn) {
     List<String> choice = others.of(isSsl(), turn);
     if (!ended && canMove && !choice.isEmpty()) {
-      sendElsewhere(choice.get(0));
+      redirect(choice.get(0));
       send(true);
     }
   }
@@ -335,7 +362,7 @@ final class TcpConnection extends ClientConnection
    * the interval, because an earlier one would be skipped after the recent beat.
    */
   private long firstNanos(ClientSpec named) {
-    int phaseMillis = ingress.sink().firstBeatMillis((int) (named.intervalNanos() / 1_000_000));
+    int phaseMillis = ingress.profiles().firstBeatMillis((int) (named.intervalNanos() / 1_000_000));
     return (named.intervalNanos() + phaseMillis * 1_000_000L) / 2 + 1;
   }
 
@@ -385,43 +412,41 @@ final class TcpConnection extends ClientConnection
   }
 
   /** Registers the connection under the identity of a line, which counts as a beat. */
-  private void identify(BeatLine line, long nowNanos) {
+  private void identify(BeatLine line) {
     ClientSpec current = spec;
     String id = line.id();
     if (id.isEmpty()) {
       id = current == null ? anonymousId() : current.id();
     }
     if (current != null && !current.id().equals(id)) {
-      release(Connected::dropped);
+      reportClosed(Cause.RELEASED);
     }
     usage = line.usage().after(usage);
-    ClientSpec next = DeclaredParameters.spec(id, line, current, usage, ingress.sink());
+    ClientSpec next = DeclaredParameters.spec(id, line, current, usage, ingress.profiles());
     spec = next;
-    beatNanos = nowNanos;
-    client = ingress.sink().connect(next, this);
-    counters().registrations.increment();
-    ingress.identified(this);
-    suit(ingress.sockets(), ingress.sink().longestIntervalNanos(next));
-  }
-
-  @Override
-  public boolean isKnown() {
-    return client != null;
-  }
-
-  @Override
-  public void refused(ClientSpec refused, Refused refusal) {
-    later(() -> refuse(refused, refusal));
-  }
-
-  private void refuse(ClientSpec refused, Refused refusal) {
-    if (!isLatest(refused) || ended) {
-      return;
+    beaten = false;
+    writeAnswer();
+    if (declare(ingress.sink(), ingress.profiles(), next)) {
+      counters().registrations.increment();
+      ingress.identified(this);
+      suit(ingress.sockets(), ingress.profiles().longestIntervalNanos(next));
     }
-    counters().refused.increment();
-    client = null;
-    say("ERR " + refusal.reason() + ", retry after " + refusal.retryAfterMillis() + " ms\n");
-    send(false);
+  }
+
+  @Override
+  public String protocol() {
+    return "tcp";
+  }
+
+  @Override
+  public boolean isKeepAlive() {
+    return false;
+  }
+
+  @Override
+  protected void onRefused(Refused refusal) {
+    write(ByteBufUtil.writeUtf8(alloc(), "ERR " + text(refusal) + "\n"));
+    close();
   }
 
   @Override
@@ -435,17 +460,22 @@ final class TcpConnection extends ClientConnection
   }
 
   @Override
-  public void onGoodbye(String how) {
+  public void onGoodbye(String reason) {
     counters().goodbyes.increment();
-    beaten = false;
-    release(last -> last.goodbye(how));
+    finish(from -> new Report.Goodbye(from, reason));
   }
 
   @Override
-  public void onGone(String how) {
+  public void onGone(String reason) {
     counters().gone.increment();
+    finish(from -> new Report.Failure(from, reason));
+  }
+
+  private void finish(Function<Sender, Report> last) {
     beaten = false;
-    release(last -> last.gone(how));
+    writeAnswer();
+    reportLast(last);
+    say("OK\n");
   }
 
   @Override
@@ -473,7 +503,7 @@ final class TcpConnection extends ClientConnection
 
   /** Ends the connection because the ingress stops. */
   void drop() {
-    releaseQuietly(Connected::dropped);
+    reportClosed(Cause.RELEASED);
     close();
   }
 
@@ -489,7 +519,7 @@ final class TcpConnection extends ClientConnection
     // A close after a redirect is not a failure. If the client never reconnects, its silence shows
     // that.
     boolean moving = movedNanos != null && System.nanoTime() - movedNanos < MOVING_NANOS_MAX;
-    releaseQuietly(moving ? Connected::moving : Connected::closed);
+    reportClosed(moving ? Cause.REDIRECTED : Cause.LOST);
   }
 
   private void close() {

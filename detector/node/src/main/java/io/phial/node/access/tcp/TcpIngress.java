@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.phial.node.access.AlternativeEndpoints;
-import io.phial.node.access.BeatSink;
+import io.phial.node.access.ClientProfiles;
 import io.phial.node.access.ConnectionGroup;
 import io.phial.node.access.ConnectionGuard;
 import io.phial.node.access.ConnectionTimingWheel;
@@ -15,6 +15,7 @@ import io.phial.node.access.PlainAndTlsListener;
 import io.phial.node.access.TimerOnDemand;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.ClientProtocolSettings;
+import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.phial.node.sockets.SourceAddress;
@@ -42,7 +43,8 @@ public final class TcpIngress {
   private final ServerSocketSetup sockets;
   private final int tlsPortWanted;
   private final PlainAndTlsListener ports;
-  private final BeatSink sink;
+  private final ReportSink sink;
+  private final ClientProfiles profiles;
   private final IngressCounters counters;
   private final ConnectionGuard guard;
 
@@ -58,7 +60,12 @@ public final class TcpIngress {
   private final TimerOnDemand turns;
 
   /** Creates an ingress without TLS or access control. Does not open the port. */
-  public TcpIngress(Vertx vertx, TcpIngressOptions options, BeatSink sink, MeterRegistry meters) {
+  public TcpIngress(
+      Vertx vertx,
+      TcpIngressOptions options,
+      ReportSink sink,
+      ClientProfiles profiles,
+      MeterRegistry meters) {
     this(
         vertx,
         options,
@@ -66,6 +73,7 @@ public final class TcpIngress {
         ClientProtocolSettings.OFF,
         Authenticator.OPEN,
         sink,
+        profiles,
         meters);
   }
 
@@ -80,13 +88,15 @@ public final class TcpIngress {
       ServerSocketSetup sockets,
       int tlsPort,
       Authenticator authenticator,
-      BeatSink sink,
+      ReportSink sink,
+      ClientProfiles profiles,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.options = options;
     this.sockets = sockets;
     this.tlsPortWanted = tlsPort;
     this.sink = sink;
+    this.profiles = profiles;
     this.counters = new IngressCounters(meters, "tcp");
     this.guard =
         new ConnectionGuard(
@@ -192,7 +202,11 @@ public final class TcpIngress {
     return options;
   }
 
-  BeatSink sink() {
+  ClientProfiles profiles() {
+    return profiles;
+  }
+
+  ReportSink sink() {
     return sink;
   }
 

@@ -12,6 +12,7 @@ package io.phial.node.access.tcp;
  * @param errorsMax number of errors that closes a connection
  * @param beatGapNanosMin beats closer together than this are acknowledged but skipped; they come
  *     from a draining queue or a faulty client
+ * @param redirects whether clients that can move are sent to their owner
  */
 public record TcpIngressOptions(
     String host,
@@ -20,7 +21,8 @@ public record TcpIngressOptions(
     long idleMillisMax,
     long strangerMillisMax,
     int errorsMax,
-    long beatGapNanosMin) {
+    long beatGapNanosMin,
+    boolean redirects) {
   /** Checks the bounds. */
   public TcpIngressOptions {
     check("port", port, 0, 65_535);
@@ -36,7 +38,8 @@ public record TcpIngressOptions(
    * errors and 2 ms between beats.
    */
   public static TcpIngressOptions of(String host, int port) {
-    return new TcpIngressOptions(host, port, 100_000, 90_000_000, 60_000, 8, 2_000_000);
+    return new TcpIngressOptions(
+        host, port, 100_000, 90_000_000, 60_000, 8, 2_000_000, /* redirects= */ true);
   }
 
   public static void check(String option, long value, long min, long max) {

@@ -1,13 +1,17 @@
 package io.phial.node.access.udp;
 
+import io.phial.core.placement.Slots;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.core.wire.SignedRegistration;
 import io.phial.core.wire.Tickets;
-import io.phial.node.access.BeatSink;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.datagram.DatagramPort;
+import io.phial.node.routing.ReportSink;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.net.InetSocketAddress;
@@ -19,29 +23,45 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the datagrams of one socket. Confined to its event loop, except for {@link #close}. */
 final class DatagramHandler implements DatagramPort.Receiver {
+  /** Limit on the datagrams of one socket that wait for their owner's reply. */
+  static final int STATEMENTS_MAX = 16_384;
+
   private static final int AUTHENTIC = -1;
-  private static final int QUIET = -2;
+  private static final int NO_ACK_WANTED = -2;
   private static final int BAD_MAC = -3;
   private static final int RENEW_MASK = 15;
+  private static final byte[] NO_PAYLOAD = {};
 
+  /** The acknowledgement of a statement, which waits for the owner's reply. */
+  private record Ack(
+      SessionKey key,
+      int session,
+      int counter,
+      int flags,
+      boolean isWanted,
+      InetSocketAddress to) {}
+
+  private final Context loop;
   private final SessionIssuer issuer;
-  private final BeatSink sink;
-  private final BeatSink.Datagrams datagrams;
+  private final ReportSink sink;
+  private final ReportSink.Datagrams datagrams;
   private final IngressCounters counters;
   private final BooleanSupplier draining;
   private final UdpRegistrations registrations;
   private final @Nullable SessionRateLimit rate;
   private volatile @Nullable DatagramPort port;
   private int beats;
+  private int statements;
 
   DatagramHandler(
       Context loop,
       UdpIngressOptions options,
       SessionIssuer issuer,
       SingleUseCookies cookies,
-      BeatSink sink,
+      ReportSink sink,
       IngressCounters counters,
       BooleanSupplier draining) {
+    this.loop = loop;
     this.issuer = issuer;
     this.sink = sink;
     this.datagrams = sink.datagrams(loop);
@@ -90,15 +110,15 @@ final class DatagramHandler implements DatagramPort.Receiver {
   }
 
   /**
-   * Verifies the MAC. Returns an announced quiet period in milliseconds, AUTHENTIC, QUIET, or
-   * BAD_MAC.
+   * Verifies the MAC. Returns an announced quiet period in milliseconds, AUTHENTIC, NO_ACK_WANTED,
+   * or BAD_MAC.
    */
   private static int verify(BeatCodec.Kind kind, SessionKey key, byte[] data, int length) {
     if (BeatCodec.isAuthentic(kind, key, data, length)) {
       return AUTHENTIC;
     }
     if (kind == BeatCodec.Kind.BEAT && BeatCodec.isQuietBeat(key, data)) {
-      return QUIET;
+      return NO_ACK_WANTED;
     }
     int silenceMillis = BeatCodec.silenceMillis(key, data, length);
     return silenceMillis < 0 ? BAD_MAC : silenceMillis;
@@ -172,12 +192,24 @@ final class DatagramHandler implements DatagramPort.Receiver {
       counters.oldKey.increment();
       flags |= renewal(session, counter);
     }
-    if (!deliver(kind, data, length, ticket, meaning)) {
+    Report report = report(kind, data, length, ticket, meaning);
+    if (report == null) {
+      datagrams.beat(session, ticket, counter);
+    } else {
+      datagrams.flush();
+      if (!(report instanceof Report.Beat) || Slots.isJobSession(session)) {
+        request(
+            report, new Ack(key, session, counter, flags, meaning != NO_ACK_WANTED, from.sender()));
+        return true;
+      }
+      sink.send(report);
+    }
+    if (datagrams.mustRegister(session)) {
       counters.unknownSession.increment();
       flags |= BeatCodec.REGISTER_AGAIN;
     }
-    int intervalMillis = sink.ackIntervalMillis(session, counter);
-    if (meaning != QUIET || flags != 0 || intervalMillis != 0) {
+    int intervalMillis = datagrams.ackIntervalMillis(session, counter);
+    if (meaning != NO_ACK_WANTED || flags != 0 || intervalMillis != 0) {
       from.answer(BeatCodec.ack(key, session, counter, flags, intervalMillis));
     }
     return true;
@@ -196,24 +228,60 @@ final class DatagramHandler implements DatagramPort.Receiver {
     return (counter - (session >>> 12) & RENEW_MASK) == 0 ? BeatCodec.REGISTER_AGAIN : 0;
   }
 
-  /** Passes an authentic datagram on. Returns false if its client must register again. */
-  private boolean deliver(BeatCodec.Kind kind, byte[] data, int length, long ticket, int meaning) {
+  /** Counts an authentic datagram and returns its report, or null for a plain beat. */
+  private @Nullable Report report(
+      BeatCodec.Kind kind, byte[] data, int length, long ticket, int meaning) {
     int session = BeatCodec.session(data);
-    int counter = BeatCodec.counter(data);
     if (kind == BeatCodec.Kind.GOODBYE) {
       counters.goodbyes.increment();
-      datagrams.goodbye(session, ticket, counter);
-      return true;
+    } else {
+      beats++;
     }
-    beats++;
+    if (kind == BeatCodec.Kind.BEAT && meaning < 0 && !Slots.isJobSession(session)) {
+      return null;
+    }
+    Sender from = new Sender.Datagram(session, ticket, BeatCodec.counter(data));
+    if (kind == BeatCodec.Kind.GOODBYE) {
+      return new Report.Goodbye(from, "");
+    }
     if (meaning >= 0) {
-      return datagrams.silent(session, ticket, counter, meaning);
+      return new Report.Quiet(from, meaning);
     }
-    if (kind == BeatCodec.Kind.BEAT) {
-      return datagrams.beat(session, ticket, counter);
+    return new Report.Beat(
+        from,
+        kind == BeatCodec.Kind.BEAT
+            ? NO_PAYLOAD
+            : Arrays.copyOfRange(data, BeatCodec.GOODBYE_BYTES, length));
+  }
+
+  private void request(Report statement, Ack ack) {
+    if (statements >= STATEMENTS_MAX) {
+      counters.dropped.increment();
+      return;
     }
-    byte[] payload = Arrays.copyOfRange(data, BeatCodec.GOODBYE_BYTES, length);
-    return datagrams.beat(session, ticket, counter, payload);
+    Future<Reply> reply = sink.request(statement);
+    statements++;
+    reply.onComplete(done -> loop.runOnContext(unused -> onReply(ack, done.result())));
+  }
+
+  /** Without an acknowledgement, the client repeats its statement. */
+  private void onReply(Ack ack, Reply reply) {
+    statements--;
+    int flags = ack.flags();
+    int intervalMillis = 0;
+    if (reply instanceof Reply.Applied applied) {
+      intervalMillis = applied.intervalMillis();
+    } else if (reply == Reply.Status.UNKNOWN) {
+      counters.unknownSession.increment();
+      flags |= BeatCodec.REGISTER_AGAIN;
+    } else {
+      counters.refused.increment();
+      return;
+    }
+    if (ack.isWanted() || flags != 0 || intervalMillis != 0) {
+      answer(
+          BeatCodec.ack(ack.key(), ack.session(), ack.counter(), flags, intervalMillis), ack.to());
+    }
   }
 
   @Override

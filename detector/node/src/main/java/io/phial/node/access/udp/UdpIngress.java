@@ -5,11 +5,12 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.core.wire.SignedRegistration;
-import io.phial.node.access.BeatSink;
+import io.phial.node.access.ClientProfiles;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.datagram.DatagramPort;
 import io.phial.node.datagram.KernelDrops;
 import io.phial.node.datagram.PortOptions;
+import io.phial.node.routing.ReportSink;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -35,7 +36,7 @@ public final class UdpIngress {
   private final UdpIngressOptions options;
   private final SessionIssuer issuer;
   private final SingleUseCookies cookies = new SingleUseCookies();
-  private final BeatSink sink;
+  private final ReportSink sink;
   private final IngressCounters counters;
   private final List<DatagramHandler> sockets = new CopyOnWriteArrayList<>();
   private volatile int port;
@@ -43,13 +44,17 @@ public final class UdpIngress {
 
   /** Creates an ingress without access control, and does not open the port. */
   public UdpIngress(
-      UdpIngressOptions options, SessionMasterSecret fixed, BeatSink sink, MeterRegistry meters) {
-    this(options, new SessionIssuer(() -> fixed, true, false, 0, sink), sink, meters);
+      UdpIngressOptions options,
+      SessionMasterSecret fixed,
+      ReportSink sink,
+      ClientProfiles profiles,
+      MeterRegistry meters) {
+    this(options, new SessionIssuer(() -> fixed, true, false, 0, sink, profiles), sink, meters);
   }
 
   /** Creates the ingress without opening the port. */
   public UdpIngress(
-      UdpIngressOptions options, SessionIssuer issuer, BeatSink sink, MeterRegistry meters) {
+      UdpIngressOptions options, SessionIssuer issuer, ReportSink sink, MeterRegistry meters) {
     this.options = options;
     this.issuer = issuer;
     this.sink = sink;

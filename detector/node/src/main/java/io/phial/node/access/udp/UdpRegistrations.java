@@ -175,15 +175,13 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
       return;
     }
     pending++;
-    decision
-        .otherwise(failure -> refusal(request, "no answer from the owner"))
-        .onSuccess(
-            reply ->
-                loop.runOnContext(
-                    unused -> {
-                      pending--;
-                      finish(request, reply);
-                    }));
+    decision.onSuccess(
+        reply ->
+            loop.runOnContext(
+                unused -> {
+                  pending--;
+                  finish(request, reply);
+                }));
   }
 
   private Refused refusal(Request request, String reason) {

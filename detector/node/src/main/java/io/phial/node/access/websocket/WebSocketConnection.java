@@ -14,23 +14,21 @@ import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.report.Reply.Refused;
+import io.phial.core.report.Report;
+import io.phial.core.report.Report.Closed.Cause;
 import io.phial.node.access.AlternativeEndpoints;
-import io.phial.node.access.BeatSink;
-import io.phial.node.access.BeatSink.Connected;
-import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.access.BeatUrlParameters;
 import io.phial.node.access.ClientConnection;
-import io.phial.node.access.ConnectionTimingWheel;
 import io.phial.node.access.IngressCounters;
 import io.phial.node.sockets.ServerSocketSetup;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** One client's WebSocket. Confined to its event loop. */
-final class WebSocketConnection extends ClientConnection implements ConnectionTimingWheel.Item {
+final class WebSocketConnection extends ClientConnection {
   private static final int NORMAL = 1000;
   private static final int GOING_AWAY = 1001;
   private static final int NOT_TEXT = 1007;
@@ -49,7 +47,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
   private long intervalNanos;
   private long dueNanos;
   private long heardNanos;
-  private long beatNanos;
+
   // The end of the announced quiet period. In the past if there is none.
   private long silentNanos;
   // True once either side has started to close. Later messages are ignored.
@@ -69,22 +67,23 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     this.ingress = ingress;
     this.claim = claim;
     this.heardNanos = nowNanos;
-    this.beatNanos = nowNanos;
+
     this.silentNanos = nowNanos;
     this.intervalNanos = claim.spec().intervalNanos();
   }
 
-  void open(BeatSink sink, ServerSocketSetup sockets) {
-    startSomewhere(sink, heardNanos);
-    client = sink.connect(claim.spec(), this);
-    suit(sockets, sink.longestIntervalNanos(claim.spec()));
-    counters().registrations.increment();
+  void open(ServerSocketSetup sockets) {
+    staggerPings(heardNanos);
+    if (declare(ingress.sink(), ingress.profiles(), claim.spec())) {
+      suit(sockets, ingress.profiles().longestIntervalNanos(claim.spec()));
+      counters().registrations.increment();
+    }
   }
 
   /** Staggers the pings of clients that connect or change their interval at the same time. */
-  private void startSomewhere(BeatSink sink, long nowNanos) {
+  private void staggerPings(long nowNanos) {
     int intervalMillis = (int) (intervalNanos / 1_000_000);
-    dueNanos = nowNanos + sink.firstBeatMillis(intervalMillis) * 1_000_000L;
+    dueNanos = nowNanos + ingress.profiles().firstBeatMillis(intervalMillis) * 1_000_000L;
   }
 
   @Override
@@ -110,8 +109,8 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
 
   private void take(Object message) {
     if (message instanceof PingWebSocketFrame ping) {
-      answer(new PongWebSocketFrame(ping.content().retain()));
       signal();
+      answer(new PongWebSocketFrame(ping.content().retain()));
     } else if (message instanceof PongWebSocketFrame) {
       // A reply to a ping that was already in flight does not end the quiet period.
       if (!isSilent(System.nanoTime())) {
@@ -129,7 +128,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
   private void signal() {
     heardNanos = System.nanoTime();
     if (!claim.messagesOnly()) {
-      beat(null);
+      beat(NO_PAYLOAD);
     }
   }
 
@@ -146,7 +145,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     }
     switch (text.strip()) {
       case "", "HEARTBEAT" -> {
-        beat(null);
+        beat(NO_PAYLOAD);
         answer("ACK");
       }
       case "BYE" -> {
@@ -160,21 +159,19 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
   private void onSilence(String duration) {
     try {
       int millis = BeatUrlParameters.silenceMillis(duration);
-      if (client != null) {
-        client.checkQuiet(millis);
+      String tooLong = ingress.profiles().quietProblem(claim.spec().profile(), millis);
+      if (tooLong != null) {
+        throw new BeatUrlParameters.Unreadable(tooLong);
       }
       counters().beats.increment();
       heardNanos = System.nanoTime();
-      beatNanos = heardNanos;
       // Do not ping during the quiet period, because the browser's reply would end it.
       silentNanos = heardNanos + millis * 1_000_000L;
-      if (client != null) {
-        client.silent(millis);
-      }
+      reportQuiet(millis);
       answer("ACK");
     } catch (BeatUrlParameters.Unreadable e) {
       counters().malformed.increment();
-      beat(null);
+      beat(NO_PAYLOAD);
       answer("ERR " + e.getMessage());
     }
   }
@@ -187,31 +184,21 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     int most = ingress.options().payloadBytesMax();
     if (payload.length > most) {
       counters().oversized.increment();
-      beat(null);
+      beat(NO_PAYLOAD);
       answer("ERR payload must be at most " + most + " bytes");
     } else {
-      beat(payload.length == 0 ? null : payload);
+      boolean fits = ingress.profiles().isPayloadWithin(claim.spec().profile(), payload.length);
+      beat(fits ? payload : NO_PAYLOAD);
       answer("ACK");
     }
   }
 
-  private void beat(byte @Nullable [] payload) {
+  private void beat(byte[] payload) {
     long nowNanos = System.nanoTime();
     heardNanos = nowNanos;
     silentNanos = nowNanos;
     counters().beats.increment();
-    if (client == null) {
-      return;
-    }
-    if (payload != null) {
-      beatNanos = nowNanos;
-      client.beat(payload);
-    } else if (nowNanos - beatNanos < ingress.options().beatGapNanosMin()) {
-      counters().coalesced.increment();
-    } else {
-      beatNanos = nowNanos;
-      client.beat();
-    }
+    reportBeat(payload, nowNanos, ingress.options().beatGapNanosMin());
   }
 
   private void answer(String text) {
@@ -292,7 +279,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
 
   /** Changes the ping interval. The client follows automatically by replying. */
   @Override
-  public void interval(ClientSpec told, int millis) {
+  public void interval(ClientSpec declared, int millis) {
     later(() -> follow(millis * 1_000_000L));
   }
 
@@ -301,7 +288,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
   private void follow(long nanos) {
     if (nanos != intervalNanos) {
       intervalNanos = nanos;
-      startSomewhere(ingress.sink(), System.nanoTime());
+      staggerPings(System.nanoTime());
     }
   }
 
@@ -317,21 +304,21 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
   }
 
   @Override
-  public void refused(ClientSpec refused, Refused refusal) {
-    later(
-        () -> {
-          counters().refused.increment();
-          client = null;
-          close(
-              TRY_LATER, refusal.reason() + ", retry after " + refusal.retryAfterMillis() + " ms");
-        });
+  protected void onRefused(Refused refusal) {
+    // After a goodbye, this frame replaces the closing frame that was held back.
+    boolean wasClosing = ended;
+    ended = false;
+    close(TRY_LATER, text(refusal));
+    if (wasClosing) {
+      closeInOrder();
+    }
   }
 
   @Override
-  public void takenOver() {
+  public void replaced() {
     later(
         () -> {
-          client = null;
+          reportClosed(Cause.REDIRECTED);
           close(TAKEN_OVER, "another connection has the id " + claim.spec().id());
         });
   }
@@ -342,7 +329,7 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
    */
   void leave(AlternativeEndpoints others, int turn) {
     List<String> choice = others.of(isSsl(), turn);
-    releaseQuietly(Connected::dropped);
+    reportClosed(Cause.RELEASED);
     close(GOING_AWAY, use(choice));
   }
 
@@ -363,13 +350,13 @@ final class WebSocketConnection extends ClientConnection implements ConnectionTi
     ended = true;
     counters().connectionsClosed.increment();
     ingress.ended(this);
-    releaseQuietly(Connected::closed);
+    reportClosed(Cause.LOST);
   }
 
   private void goodbye() {
-    if (client != null) {
+    if (hasClient()) {
       counters().goodbyes.increment();
-      release(Connected::goodbye);
+      reportLast(from -> new Report.Goodbye(from, ""));
     }
   }
 

@@ -9,9 +9,9 @@ import io.phial.core.registry.Transport;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.node.access.AlternativeEndpoints;
-import io.phial.node.access.BeatSink;
 import io.phial.node.access.BeatUrlParameters;
 import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.access.ClientProfiles;
 import io.phial.node.access.ConnectionGroup;
 import io.phial.node.access.ConnectionGuard;
 import io.phial.node.access.ConnectionTimingWheel;
@@ -22,6 +22,7 @@ import io.phial.node.access.TimerOnDemand;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.config.ClientProtocolSettings;
+import io.phial.node.routing.ReportSink;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
@@ -67,7 +68,8 @@ public final class WebSocketIngress {
   private final ServerSocketSetup sockets;
   private final int tlsPortWanted;
   private final PlainAndTlsListener ports;
-  private final BeatSink sink;
+  private final ReportSink sink;
+  private final ClientProfiles profiles;
   private final IngressCounters counters;
   private final ConnectionGuard guard;
   private final OriginPolicy origins;
@@ -86,7 +88,11 @@ public final class WebSocketIngress {
 
   /** Creates an ingress without TLS or access control. Does not open the port. */
   public WebSocketIngress(
-      Vertx vertx, WebSocketIngressOptions options, BeatSink sink, MeterRegistry meters) {
+      Vertx vertx,
+      WebSocketIngressOptions options,
+      ReportSink sink,
+      ClientProfiles profiles,
+      MeterRegistry meters) {
     this(
         vertx,
         options,
@@ -95,6 +101,7 @@ public final class WebSocketIngress {
         Authenticator.OPEN,
         new OriginPolicy(options.host(), List.of(), List::of),
         sink,
+        profiles,
         meters);
   }
 
@@ -110,13 +117,15 @@ public final class WebSocketIngress {
       int tlsPort,
       Authenticator authenticator,
       OriginPolicy origins,
-      BeatSink sink,
+      ReportSink sink,
+      ClientProfiles profiles,
       MeterRegistry meters) {
     this.vertx = vertx;
     this.options = options;
     this.sockets = sockets;
     this.tlsPortWanted = tlsPort;
     this.sink = sink;
+    this.profiles = profiles;
     this.origins = origins;
     this.counters = new IngressCounters(meters, "websocket");
     this.guard =
@@ -215,7 +224,11 @@ public final class WebSocketIngress {
     return options;
   }
 
-  BeatSink sink() {
+  ClientProfiles profiles() {
+    return profiles;
+  }
+
+  ReportSink sink() {
     return sink;
   }
 
@@ -275,7 +288,7 @@ public final class WebSocketIngress {
     // The node can choose the ping interval, but not how often a page sends messages.
     boolean messagesOnly = count.equals("messages");
     ClientTraits usage = BeatUrlParameters.usage(parameters);
-    ClientSpec profiled = sink.profiled(spec, usage, !messagesOnly);
+    ClientSpec profiled = profiles.profiled(spec, usage, !messagesOnly);
     return messagesOnly
         ? new WebSocketConnection.Claim(profiled, true)
         : new WebSocketConnection.Claim(profiled.withTerms(profiled.terms().following()), false);
@@ -286,7 +299,7 @@ public final class WebSocketIngress {
     unauthenticated.remove(stranger);
     counters.connectionsOpened.increment();
     connections.add(connection);
-    connection.open(sink, sockets);
+    connection.open(sockets);
     rounds.add(connection);
     if (leaving) {
       connection.leave(AlternativeEndpoints.NOWHERE, 0);
