@@ -22,7 +22,7 @@ import io.phial.core.wire.RegistrationMessage.Hello;
 import io.phial.core.wire.RegistrationMessage.Welcome;
 import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.SessionMasterSecret;
-import io.phial.node.clients.PendingIntervals;
+import io.phial.node.routing.PendingIntervals;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

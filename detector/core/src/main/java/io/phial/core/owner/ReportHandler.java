@@ -374,6 +374,9 @@ final class ReportHandler {
     Reply reply = Reply.APPLIED;
     if (!isNews && !isKept) {
       return open.isRepeat() ? Status.OUTDATED : STALE;
+    } else if (wasConnected && isEndOfSameRun(row, spec, nowNanos)) {
+      // It may only be back to repeat its goodbye or failure. If it lives, its next beat says so.
+      reply = Reply.APPLIED;
     } else if (!open.isRepeat() || !wasConnected) {
       reply = register(open, mayBeKnown, nowNanos);
     } else if (isNews && !spec.isJob()) {
@@ -384,6 +387,15 @@ final class ReportHandler {
       shard.attach(shard.rowOf(spec.id()), holder);
     }
     return reply;
+  }
+
+  /** Whether this incarnation has just said goodbye or reported its failure. */
+  private boolean isEndOfSameRun(int row, ClientSpec spec, long nowNanos) {
+    return shard.verdict(row).isOver()
+        && !spec.isJob()
+        && spec.incarnation() != 0
+        && spec.incarnation() == shard.spec(row).incarnation()
+        && precedence.statementAgeNanos(spec.id(), nowNanos) >= 0;
   }
 
   private Reply register(Report.Open open, boolean mayBeKnown, long nowNanos) {

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Broadcasts this node's verdicts in batches and receives those of other nodes. If the bus falls
@@ -67,15 +67,15 @@ final class EventBroadcast {
   /**
    * Starts listening. Call before the store starts.
    *
-   * @param listener receives another node's id and its events
+   * @param listener receives the events of another node
    */
-  void listen(BiConsumer<String, List<VerdictEvent>> listener) {
+  void listen(Consumer<List<VerdictEvent>> listener) {
     bus.listen(
         TOPIC,
         body -> {
           String[] lines = body.toString(StandardCharsets.UTF_8).split("\n", -1);
           if (!lines[0].equals(selfId)) {
-            listener.accept(lines[0], decode(lines));
+            listener.accept(decode(lines));
           }
         });
   }

@@ -7,7 +7,6 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.registry.ArrivalListener;
 import io.phial.node.config.StartException;
-import io.phial.node.routing.PendingReregistrations;
 import io.vertx.core.Future;
 import java.io.BufferedOutputStream;
 import java.io.FileOutputStream;
@@ -94,7 +93,7 @@ public final class ArrivalRecorder implements ArrivalListener {
     this.file = file;
     this.bytesMax = bytesMax;
     this.bytes = file.toFile().length();
-    this.dropped = meters.counter(PendingReregistrations.FULL, "table", "recording");
+    this.dropped = meters.counter("phial_table_full", "table", "recording");
   }
 
   @Override

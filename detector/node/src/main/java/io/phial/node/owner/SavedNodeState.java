@@ -29,7 +29,7 @@ public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
    *
    * @param state its last gossip state
    */
-  record Row(NodeInfo node, String state, long incarnation) {
+  public record Row(NodeInfo node, String state, long incarnation) {
     static Row of(Member member) {
       return new Row(member.node(), member.state().name(), member.incarnation());
     }

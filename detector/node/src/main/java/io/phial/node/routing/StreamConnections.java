@@ -14,6 +14,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
+import io.netty.handler.timeout.ReadTimeoutException;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import io.phial.core.wire.AesGcmSeal;
 import io.phial.core.wire.CurrentKeyRing;
@@ -95,9 +96,7 @@ final class StreamConnections {
     client =
         vertx.createNetClient(
             new NetClientOptions().setConnectTimeout(CONNECT_MILLIS).setTcpNoDelay(true));
-    // With access control, only a sealed report shows that somebody has checked a right.
-    boolean mayBeForged = config.auth().isEnabled() && keys == null;
-    inboundMax = mayBeForged ? 0 : config.gossip().connectionsMax();
+    inboundMax = config.gossip().connectionsMax();
     bytesOut = meters.counter("phial.stream.bytes.out");
     refused = meters.counter("phial.stream.connections.refused");
   }
