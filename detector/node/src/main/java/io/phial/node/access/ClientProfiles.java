@@ -14,6 +14,7 @@ import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.ClientTraits;
 import io.phial.node.config.CoreOptionsMapper;
 import io.phial.node.config.NodeConfig;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,14 +30,19 @@ public final class ClientProfiles {
 
   private final NodeConfig.Clients limits;
   private final Profiles profiles;
-  private final PhaseSpreader phases = new PhaseSpreader();
+  private final IntUnaryOperator firstBeats;
   private final Counter unknownProfiles;
   private final Counter payloadsRefused;
   private final Counter silenceExceeded;
 
   /** Creates the configured profiles, and registers the counters of what they refuse. */
   public ClientProfiles(NodeConfig.Clients limits, MeterRegistry meters) {
+    this(limits, meters, spreadBy(new PhaseSpreader()));
+  }
+
+  ClientProfiles(NodeConfig.Clients limits, MeterRegistry meters, IntUnaryOperator firstBeats) {
     this.limits = limits;
+    this.firstBeats = firstBeats;
     this.profiles = CoreOptionsMapper.shard(limits).allProfiles();
     this.unknownProfiles = meters.counter("phial.profiles.unknown");
     this.payloadsRefused = meters.counter("phial.profiles.payloads.refused");
@@ -123,10 +129,16 @@ public final class ClientProfiles {
 
   /** Returns the delay before a client's first beat in milliseconds, which spreads beats evenly. */
   public int firstBeatMillis(int intervalMillis) {
-    // The lock covers a few instructions per registration, so contention is rare.
-    synchronized (phases) {
-      return (int) (phases.firstBeatNanos(intervalMillis * MILLI, System.nanoTime()) / MILLI);
-    }
+    return firstBeats.applyAsInt(intervalMillis);
+  }
+
+  private static IntUnaryOperator spreadBy(PhaseSpreader phases) {
+    return intervalMillis -> {
+      // The lock covers a few instructions per registration, so contention is rare.
+      synchronized (phases) {
+        return (int) (phases.firstBeatNanos(intervalMillis * MILLI, System.nanoTime()) / MILLI);
+      }
+    };
   }
 
   /** Returns why the client's profile forbids its interval or grace, or null. */

@@ -232,8 +232,7 @@ public final class ConnectionGuard {
     }
   }
 
-  /** Trusts a connection without limiting its rate, as another node needs. */
-  public void trust(Channel channel) {
+  private void trust(Channel channel) {
     UntrustedConnection caller = untrusted(channel);
     if (caller != null) {
       caller.isTrusted = true;

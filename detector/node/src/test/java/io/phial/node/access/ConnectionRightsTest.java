@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.report.Caller;
 import io.phial.node.access.mqtt.MqttIngress;
 import io.phial.node.access.mqtt.MqttIngressOptions;
 import io.phial.node.access.tcp.TcpIngress;
@@ -69,9 +70,17 @@ class ConnectionRightsTest {
   }
 
   private void startTcp() throws Exception {
-    var options = new TcpIngressOptions(HOST, 0, CONNECTIONS_MAX, 90_000, 90_000, 8, 0);
+    var options = new TcpIngressOptions(HOST, 0, CONNECTIONS_MAX, 90_000, 90_000, 8, 0, true);
     var ingress =
-        new TcpIngress(vertx, options, ServerSocketSetup.plain(), OFF, authenticator, sink, meters);
+        new TcpIngress(
+            vertx,
+            options,
+            ServerSocketSetup.plain(),
+            OFF,
+            authenticator,
+            sink,
+            sink.profiles,
+            meters);
     Await.completed(ingress.start());
     port = ingress.port();
   }
@@ -117,9 +126,10 @@ class ConnectionRightsTest {
         .isEqualTo("ERR forbidden: no beat right for bank/1\n");
     assertThat(sink.calls).isEmpty();
 
-    assertThat(exchange("AUTH shop\r\n" + lines)).isEqualTo("ACK\nACK\n");
+    assertThat(exchange("AUTH shop\r\n" + lines)).isEqualTo("ACK\nACK\nOK\n");
     assertThat(sink.calls).containsExactly("connect shop/1", "gone shop/1 oom");
-    assertThat(sink.listeners.get(0).subject()).isEqualTo("till");
+    assertThat(sink.listeners.get(0).caller().subjectHash())
+        .isEqualTo(Caller.of("", "till").subjectHash());
   }
 
   @Test
@@ -219,7 +229,14 @@ class ConnectionRightsTest {
     var options = new MqttIngressOptions(HOST, 0, CONNECTIONS_MAX, 300, 8_192, 256, 0);
     var ingress =
         new MqttIngress(
-            vertx, options, ServerSocketSetup.plain(), OFF, authenticator, sink, meters);
+            vertx,
+            options,
+            ServerSocketSetup.plain(),
+            OFF,
+            authenticator,
+            sink,
+            sink.profiles,
+            meters);
     Await.completed(ingress.start());
     port = ingress.port();
 
@@ -234,7 +251,8 @@ class ConnectionRightsTest {
 
     exchange(connect(4, "shop/1", "shop") + "\60\21\0\15phial/quiet/b1h" + "\340\0");
     assertThat(sink.calls).containsExactly("connect shop/1", "goodbye shop/1");
-    assertThat(sink.listeners.get(0).subject()).isEqualTo("till");
+    assertThat(sink.listeners.get(0).caller().subjectHash())
+        .isEqualTo(Caller.of("", "till").subjectHash());
   }
 
   private String upgrade(String id, String... headers) throws IOException {
@@ -256,7 +274,15 @@ class ConnectionRightsTest {
     var origins = new OriginPolicy("0.0.0.0", List.of(), List::of);
     var ingress =
         new WebSocketIngress(
-            vertx, options, ServerSocketSetup.plain(), OFF, authenticator, origins, sink, meters);
+            vertx,
+            options,
+            ServerSocketSetup.plain(),
+            OFF,
+            authenticator,
+            origins,
+            sink,
+            sink.profiles,
+            meters);
     Await.completed(ingress.start());
     port = ingress.port();
     String foreign = "origin: https://other.example";
@@ -272,6 +298,7 @@ class ConnectionRightsTest {
 
     assertThat(upgrade("shop/1", foreign, "sec-websocket-protocol: bearer.shop, phial"))
         .contains(" 101 ", "sec-websocket-protocol: phial\r");
-    assertThat(sink.listeners.get(0).subject()).isEqualTo("till");
+    assertThat(sink.listeners.get(0).caller().subjectHash())
+        .isEqualTo(Caller.of("", "till").subjectHash());
   }
 }

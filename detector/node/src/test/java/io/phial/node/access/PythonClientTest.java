@@ -35,6 +35,7 @@ class PythonClientTest {
             UdpIngressOptions.of("127.0.0.1", 0),
             SessionMasterSecret.of(new byte[16]),
             sink,
+            sink.profiles,
             new SimpleMeterRegistry());
     Await.completed(ingress.start(java.util.List.of(vertx.getOrCreateContext())));
     Process client =

@@ -33,9 +33,9 @@ class SdkIngressTest {
   private final class Node {
     final RecordingSink sink = new RecordingSink();
     final TcpIngress tcp =
-        new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, meters);
+        new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, sink.profiles, meters);
     final UdpIngress udp =
-        new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), SECRET, sink, meters);
+        new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), SECRET, sink, sink.profiles, meters);
 
     void start() throws Exception {
       Await.completed(tcp.start());
@@ -152,7 +152,7 @@ class SdkIngressTest {
     Phial phial = connect(Transport.TCP, "a", "127.0.0.1", new ConnectionStatusListener() {});
     phial.awaitRegistered(Duration.ofSeconds(20));
     phial.abandon();
-    Await.until(() -> first.sink.calls, List.of("connect a", "closed a"));
+    Await.until(() -> first.sink.calls, List.of("connect a", "lost a"));
   }
 
   @Test

@@ -60,7 +60,7 @@ class TrustedFloodTest {
   }
 
   private void startTcp() throws Exception {
-    var options = new TcpIngressOptions(HOST, 0, 1_000, 90_000, 90_000, 8, 0);
+    var options = new TcpIngressOptions(HOST, 0, 1_000, 90_000, 90_000, 8, 0, true);
     var ingress =
         new TcpIngress(
             vertx,
@@ -69,6 +69,7 @@ class TrustedFloodTest {
             OFF,
             authenticator,
             sink,
+            sink.profiles,
             metrics.registry());
     Await.completed(ingress.start());
     port = ingress.port();
@@ -136,6 +137,7 @@ class TrustedFloodTest {
             OFF,
             authenticator,
             sink,
+            sink.profiles,
             metrics.registry());
     Await.completed(ingress.start());
     port = ingress.port();
@@ -157,6 +159,7 @@ class TrustedFloodTest {
             authenticator,
             origins,
             sink,
+            sink.profiles,
             metrics.registry());
     Await.completed(ingress.start());
     port = ingress.port();
@@ -217,7 +220,7 @@ class TrustedFloodTest {
     startTcp();
     long beganNanos = System.nanoTime();
     send(register("shop"), LINE.repeat(3_000)).shutdownOutput();
-    Await.isTrue(() -> sink.calls.contains("closed shop/0"));
+    Await.isTrue(() -> sink.calls.contains("lost shop/0"));
     double seconds = (System.nanoTime() - beganNanos) / 1e9;
     assertThat((double) sink.calls.size()).isLessThan(1_800 + 1_128 * seconds);
   }

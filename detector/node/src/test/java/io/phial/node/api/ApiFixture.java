@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 public final class ApiFixture implements AutoCloseable {
   static final NodeConfig.Http SETTINGS =
       new NodeConfig.Http(
-          0, -1, 64, Duration.ofSeconds(30), 8, Duration.ofSeconds(20), 2, Duration.ofMillis(100));
+          0, -1, 64, Duration.ofSeconds(30), Duration.ofSeconds(20), 2, Duration.ofMillis(100));
 
   final FakeQueries queries = new FakeQueries();
   static final int EVENTS = 128;

@@ -296,7 +296,7 @@ class HttpEventsTest {
   void shouldCloseTheIdleConnectionForOneMore() throws Exception {
     NodeConfig.Http few =
         new NodeConfig.Http(
-            0, -1, 1, Duration.ofSeconds(30), 8, Duration.ofSeconds(1), 2, Duration.ofSeconds(5));
+            0, -1, 1, Duration.ofSeconds(30), Duration.ofSeconds(1), 2, Duration.ofSeconds(5));
     try (ApiFixture small = new ApiFixture(few)) {
       try (Socket idle = new Socket(InetAddress.getLoopbackAddress(), small.port)) {
         until(() -> small.gauge("phial.http.connections") == 1);

@@ -128,7 +128,7 @@ public final class SessionIssuer {
     int millis = chosenMillis > 0 ? chosenMillis : (int) (spec.intervalNanos() / MILLI);
     int intervalMillis =
         Math.min(Math.max(millis, ClientIds.INTERVAL_MILLIS_MIN), ClientIds.INTERVAL_MILLIS_MAX);
-    // A client that declares no traits may be too old to parse the longer reply.
+    // A simple client, which declares no traits, picks the time of its first beat itself.
     int firstMillis = hello.usage().isSaid() ? profiles.firstBeatMillis(intervalMillis) : -1;
     if (isOpen) {
       return new Welcome(

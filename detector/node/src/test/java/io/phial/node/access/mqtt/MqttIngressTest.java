@@ -9,9 +9,9 @@ import static io.phial.node.access.mqtt.RawMqtt.subscribe;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.report.Reply;
 import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.Await;
-import io.phial.node.access.BeatSink;
 import io.phial.node.access.DeafPeer;
 import io.phial.node.access.RecordingSink;
 import io.vertx.core.Vertx;
@@ -43,7 +43,7 @@ class MqttIngressTest {
   @BeforeEach
   void start() throws Exception {
     MqttIngressOptions options = new MqttIngressOptions("127.0.0.1", 0, 8, 300, 1024, 16, 0);
-    ingress = new MqttIngress(vertx, options, sink, meters);
+    ingress = new MqttIngress(vertx, options, sink, sink.profiles, meters);
     Await.completed(ingress.start());
   }
 
@@ -97,13 +97,12 @@ class MqttIngressTest {
     assertThat(client.packet()).startsWith("e0").contains("8d");
     assertThat(System.nanoTime() - begun).isGreaterThan(1_300_000_000L);
     assertThat(client.atEnd()).isTrue();
-    Await.until(() -> sink.calls, List.of("connect dev", "closed dev"));
+    Await.until(() -> sink.calls, List.of("connect dev", "lost dev"));
   }
 
   @Test
   void shouldBearWithAClientThatKeepsItsOwnKeepAlive() throws Exception {
-    sink.chosenNanos = 1_000_000_000L;
-    Client client = connect5("dev", 3, "");
+    Client client = connect5("1s/dev", 3, "");
     assertThat(sink.specs.get(0).intervalNanos()).isEqualTo(3_000_000_000L);
     long begun = System.nanoTime();
     assertThat(client.packet()).startsWith("e0").contains("8d");
@@ -112,25 +111,24 @@ class MqttIngressTest {
 
   @Test
   void shouldHoldAClientToTheKeepAliveThatItShowsToKeep() throws Exception {
-    sink.chosenNanos = 1_000_000_000L;
-    Client client = connect5("dev", 200, "");
-    for (int i = 0; i < 20 && !sink.calls.contains("keeps dev 1000"); i++) {
+    Client client = connect5("1s/dev", 200, "");
+    for (int i = 0; i < 20 && !sink.calls.contains("interval 1s/dev 1000"); i++) {
       // On a slow machine, one pause may be too long to count. A later one will do.
       LockSupport.parkNanos(600_000_000L);
       client.send("c000");
       assertThat(client.read(2)).isEqualTo("d000");
     }
-    assertThat(sink.calls).containsExactly("connect dev", "keeps dev 1000");
+    assertThat(sink.calls).containsExactly("connect 1s/dev", "interval 1s/dev 1000");
     assertThat(client.packet()).as("within 20 s, not 300").startsWith("e0").contains("8d");
   }
 
   @Test
   void shouldTellASessionThatWasTakenOver() throws Exception {
     Client client = connect5("dev", 60, "");
-    sink.listeners.get(0).takenOver();
+    sink.listeners.get(0).replaced();
     assertThat(client.packet()).startsWith("e0").contains("8e");
     assertThat(client.atEnd()).isTrue();
-    Await.until(() -> sink.calls, List.of("connect dev"));
+    Await.until(() -> sink.calls, List.of("connect dev", "redirected dev"));
   }
 
   @Test
@@ -153,9 +151,7 @@ class MqttIngressTest {
   @Test
   void shouldTellAWelcomedClientWhenToComeBack() throws Exception {
     Client client = connect5("dev", 60, "");
-    sink.listeners
-        .get(0)
-        .refused(sink.specs.get(0), new BeatSink.Registration.Refused("node full", 5_000));
+    sink.listeners.get(0).refused(new Reply.Refused("node full", 5_000));
     assertThat(client.packet())
         .startsWith("e0")
         .contains("89", hex("node full, retry after 5000 ms"));
@@ -169,7 +165,7 @@ class MqttIngressTest {
     String told = client.packet();
     assertThat(told.substring(4, 6)).isEqualTo("9c");
     assertThat(told).contains(hex("10.0.0.2:1883"));
-    assertThat(sink.calls).containsExactly("connect dev", "dropped dev");
+    assertThat(sink.calls).containsExactly("connect dev", "released dev");
   }
 
   @Test
@@ -256,7 +252,7 @@ class MqttIngressTest {
     deaf.socket.setReceiveBufferSize(1 << 16);
     String pings = "c000".repeat(10_000);
     DeafPeer peer = DeafPeer.asking(() -> deaf.send(pings));
-    Await.until(() -> sink.calls, List.of("connect deaf", "closed deaf"));
+    Await.until(() -> sink.calls, List.of("connect deaf", "lost deaf"));
     assertThat(count("connections_expelled")).isEqualTo(1);
     // Each answer has two bytes. Without a limit, Linux would hold 4 MiB of them.
     assertThat(count("beats")).as("unread answers").isBetween(1_024.0, 250_000.0);
@@ -375,6 +371,42 @@ class MqttIngressTest {
     assertThat(count("errors")).isZero();
     Client client = connect311("dev", 5, "");
     assertThat(client.read(4)).isEqualTo("20020000");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 40020007", "2, 50020007"})
+  void shouldAcknowledgeAQuietMessageOnlyOnceItIsConfirmed(int qos, String ack) throws Exception {
+    sink.withholding = true;
+    Client client = connect311("dev", 60, "");
+    client.read(4);
+    String quietAndPing = publish("phial/quiet/dev", qos, "1m") + "c000";
+    client.send(quietAndPing);
+    sink.reply(Reply.APPLIED);
+    assertThat(client.read(6)).isEqualTo(ack + "d000");
+    client.send(quietAndPing);
+    sink.reply(RecordingSink.NO_ROOM);
+    assertThat(client.atEnd()).isTrue();
+  }
+
+  @Test
+  void shouldAcknowledgeTheBeatsOfAJobOnlyOnceTheyAreConfirmed() throws Exception {
+    sink.withholding = true;
+    String grace = "26" + hex16("phial-grace") + hex16("1m");
+    String connect = hex16("MQTT") + "0502003c" + length(grace) + grace + hex16("job");
+    Client refused = new Client();
+    refused.send("10" + length(connect) + connect);
+    sink.reply(RecordingSink.NO_ROOM);
+    assertThat(refused.packet()).as("CONNACK, server busy").matches("20..0089.*");
+
+    Client job = new Client();
+    job.send("10" + length(connect) + connect + "c000" + "c000");
+    sink.awaitWithheld(3);
+    sink.reply(Reply.APPLIED);
+    sink.reply(Reply.APPLIED);
+    sink.reply(RecordingSink.NO_ROOM);
+    assertThat(job.packet()).as("CONNACK, accepted").matches("20..0000.*");
+    assertThat(job.packet()).isEqualTo("d000");
+    assertThat(job.packet()).as("DISCONNECT, server busy").matches("e0..89.*");
   }
 
   private double count(String name) {

@@ -4,13 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.core.registry.ClientSpec;
 import io.phial.node.access.Await;
-import io.phial.node.access.BeatSink;
-import io.phial.node.access.SessionlessBeatSink;
+import io.phial.node.access.RecordingSink;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.ProbeTarget;
-import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetServer;
@@ -27,8 +24,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -42,7 +37,7 @@ class ProberTest {
 
   private final Vertx vertx = Vertx.vertx();
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-  private final Set<String> outcomes = ConcurrentHashMap.newKeySet();
+  private final RecordingSink sink = new RecordingSink();
   private final List<NetServer> servers = new ArrayList<>();
   private final List<Socket> waiting = new ArrayList<>();
 
@@ -69,7 +64,7 @@ class ProberTest {
                   + deaf.getLocalPort()
                   + " interval=100ms timeout=100ms");
       Prober prober =
-          new Prober(vertx, new ClientProtocolSettings.Probes(List.of(target), 64), sink(), meters);
+          new Prober(vertx, new ClientProtocolSettings.Probes(List.of(target), 64), sink, meters);
       Await.completed(prober.start());
       Await.isTrue(
           () -> meters.get("phial_probes").tag("outcome", "failed").counter().count() >= FAILED);
@@ -88,16 +83,16 @@ class ProberTest {
             target("hangs http", socket -> {}),
             ProbeTarget.parse("off tcp://127.0.0.1:1 interval=500ms"));
     Await.completed(
-        new Prober(vertx, new ClientProtocolSettings.Probes(targets, 64), sink(), meters).start());
+        new Prober(vertx, new ClientProtocolSettings.Probes(targets, 64), sink, meters).start());
 
     List<String> expected =
         List.of(
             "proxy: connection accepted but closed at once",
-            "greets: beat",
-            "waits: beat",
+            "greets 500 probe ",
+            "waits 500 probe ",
             "hangs: timed out after 500ms",
             "off: connection refused");
-    Await.until(() -> expected.stream().filter(outcomes::contains).toList(), expected);
+    Await.until(() -> expected.stream().filter(sink.calls::contains).toList(), expected);
     assertThat(Prober.cause(targets.get(0), new UnknownHostException())).isEqualTo("no such host");
   }
 
@@ -131,35 +126,5 @@ class ProberTest {
       }
     }
     return count;
-  }
-
-  private SessionlessBeatSink sink() {
-    return new SessionlessBeatSink() {
-      @Override
-      public void probeFailed(ClientSpec spec, String cause) {
-        outcomes.add(spec.id() + cause.substring(cause.indexOf(": ")));
-      }
-
-      @Override
-      public Owner ownerOf(String id) {
-        return new Owner.Here();
-      }
-
-      @Override
-      public Future<BeatSink.Registration> beat(ClientSpec spec, String protocol, byte[] payload) {
-        outcomes.add(spec.id() + ": beat");
-        return Future.failedFuture("nobody answers");
-      }
-
-      @Override
-      public Future<Boolean> silent(String id, int millis) {
-        return Future.succeededFuture(false);
-      }
-
-      @Override
-      public Future<Boolean> goodbye(String id) {
-        return Future.succeededFuture(false);
-      }
-    };
   }
 }

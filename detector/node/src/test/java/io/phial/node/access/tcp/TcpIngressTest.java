@@ -3,6 +3,7 @@ package io.phial.node.access.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.report.Reply;
 import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.Await;
 import io.phial.node.access.DeafPeer;
@@ -21,6 +22,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Timeout(60)
 class TcpIngressTest {
@@ -39,7 +43,7 @@ class TcpIngressTest {
     if (ingress != null) {
       Await.completed(ingress.stop());
     }
-    ingress = new TcpIngress(vertx, options, sink, meters);
+    ingress = new TcpIngress(vertx, options, sink, sink.profiles, meters);
     Await.completed(ingress.start());
   }
 
@@ -63,14 +67,16 @@ class TcpIngressTest {
     assertThat(sink.specs.get(0).anonymous()).isTrue();
     assertThat(sink.specs.get(0).id()).isEqualTo("tcp:127.0.0.1:" + client.socket.getLocalPort());
     client.close();
-    Await.until(() -> sink.calls, List.of("connect anonymous", "closed anonymous"));
+    Await.until(() -> sink.calls, List.of("connect anonymous", "lost anonymous"));
     assertThat(count("beats")).isEqualTo(3);
   }
 
   @Test
   void shouldNotShareItsLoopWithWhoeverIsStartedBesideIt() throws Exception {
-    TcpIngress first = new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, meters);
-    TcpIngress second = new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, meters);
+    TcpIngress first =
+        new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, sink.profiles, meters);
+    TcpIngress second =
+        new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, sink.profiles, meters);
     Promise<Void> started = Promise.promise();
     vertx.runOnContext(
         unused -> Future.all(first.start(), second.start()).<Void>mapEmpty().onComplete(started));
@@ -99,7 +105,7 @@ class TcpIngressTest {
   @Test
   void shouldRegisterNamedClients() throws Exception {
     // No minimum gap, because the two beats below may arrive within a millisecond.
-    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 60_000, 8, 0));
+    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 60_000, 8, 0, true));
     Client client = client();
     client.send("HEARTBEAT worker interval=30s incarnation=3\n");
     assertThat(client.read(4)).isEqualTo("ACK\n");
@@ -112,13 +118,14 @@ class TcpIngressTest {
     assertThat(sink.specs.get(0).incarnation()).isEqualTo(3);
     assertThat(sink.specs.get(0).anonymous()).isFalse();
     client.send("BYE\n");
+    assertThat(client.line()).isEqualTo("OK");
     assertThat(client.atEnd()).isTrue();
     assertThat(sink.calls).containsExactly("connect worker", "goodbye worker");
   }
 
   @Test
   void shouldRegisterOnlyWhoDeclaresSomethingNew() throws Exception {
-    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 60_000, 8, 0));
+    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 60_000, 8, 0, true));
     Client client = client();
     for (int i = 0; i < 3; i++) {
       client.send("HEARTBEAT worker interval=30s profile=iot nat=4m\n");
@@ -129,12 +136,11 @@ class TcpIngressTest {
     client.send("HEARTBEAT worker mode=background\n");
     assertThat(client.read(4)).isEqualTo("ACK\n");
     assertThat(sink.specs).hasSize(2);
-    assertThat(sink.known).containsExactly(false, true);
   }
 
   @Test
   void shouldTakeOneByteBeats() throws Exception {
-    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 60_000, 8, 0));
+    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 60_000, 8, 0, true));
     Client client = client();
     client.send("HEARTBEAT tiny interval=30s\n");
     assertThat(client.line()).isEqualTo("ACK");
@@ -187,10 +193,9 @@ class TcpIngressTest {
 
   @Test
   void shouldTellAnIntervalBehindTheAck() throws Exception {
-    sink.chosenNanos = 20_000_000_000L;
     Client client = client();
     for (int i = 0; i < 2; i++) {
-      client.send("HEARTBEAT a interval=1s can=interval\n");
+      client.send("HEARTBEAT 20s/a interval=1s can=interval\n");
       assertThat(client.line()).isEqualTo("ACK");
       if (i == 0) {
         assertThat(client.line()).isEqualTo("INTERVAL 20000ms");
@@ -211,13 +216,12 @@ class TcpIngressTest {
 
   @Test
   void shouldTellNobodyElseAnInterval() throws Exception {
-    sink.chosenNanos = 20_000_000_000L;
     Client plain = client();
-    plain.send("HEARTBEAT plain interval=1s can=ping,moved\nPING\n");
+    plain.send("HEARTBEAT 20s/plain interval=1s can=ping,moved\nPING\n");
     assertThat(plain.read(9)).isEqualTo("ACK\nPONG\n");
     assertThat(sink.specs.get(0).intervalNanos()).isEqualTo(1_000_000_000L);
     Client hidden = client();
-    hidden.send("HEARTBEAT hidden interval=1m mode=background can=interval\nPING\n");
+    hidden.send("HEARTBEAT 20s/hidden interval=1m mode=background can=interval\nPING\n");
     assertThat(hidden.read(9)).as("it knows its way best").isEqualTo("ACK\nPONG\n");
     assertThat(sink.specs.get(1).intervalNanos()).isEqualTo(60_000_000_000L);
   }
@@ -234,10 +238,9 @@ class TcpIngressTest {
 
   @Test
   void shouldAskAtTheIntervalThatItTells() throws Exception {
-    sink.chosenNanos = 200_000_000L;
     sink.phaseMillis = 0;
     Client client = client();
-    client.send("HEARTBEAT lazy interval=10m can=ping,interval\n");
+    client.send("HEARTBEAT 200ms/lazy interval=10m can=ping,interval\n");
     assertThat(client.line()).isEqualTo("ACK");
     assertThat(client.line()).isEqualTo("INTERVAL 200ms");
     for (int i = 0; i < 3; i++) {
@@ -254,7 +257,7 @@ class TcpIngressTest {
     client.send("HEARTBEAT\n");
     assertThat(client.line()).isEqualTo("ACK");
     client.close();
-    Await.until(() -> sink.calls, List.of("connect stray", "moving stray"));
+    Await.until(() -> sink.calls, List.of("connect stray", "redirected stray"));
   }
 
   @Test
@@ -270,7 +273,7 @@ class TcpIngressTest {
     plain.send("PING\n");
     assertThat(plain.line()).isEqualTo("PONG");
     plain.close();
-    Await.until(() -> sink.calls.get(sink.calls.size() - 1), "closed stray");
+    Await.until(() -> sink.calls.get(sink.calls.size() - 1), "lost stray");
   }
 
   @Test
@@ -285,7 +288,7 @@ class TcpIngressTest {
     client.close();
     Await.until(
         () -> sink.calls,
-        List.of("connect anonymous", "dropped anonymous", "connect worker", "closed worker"));
+        List.of("connect anonymous", "released anonymous", "connect worker", "lost worker"));
   }
 
   @Test
@@ -357,7 +360,7 @@ class TcpIngressTest {
   }
 
   @Test
-  void shouldCatchWhatTheDeskThrows() throws Exception {
+  void shouldCatchWhatTheSinkThrows() throws Exception {
     sink.failing = true;
     Client client = client();
     client.send("HEARTBEAT a\n");
@@ -371,7 +374,7 @@ class TcpIngressTest {
 
   @Test
   void shouldBoundConnections() throws Exception {
-    start(new TcpIngressOptions("127.0.0.1", 0, 2, 60_000, 60_000, 8, 0));
+    start(new TcpIngressOptions("127.0.0.1", 0, 2, 60_000, 60_000, 8, 0, true));
     Client first = client();
     first.send("HEARTBEAT");
     first.read(3);
@@ -391,7 +394,7 @@ class TcpIngressTest {
 
   @Test
   void shouldCloseStrangersThatSayNothing() throws Exception {
-    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 100, 8, 0));
+    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 100, 8, 0, true));
     Client known = client();
     known.send("HEARTBEAT");
     known.read(3);
@@ -404,7 +407,7 @@ class TcpIngressTest {
 
   @Test
   void shouldCloseAndCountWhoIsSilentForTooLong() throws Exception {
-    start(new TcpIngressOptions("127.0.0.1", 0, 10, 100, 60_000, 8, 0));
+    start(new TcpIngressOptions("127.0.0.1", 0, 10, 100, 60_000, 8, 0, true));
     Client client = client();
     client.send("HEARTBEAT");
     client.read(3);
@@ -419,7 +422,7 @@ class TcpIngressTest {
     client.socket.setSendBufferSize(1 << 16);
     String many = "PING\n".repeat(10_000);
     DeafPeer peer = DeafPeer.asking(() -> client.send(many));
-    Await.until(() -> sink.calls, List.of("connect deaf", "closed deaf"));
+    Await.until(() -> sink.calls, List.of("connect deaf", "lost deaf"));
     assertThat(count("connections_expelled")).isEqualTo(1);
     peer.awaitEnd();
     Await.until(() -> count("connections_closed"), 1.0);
@@ -432,7 +435,97 @@ class TcpIngressTest {
     client.read(4);
     Await.completed(ingress.stop());
     assertThat(client.atEnd()).isTrue();
-    assertThat(sink.calls).containsExactly("connect a", "dropped a");
+    assertThat(sink.calls).containsExactly("connect a", "released a");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a, HEARTBEAT quiet=1m, ACK",
+    "a, HEARTBEAT a grace=1m, ACK",
+    "a grace=1m, HEARTBEAT, ACK",
+    "a grace=1m, HEARTBEAT payload=x, ACK",
+    "a grace=1m, ., .",
+    "a, BYE, OK",
+    "a, GONE oom, OK"
+  })
+  void shouldAcknowledgeAStatementOnlyOnceItIsConfirmed(
+      String declared, String statement, String ack) throws Exception {
+    for (Reply reply : List.of(Reply.APPLIED, RecordingSink.NO_ROOM)) {
+      sink.withholding = false;
+      Client client = client();
+      client.send("HEARTBEAT " + declared + "\n");
+      assertThat(client.line()).isEqualTo("ACK");
+      sink.withholding = true;
+      client.send("PING\n" + statement + "\n");
+      assertThat(client.line()).isEqualTo("PONG");
+      sink.reply(reply);
+      if (reply instanceof Reply.Applied) {
+        assertThat(client.read(ack.length())).isEqualTo(ack);
+      } else {
+        assertThat(client.line()).isEqualTo("ERR no room, retry after 1500 ms");
+        assertThat(client.atEnd()).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void shouldKeepRepliesInOrderBehindStatements() throws Exception {
+    sink.withholding = true;
+    Client client = client();
+    client.send("HEARTBEAT a quiet=1m\nPING\nHEARTBEAT quiet=2m\nPING\n");
+    sink.awaitWithheld(2);
+    sink.reply(Reply.APPLIED);
+    assertThat(client.read(9)).isEqualTo("ACK\nPONG\n");
+    sink.reply(Reply.Status.REPLACED);
+    assertThat(client.line()).isEqualTo("ERR id in use elsewhere, retry after 500 ms");
+    assertThat(client.atEnd()).isTrue();
+    assertThat(sink.calls)
+        .containsExactly("connect a", "quiet a 60000", "quiet a 120000", "lost a");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"REPLACED", "UNKNOWN"})
+  void shouldAcknowledgeAGoodbyeThatLeavesNothingToConfirm(Reply.Status reply) throws Exception {
+    sink.withholding = true;
+    Client client = client();
+    client.send("HEARTBEAT a\nBYE\n");
+    sink.reply(reply);
+    assertThat(client.read(8)).isEqualTo("ACK\nOK\n");
+  }
+
+  @Test
+  void shouldAcknowledgeAStatementAfterTheClientHasEndedItsInput() throws Exception {
+    sink.withholding = true;
+    Client job = client();
+    job.send("HEARTBEAT a interval=1h grace=1m\n");
+    job.socket.shutdownOutput();
+    sink.awaitWithheld(1);
+    // Another client's round trip lets the node see the end of the input first.
+    Client other = client();
+    other.send("PING\n");
+    assertThat(other.line()).isEqualTo("PONG");
+    sink.reply(Reply.APPLIED);
+    assertThat(job.read(5)).isEqualTo("ACK\n");
+    Await.until(() -> sink.calls, List.of("connect a", "lost a"));
+  }
+
+  @Test
+  void shouldBoundWhatWaitsBehindAStatement() throws Exception {
+    sink.withholding = true;
+    Client client = client();
+    client.send("HEARTBEAT a quiet=1m\n".repeat(200));
+    Await.isTrue(() -> sink.calls.contains("lost a"));
+    assertThat(count("refused")).isEqualTo(1);
+  }
+
+  @Test
+  void shouldNotAcknowledgeWhatTheProfileForbids() throws Exception {
+    Client client = client();
+    client.send("HEARTBEAT strict/a quiet=11m\nHEARTBEAT interval=7d\n");
+    assertThat(client.line()).isEqualTo("ERR quiet is above profiles.strict.silence-max of 10m");
+    assertThat(client.line()).startsWith("ERR interval plus grace is above profiles.strict.");
+    assertThat(client.atEnd()).isTrue();
+    assertThat(sink.calls).containsExactly("connect strict/a", "lost strict/a");
   }
 
   private double count(String name) {
@@ -487,7 +580,7 @@ class TcpIngressTest {
 
   @Test
   void shouldReadAGoodbyeThatPrecedesAReset() throws Exception {
-    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 60_000, 8, 0));
+    start(new TcpIngressOptions("127.0.0.1", 0, 10, 60_000, 60_000, 8, 0, true));
     Client client = client();
     client.send("HEARTBEAT hasty\n");
     client.read(4);

@@ -57,7 +57,7 @@ class UdpAccessControlTest {
     secrets = new ClientSecrets(ConfigLoader.load(null, Map.of(), flags).config().clients());
     key = secrets.get().keyOfId(HELLO.id());
     ticket = secrets.get().ticket(HELLO.id(), SESSION);
-    listen(new SessionIssuer(secrets, false, false, 1, sink));
+    listen(new SessionIssuer(secrets, false, false, 1, sink, sink.profiles));
   }
 
   private void listen(SessionIssuer issuer) throws Exception {
@@ -79,7 +79,7 @@ class UdpAccessControlTest {
   void shouldReportAnUnknownKeyWhenOpenWithAGeneratedSecret() throws Exception {
     socket.close();
     NodeFixture.await(ingress.stop());
-    listen(new SessionIssuer(secrets, true, true, 1, sink));
+    listen(new SessionIssuer(secrets, true, true, 1, sink, sink.profiles));
     byte[] beat = BeatCodec.beat(key, SESSION, 1);
     assertThat(ask(beat)).isEqualTo(Tickets.request(beat));
     assertThat(sink.calls).isEmpty();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.report.Reply;
 import io.phial.core.wire.BeatCodec;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
@@ -27,6 +28,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class UdpIngressTest {
@@ -52,7 +55,7 @@ class UdpIngressTest {
     if (ingress != null) {
       Await.completed(ingress.stop());
     }
-    ingress = new UdpIngress(options, SECRET, sink, meters);
+    ingress = new UdpIngress(options, SECRET, sink, sink.profiles, meters);
     Await.completed(ingress.start(List.of(loop)));
   }
 
@@ -126,7 +129,8 @@ class UdpIngressTest {
     Await.completed(ingress.stop());
     byte[] other = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
     SessionMasterSecret changed = SessionMasterSecret.of(other).beside(List.of(SECRET));
-    ingress = new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), changed, sink, meters);
+    ingress =
+        new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), changed, sink, sink.profiles, meters);
     Await.completed(ingress.start(List.of(loop)));
     int asked = 0;
     for (int i = 1; i <= 32; i++) {
@@ -202,7 +206,7 @@ class UdpIngressTest {
   }
 
   @Test
-  void shouldPassRepeatsToTheDeskWhichKnowsThem() throws Exception {
+  void shouldPassRepeatsToTheSinkWhichKnowsThem() throws Exception {
     byte[] beat = BeatCodec.beat(KEY, SESSION, 1);
     send(beat);
     receive();
@@ -214,7 +218,8 @@ class UdpIngressTest {
   @Test
   void shouldShareThePortAmongLoops() throws Exception {
     Vertx nativeVertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
-    UdpIngress shared = new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), SECRET, sink, meters);
+    UdpIngress shared =
+        new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), SECRET, sink, sink.profiles, meters);
     try {
       List<Context> loops = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
@@ -236,7 +241,12 @@ class UdpIngressTest {
       }
       assertThat(sink.beats.get()).isEqualTo(20);
       UdpIngress second =
-          new UdpIngress(UdpIngressOptions.of("127.0.0.1", shared.port()), SECRET, sink, meters);
+          new UdpIngress(
+              UdpIngressOptions.of("127.0.0.1", shared.port()),
+              SECRET,
+              sink,
+              sink.profiles,
+              meters);
       assertThat(Await.failure(second.start(loops))).hasMessageContaining("in use");
     } finally {
       Await.completed(shared.stop());
@@ -251,16 +261,12 @@ class UdpIngressTest {
   }
 
   @Test
-  void shouldTellRefusalsAndFailures() throws Exception {
+  void shouldTellRefusals() throws Exception {
     sink.full = true;
     var refused = (RegistrationMessage.Refused) register("a");
     assertThat(refused.reason()).isEqualTo("no room");
     assertThat(refused.retryAfterMillis()).isEqualTo(1_500);
-    sink.full = false;
-    sink.failing = true;
-    assertThat(((RegistrationMessage.Refused) register("a")).reason())
-        .isEqualTo("no answer from the owner");
-    assertThat(count("refused")).isEqualTo(2);
+    assertThat(count("refused")).isEqualTo(1);
   }
 
   @Test
@@ -293,6 +299,7 @@ class UdpIngressTest {
             new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 4_096, 1 << 16),
             SECRET,
             sink,
+            sink.profiles,
             own);
     try {
       assumeTrue(nativeVertx.isNativeTransportEnabled(), "native transport");
@@ -321,7 +328,7 @@ class UdpIngressTest {
   }
 
   @Test
-  void shouldNotCountWhomTheDeskSendsAwayAtOnce() throws Exception {
+  void shouldNotCountWhomTheSinkSendsAwayAtOnce() throws Exception {
     start(new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 1 << 16, 1 << 16));
     sink.full = true;
     for (int i = 0; i < 5; i++) {
@@ -371,6 +378,49 @@ class UdpIngressTest {
       // Skip welcome messages.
     }
     assertThat(sink.specs.size()).isLessThan(hellos / 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"goodbye", "announcement", "job"})
+  void shouldAcknowledgeAStatementOnlyOnceItIsConfirmed(String kind) throws Exception {
+    int session = kind.equals("job") ? SESSION | Integer.MIN_VALUE : SESSION;
+    SessionKey key = SECRET.keyOf(session);
+    sink.withholding = true;
+    for (int counter = 1; counter <= 4; counter++) {
+      send(
+          switch (kind) {
+            case "goodbye" -> BeatCodec.goodbye(key, session, counter);
+            case "announcement" -> BeatCodec.announcement(key, session, counter, 60_000);
+            default -> BeatCodec.beat(key, session, counter);
+          });
+    }
+    send(BeatCodec.beat(KEY, SESSION, 5));
+    assertThat(BeatCodec.readAck(KEY, 5, receive(), 10))
+        .as("a plain beat does not wait")
+        .isNotNull();
+
+    sink.reply(RecordingSink.NO_ROOM);
+    sink.reply(Reply.Status.OUTDATED);
+    sink.reply(Reply.Status.UNKNOWN);
+    assertThat(BeatCodec.readAck(key, 3, receive(), 10).registerAgain()).isTrue();
+    sink.reply(new Reply.Applied(0, 5_000));
+    BeatCodec.Ack ack = BeatCodec.readAck(key, 4, receive(), 10);
+    assertThat(ack.registerAgain()).isFalse();
+    assertThat(ack.intervalCode()).as("50 units of 100 ms").isEqualTo(0x132);
+  }
+
+  @Test
+  void shouldBoundTheStatementsThatWait() throws Exception {
+    sink.withholding = true;
+    for (int i = 0; i <= DatagramHandler.STATEMENTS_MAX; i++) {
+      send(BeatCodec.goodbye(KEY, SESSION, 1));
+      // The round trip keeps the kernel's buffer from overflowing.
+      if (i % 64 == 0) {
+        send(BeatCodec.beat(KEY, SESSION, 2));
+        receive();
+      }
+    }
+    assertThat(count("dropped")).isEqualTo(1);
   }
 
   private RegistrationMessage register(String id) throws IOException {

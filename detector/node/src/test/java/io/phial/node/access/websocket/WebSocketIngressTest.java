@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.report.Reply;
 import io.phial.node.access.AlternativeEndpoints;
 import io.phial.node.access.Await;
-import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.access.DeafPeer;
 import io.phial.node.access.RecordingSink;
 import io.vertx.core.Vertx;
@@ -31,6 +31,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 class WebSocketIngressTest {
@@ -52,6 +54,7 @@ class WebSocketIngressTest {
             vertx,
             new WebSocketIngressOptions("127.0.0.1", 0, connectionsMax, 15_000_000_000L, 16, 0),
             sink,
+            sink.profiles,
             meters);
     Await.completed(ingress.start());
   }
@@ -71,7 +74,7 @@ class WebSocketIngressTest {
   }
 
   @Test
-  void shouldPingACrowdFromThePhasesOnThatTheDeskSpreads() throws Exception {
+  void shouldPingACrowdFromThePhasesOnThatTheSinkSpreads() throws Exception {
     sink.phaseMillis = 0;
     connect("id=page&interval=1h");
     Await.until(sink.beats::get, 1);
@@ -100,7 +103,7 @@ class WebSocketIngressTest {
     int before = sink.beats.get();
     Await.isTrue(() -> sink.beats.get() >= before + 4);
     other.socket.abort();
-    Await.isTrue(() -> sink.calls.contains("closed other"));
+    Await.isTrue(() -> sink.calls.contains("lost other"));
     int alone = sink.beats.get();
     page.socket.sendText("HEARTBEAT", true).join();
     Await.isTrue(() -> sink.beats.get() >= alone + 4);
@@ -140,7 +143,7 @@ class WebSocketIngressTest {
   void shouldCloseAfterTooLongAMessage() throws Exception {
     Talk talk = connect("id=page");
     talk.socket.sendText("x".repeat(5000), true).join();
-    Await.isTrue(() -> sink.calls.contains("closed page"));
+    Await.isTrue(() -> sink.calls.contains("lost page"));
   }
 
   @Test
@@ -148,18 +151,18 @@ class WebSocketIngressTest {
     connect("id=a").socket.sendClose(WebSocket.NORMAL_CLOSURE, "").join();
     Await.until(() -> sink.calls, List.of("connect a", "goodbye a"));
     connect("id=b").socket.abort();
-    Await.until(() -> sink.calls, List.of("connect a", "goodbye a", "connect b", "closed b"));
+    Await.until(() -> sink.calls, List.of("connect a", "goodbye a", "connect b", "lost b"));
   }
 
   @Test
   void shouldSayWhyItCloses() throws Exception {
     Talk over = connect("id=a");
-    sink.listeners.get(0).takenOver();
+    sink.listeners.get(0).replaced();
     Await.until(() -> over.heard, List.of("4001 another connection has the id a"));
     Talk full = connect("id=b");
-    sink.listeners.get(1).refused(sink.specs.get(1), new Refused("no room", 1500));
+    sink.listeners.get(1).refused(RecordingSink.NO_ROOM);
     Await.until(() -> full.heard, List.of("1013 no room, retry after 1500 ms"));
-    Await.until(() -> sink.calls, List.of("connect a", "connect b"));
+    Await.until(() -> sink.calls, List.of("connect a", "redirected a", "connect b", "lost b"));
   }
 
   @Test
@@ -169,7 +172,7 @@ class WebSocketIngressTest {
         ingress.stop(
             new AlternativeEndpoints(List.of("10.0.0.2:7071", "10.0.0.3:7071"), List.of())));
     Await.until(() -> talk.heard, List.of("1001 use 10.0.0.2:7071 10.0.0.3:7071"));
-    assertThat(sink.calls).containsExactly("connect a", "dropped a");
+    assertThat(sink.calls).containsExactly("connect a", "released a");
   }
 
   @Test
@@ -271,7 +274,7 @@ class WebSocketIngressTest {
       pings[i + 1] = (byte) 0x80;
     }
     DeafPeer peer = DeafPeer.asking(() -> deaf.getOutputStream().write(pings));
-    Await.until(() -> sink.calls, List.of("connect deaf", "closed deaf"));
+    Await.until(() -> sink.calls, List.of("connect deaf", "lost deaf"));
     peer.awaitEnd();
     deaf.close();
   }
@@ -281,6 +284,32 @@ class WebSocketIngressTest {
     URI uri = URI.create("http://127.0.0.1:" + ingress.port() + "/");
     String page = HTTP.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()).body();
     assertThat(page).contains("new WebSocket(`${scheme}://", "/v1/beat", "\"https:\" ? \"wss\"");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "id=a, QUIET 1m, ACK",
+    "id=a&grace=1m, HEARTBEAT, ACK",
+    "id=a&grace=1m, done, ACK",
+    "id=a, BYE, 1000 bye",
+    "id=a, , 1000 done"
+  })
+  void shouldAcknowledgeAStatementOnlyOnceItIsConfirmed(String query, String message, String ack) {
+    for (Reply reply : List.of(Reply.APPLIED, RecordingSink.NO_ROOM)) {
+      sink.withholding = false;
+      Talk talk = connect(query);
+      talk.socket.sendPing(ByteBuffer.allocate(0)).join();
+      Await.until(() -> talk.heard, List.of("pong"));
+      sink.withholding = true;
+      if (message == null) {
+        talk.socket.sendClose(WebSocket.NORMAL_CLOSURE, "done").join();
+      } else {
+        talk.socket.sendText(message, true).join();
+      }
+      sink.reply(reply);
+      String expected = reply instanceof Reply.Applied ? ack : "1013 no room, retry after 1500 ms";
+      Await.until(() -> talk.heard, List.of("pong", expected));
+    }
   }
 
   private Talk connect(String query) {
