@@ -60,10 +60,7 @@ spec:
         - {port: {{ .name }}, protocol: {{ .protocol }}}
         {{- end }}
       {{- if .Values.networkPolicy.apiFrom }}
-      # Nodes need access too, to forward HTTP heartbeats to the client's owner.
       from:
-        - podSelector:
-            matchLabels: {{- include "phial.selectorLabels" . | nindent 14 }}
         {{- toYaml .Values.networkPolicy.apiFrom | nindent 8 }}
       {{- else if eq (include "phial.apiIsPublic" .) "" }}
       from:

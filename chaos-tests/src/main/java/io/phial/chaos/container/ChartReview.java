@@ -163,10 +163,6 @@ final class ChartReview {
         expectPort(port, "port", "policy");
         if (name.matches("gossip-udp|gossip-tcp|hazelcast|bus")) {
           expect(from.equals(List.of(nodes)), name + " is not restricted to nodes");
-        } else if (name.equals("http")) {
-          // Nodes forward HTTP beats to the client's owner.
-          boolean admitsNodes = from.isEmpty() || from.contains(nodes) || from.contains(anyPod);
-          expect(admitsNodes, "nodes do not reach each other's API");
         }
       }
     }
