@@ -119,18 +119,17 @@ final class SimIngress {
 
   private ClientSpec spec(Hello hello) {
     long declared = hello.intervalMillis() * MILLI;
-    int number = profiles.choose(hello.usage().profile(), hello.id());
-    Profile profile = profiles.of(number);
+    String name = profiles.choose(hello.usage().profile(), hello.id());
+    Profile profile = profiles.of(name);
     ClientSpec spec =
         new ClientSpec(hello.id(), 0, hello.incarnation(), Transport.UDP, declared, false);
     if (!profile.isAdaptive()) {
-      return spec.withProfile(number, declared);
+      return spec.withProfile(name, declared);
     }
     boolean background = hello.usage().mode() == ClientTraits.Mode.BACKGROUND;
     IntervalPreferences terms =
         new IntervalPreferences(true, true, hello.intervalMillis(), background, 0);
-    return spec.withProfile(number, IntervalRule.chosenNanos(profile, terms, 0, 0))
-        .withTerms(terms);
+    return spec.withProfile(name, IntervalRule.chosenNanos(profile, terms, 0, 0)).withTerms(terms);
   }
 
   private byte[] welcome(Node node, Hello hello, int session, ClientSpec spec) {

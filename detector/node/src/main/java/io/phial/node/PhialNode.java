@@ -2,6 +2,7 @@ package io.phial.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.api.AdminApi;
 import io.phial.node.api.HealthApi;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PhialNode implements NodeHandle {
   private final NodeConfig config;
+  private final FormatLevels formats;
   private final Metrics metrics;
   private final Vertx vertx;
   private final Authenticator authenticator;
@@ -42,6 +44,7 @@ public final class PhialNode implements NodeHandle {
   private final HealthApi health;
   private final AdminApi admin;
   private volatile @Nullable NodeInfo info;
+  private volatile boolean isRestored;
 
   /**
    * Creates a node without opening any ports.
@@ -50,7 +53,13 @@ public final class PhialNode implements NodeHandle {
    * @param version the version to report in metrics
    */
   public PhialNode(NodeConfig config, String version) {
+    this(config, version, FormatLevels.SUPPORTED);
+  }
+
+  /** Lets tests play a version with other format levels. */
+  PhialNode(NodeConfig config, String version, FormatLevels formats) {
     this.config = config;
+    this.formats = formats;
     String bind = config.node().bind();
     metrics = new Metrics(version, config.node().id());
     MeterRegistry meters = metrics.registry();
@@ -61,7 +70,7 @@ public final class PhialNode implements NodeHandle {
             : Authenticator.OPEN;
     gossip = new GossipService(vertx, config, meters);
     cluster = ClusterBackend.of(config, gossip::incarnation, gossip::isKnown, vertx, meters);
-    view = new ViewLifecycle(vertx, config.node().id(), cluster.store(), gossip);
+    view = new ViewLifecycle(vertx, config.node().id(), formats, cluster.store(), gossip);
     events = new EventLogService(vertx, config, cluster, gossip, view.slots(), meters);
     clients = new ClientMonitor(vertx, config, gossip, cluster, view.slots(), events, meters);
     api =
@@ -78,7 +87,7 @@ public final class PhialNode implements NodeHandle {
             vertx, bind, config.health().port(), clients.queries(), authenticator, metrics);
     ingresses = new Ingresses(vertx, config, clients, cluster, authenticator, meters);
     ingresses.attachTo(api);
-    admin = new AdminApi(config.log().level());
+    admin = new AdminApi(config.log().level(), view.formatLevel()::raise);
     api.admin(admin);
   }
 
@@ -88,7 +97,8 @@ public final class PhialNode implements NodeHandle {
     Future<Void> keys = authenticator.start();
     return clients
         .start()
-        .compose(started -> keys)
+        .compose(started -> view.formatLevel().startAt(clients.saved().formatLevel()))
+        .compose(readable -> keys)
         .compose(started -> openPorts())
         .compose(this::openGossip)
         // A node that cannot gossip with the others must not share their store.
@@ -102,8 +112,9 @@ public final class PhialNode implements NodeHandle {
   @Override
   public Future<Void> stop() {
     ingresses.drain(clients.queries().peers());
-    return clients
-        .save()
+    // A failed start must not replace snapshots that this node has not restored.
+    Future<Void> saved = isRestored ? clients.save() : Future.succeededFuture();
+    return saved
         .eventually(clients::leaveBroker)
         .eventually(view::drain)
         // From here on, closing sockets must not look like dying clients.
@@ -127,7 +138,7 @@ public final class PhialNode implements NodeHandle {
 
   @Override
   public Future<Void> drainRequested() {
-    return admin.drainRequested();
+    return Future.any(admin.drainRequested(), view.formatLevel().excluded()).mapEmpty();
   }
 
   @Override
@@ -162,7 +173,8 @@ public final class PhialNode implements NodeHandle {
         new Endpoint(host, ports().tcp()),
         new Endpoint(host, ingresses.udpPort()),
         new Endpoint(host, httpPort),
-        config.node().capacity());
+        config.node().capacity(),
+        formats);
   }
 
   private Future<Void> openGossip(NodeInfo self) {
@@ -173,6 +185,7 @@ public final class PhialNode implements NodeHandle {
   }
 
   private Future<Void> join() {
+    isRestored = true;
     gossip.join(cluster.store()::members, cluster.store()::memberIds, clients::isAnyHeardWithin);
     return view.start(clients::onView);
   }

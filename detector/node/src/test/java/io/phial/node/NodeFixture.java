@@ -102,7 +102,7 @@ public final class NodeFixture {
   }
 
   /** Returns the first of {@code count} consecutive free ports. */
-  private static int freePorts(int count) {
+  static int freePorts(int count) {
     while (true) {
       int first = freePort();
       if (IntStream.range(first + 1, first + count).allMatch(NodeFixture::isFree)) {

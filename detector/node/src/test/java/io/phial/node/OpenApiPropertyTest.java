@@ -110,6 +110,12 @@ class OpenApiPropertyTest {
     for (Operation operation : contract.operations()) {
       String name = operation.getOperationId();
       beat("shop/web-0");
+      if (name.equals("raiseFormatLevel")) {
+        assertThat(send(new Call(name, Map.of(), 0))).isEqualTo(400);
+        assertThat(send(new Call(name, Map.of("level", "1"), 0))).isEqualTo(200);
+        assertThat(send(new Call(name, Map.of("level", "255"), 0))).isEqualTo(409);
+        continue;
+      }
       assertThat(send(new Call(name, Map.of(), 8))).as(name).isEqualTo(200);
       for (Parameter parameter : operation.getParameters()) {
         for (String value : examples(parameter)) {

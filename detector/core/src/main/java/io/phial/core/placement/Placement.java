@@ -76,7 +76,9 @@ public final class Placement {
     Placement placement = new Placement(sorted);
     placement.place(previous);
     placement.shed();
-    return new View(previous == null ? 1 : previous.epoch() + 1, sorted, placement.owners);
+    return previous == null
+        ? new View(1, sorted, placement.owners)
+        : new View(previous.epoch() + 1, sorted, placement.owners, previous.formatLevel());
   }
 
   /**
@@ -103,7 +105,8 @@ public final class Placement {
     if (placement.loads[giver] > keep) {
       placement.shed(giver, placement.nodes.get(giver).zone());
     }
-    return new View(previous.epoch() + 1, previous.nodes(), placement.owners);
+    return new View(
+        previous.epoch() + 1, previous.nodes(), placement.owners, previous.formatLevel());
   }
 
   private void take(View previous) {

@@ -1,5 +1,6 @@
 package io.phial.core.placement;
 
+import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
 import java.util.Arrays;
 import java.util.List;
@@ -11,8 +12,14 @@ import org.jspecify.annotations.Nullable;
  * @param epoch grows by one with every change
  * @param nodes the nodes that take part, sorted by id
  * @param owners for each of the 4096 slots the index into {@code nodes} of its owner
+ * @param formatLevel the level of the formats that nodes may write
  */
-public record View(long epoch, List<NodeInfo> nodes, short[] owners) {
+public record View(long epoch, List<NodeInfo> nodes, short[] owners, int formatLevel) {
+  /** A view at the lowest format level of this version. */
+  public View(long epoch, List<NodeInfo> nodes, short[] owners) {
+    this(epoch, nodes, owners, FormatLevels.SUPPORTED.lowest());
+  }
+
   /** The node that judges the clients of a slot. */
   public NodeInfo owner(int slot) {
     return nodes.get(owners[slot]);
@@ -20,13 +27,19 @@ public record View(long epoch, List<NodeInfo> nodes, short[] owners) {
 
   /** Returns a copy with the given epoch. */
   public View withEpoch(long other) {
-    return new View(other, nodes, owners);
+    return new View(other, nodes, owners, formatLevel);
+  }
+
+  /** Returns a copy with the given format level. */
+  public View withFormatLevel(int other) {
+    return new View(epoch, nodes, owners, other);
   }
 
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof View view
         && epoch == view.epoch
+        && formatLevel == view.formatLevel
         && nodes.equals(view.nodes)
         && Arrays.equals(owners, view.owners);
   }

@@ -3,6 +3,7 @@ package io.phial.core.placement;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.NodeInfoCodec;
+import io.phial.core.wire.OptionalFields;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -11,17 +12,18 @@ import java.util.List;
 /**
  * Writes and reads a {@link View}: about 4.2 kB for 3 nodes.
  *
- * <p>Layout: version (1 byte), epoch (8), number of nodes (2), the nodes, then 4096 owners of one
- * byte each, or two when there are more than 256 nodes. A reader refuses newer versions. Stateless
+ * <p>Layout: version (1 byte), epoch (8), format level (1), number of nodes (2), the nodes, 4096
+ * owners of one byte each, or two when there are more than 256 nodes, then {@link OptionalFields}.
+ * This layout must hold at every format level, so that any node can find out the level. Stateless
  * and thread-safe.
  */
 public final class ViewCodec {
   /** Maximum size of an encoded view. */
   public static final int BYTES_MAX =
-      1 + 8 + 2 + Placement.NODES_MAX * NodeInfoCodec.BYTES_MAX + 2 * Slots.COUNT;
+      1 + 8 + 1 + 2 + Placement.NODES_MAX * NodeInfoCodec.BYTES_MAX + 2 * Slots.COUNT;
 
   private static final byte VERSION = 1;
-  private static final int HEADER_BYTES = 11;
+  private static final int HEADER_BYTES = 12;
 
   private ViewCodec() {}
 
@@ -41,7 +43,7 @@ public final class ViewCodec {
     }
     ByteBuffer out =
         ByteBuffer.allocate(HEADER_BYTES + count * NodeInfoCodec.BYTES_MAX + 2 * Slots.COUNT);
-    out.put(VERSION).putLong(view.epoch()).putShort((short) count);
+    out.put(VERSION).putLong(view.epoch()).put((byte) view.formatLevel()).putShort((short) count);
     for (NodeInfo node : view.nodes()) {
       NodeInfoCodec.write(node, out);
     }
@@ -74,12 +76,15 @@ public final class ViewCodec {
           MalformedFrameException.Kind.UNKNOWN, "unknown view version");
     }
     long epoch = in.getLong();
+    int formatLevel = in.get() & 0xFF;
     int count = in.getShort() & 0xFFFF;
-    if (epoch < 0 || count < 1 || count > Placement.NODES_MAX) {
+    if (epoch < 0 || formatLevel < 1 || count < 1 || count > Placement.NODES_MAX) {
       throw new MalformedFrameException("bad view header");
     }
     List<NodeInfo> nodes = readNodes(in, count);
-    return new View(epoch, nodes, readOwners(in, count));
+    short[] owners = readOwners(in, count);
+    OptionalFields.read(in); // none is known yet
+    return new View(epoch, nodes, owners, formatLevel);
   }
 
   private static List<NodeInfo> readNodes(ByteBuffer in, int count) throws MalformedFrameException {
@@ -98,7 +103,7 @@ public final class ViewCodec {
 
   private static short[] readOwners(ByteBuffer in, int count) throws MalformedFrameException {
     boolean wide = count > 256;
-    if (in.remaining() != Slots.COUNT * (wide ? 2 : 1)) {
+    if (in.remaining() < Slots.COUNT * (wide ? 2 : 1)) {
       throw new MalformedFrameException("bad number of owners");
     }
     short[] owners = new short[Slots.COUNT];

@@ -10,7 +10,7 @@ package io.phial.core.registry;
  * @param transport the transport of its beats
  * @param intervalNanos the agreed time between beats, or 0 when it is to be learned from its beats
  * @param anonymous true if only its connection identifies it, so no other node can take it over
- * @param profile profile number, 0 to {@value #PROFILE_MAX}; clients with the same profile and
+ * @param profile the profile's name, empty for the default; clients with the same profile and
  *     transport share arrival statistics
  * @param zone its failure domain, up to {@value #ZONE_CHARS_MAX} printable ASCII characters without
  *     spaces; empty for none
@@ -25,7 +25,7 @@ public record ClientSpec(
     Transport transport,
     long intervalNanos,
     boolean anonymous,
-    int profile,
+    String profile,
     String zone,
     IntervalPreferences terms,
     long graceNanos) {
@@ -46,13 +46,13 @@ public record ClientSpec(
       Transport transport,
       long intervalNanos,
       boolean anonymous,
-      int profile,
+      String profile,
       String zone,
       IntervalPreferences terms) {
     this(id, session, incarnation, transport, intervalNanos, anonymous, profile, zone, terms, 0);
   }
 
-  /** A client of profile 0 without a zone. */
+  /** A client of the default profile without a zone. */
   public ClientSpec(
       String id,
       int session,
@@ -60,7 +60,7 @@ public record ClientSpec(
       Transport transport,
       long intervalNanos,
       boolean anonymous) {
-    this(id, session, incarnation, transport, intervalNanos, anonymous, 0, "");
+    this(id, session, incarnation, transport, intervalNanos, anonymous, "", "");
   }
 
   /** A client that keeps the interval that it declares. */
@@ -71,7 +71,7 @@ public record ClientSpec(
       Transport transport,
       long intervalNanos,
       boolean anonymous,
-      int profile,
+      String profile,
       String zone) {
     this(
         id,
@@ -121,7 +121,7 @@ public record ClientSpec(
   }
 
   /** Returns a copy with the given profile and interval. */
-  public ClientSpec withProfile(int newProfile, long newIntervalNanos) {
+  public ClientSpec withProfile(String newProfile, long newIntervalNanos) {
     return new ClientSpec(
         id,
         session,

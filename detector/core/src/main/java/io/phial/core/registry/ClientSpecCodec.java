@@ -7,18 +7,21 @@ import static io.phial.core.wire.WirePrimitives.writeNumber;
 import static io.phial.core.wire.WirePrimitives.writeString;
 
 import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.ClientTraits;
 import io.phial.core.wire.MalformedFrameException;
 import java.nio.ByteBuffer;
 
 /**
  * Encodes a {@link ClientSpec} inside records and reports. Stateless and thread-safe.
  *
- * <p>Layout: id, zone, flags (1 = anonymous, 2 = has a connection), profile, session, incarnation,
- * interval, grace, and the three numbers of the interval preferences. Numbers are varints.
+ * <p>Layout: id, zone, flags (1 = anonymous, 2 = has a connection), profile name, session,
+ * incarnation, interval, grace, and the three numbers of the interval preferences. Numbers are
+ * varints.
  */
 public final class ClientSpecCodec {
   /** Maximum size of an encoded spec. */
-  public static final int BYTES_MAX = 64 + ClientIds.LENGTH_MAX + ClientSpec.ZONE_CHARS_MAX;
+  public static final int BYTES_MAX =
+      64 + ClientTraits.PROFILE_CHARS_MAX + ClientIds.LENGTH_MAX + ClientSpec.ZONE_CHARS_MAX;
 
   private static final int ANONYMOUS = 1;
   private static final int CONNECTED = 2;
@@ -35,7 +38,8 @@ public final class ClientSpecCodec {
     writeString(spec.id(), out);
     writeString(spec.zone(), out);
     int flags = spec.transport() == Transport.TCP ? CONNECTED : 0;
-    out.put((byte) (flags | (spec.anonymous() ? ANONYMOUS : 0))).put((byte) spec.profile());
+    out.put((byte) (flags | (spec.anonymous() ? ANONYMOUS : 0)));
+    writeString(spec.profile(), out);
     writeNumber(Integer.toUnsignedLong(spec.session()), out);
     writeNumber(spec.incarnation(), out);
     writeNumber(spec.intervalNanos(), out);
@@ -54,7 +58,7 @@ public final class ClientSpecCodec {
     String id = readString(in);
     String zone = readString(in);
     int flags = readByte(in);
-    int profile = readByte(in);
+    String profile = readString(in);
     ClientSpec spec =
         new ClientSpec(
             id,

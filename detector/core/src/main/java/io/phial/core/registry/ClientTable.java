@@ -12,6 +12,7 @@ final class ClientTable {
   static final int COMPACT_BUDGET = 256;
 
   private final SharedCapacity capacity;
+  private final Profiles profiles;
   private final RowStorage records;
   private final ColdFieldArena ids = new ColdFieldArena();
   private final ZoneNumbers zones = new ZoneNumbers();
@@ -28,7 +29,8 @@ final class ClientTable {
   private int looked;
 
   /** Creates a table that shares its capacity with other tables. */
-  ClientTable(int clientsMax, SharedCapacity capacity, int seed) {
+  ClientTable(int clientsMax, SharedCapacity capacity, Profiles profiles, int seed) {
+    this.profiles = profiles;
     this.capacity = capacity;
     this.records = new RowStorage(capacity.rowsMax(clientsMax));
     this.seed = RowIndex.mix(seed);
@@ -129,7 +131,7 @@ final class ClientTable {
 
   /** Updates a row from a new spec with the same id. */
   void declare(int row, ClientSpec spec) {
-    int flags = RowFlags.withProfile(records.flags(row), spec.profile());
+    int flags = RowFlags.withProfile(records.flags(row), profiles.number(spec.profile()));
     flags = RowFlags.set(flags, RowFlags.TCP, spec.transport() == Transport.TCP);
     flags = RowFlags.set(flags, RowFlags.ANONYMOUS, spec.anonymous());
     flags = RowFlags.set(flags, RowFlags.DECLARED, spec.intervalNanos() > 0 && !spec.isJob());
@@ -303,7 +305,7 @@ final class ClientTable {
         is(row, RowFlags.TCP) ? Transport.TCP : Transport.UDP,
         intervalNanos,
         is(row, RowFlags.ANONYMOUS),
-        RowFlags.profile(records.flags(row)),
+        profiles.name(RowFlags.profile(records.flags(row))),
         zones.name(zone(row)),
         terms(row),
         jobs.graceNanos(row));
@@ -315,9 +317,9 @@ final class ClientTable {
       throw new IllegalArgumentException("id " + problem);
     }
     checkZone(spec.zone());
-    if (spec.profile() < 0 || spec.profile() > ClientSpec.PROFILE_MAX) {
+    if (!spec.profile().isEmpty() && !Profile.isName(spec.profile())) {
       throw new IllegalArgumentException(
-          "profile must be 0 to " + ClientSpec.PROFILE_MAX + ", was " + spec.profile());
+          "profile must be at most 16 characters from a-z, 0-9 and -");
     }
     checkNanos("graceNanos", spec.graceNanos(), ClientSpec.JOB_NANOS_MAX);
     checkNanos(

@@ -23,7 +23,6 @@ final class EnumCodes {
   };
 
   static final int VERDICT_COUNT = VERDICTS.length;
-  static final int EVIDENCE_COUNT = EVIDENCE.length;
 
   private EnumCodes() {}
 
@@ -54,7 +53,8 @@ final class EnumCodes {
     };
   }
 
+  /** An unknown code reads as SILENCE, so that new evidence needs no new format level. */
   static Evidence evidence(int code) {
-    return EVIDENCE[code];
+    return code < EVIDENCE.length ? EVIDENCE[code] : Evidence.SILENCE;
   }
 }

@@ -51,7 +51,7 @@ final class HistoryCodec {
     for (int i = 0; i < count; i++) {
       long at = in.getLong();
       int verdict = atMost("verdict code", in.get() & 0xFF, EnumCodes.VERDICT_COUNT - 1);
-      int evidence = atMost("evidence code", in.get() & 0xFF, EnumCodes.EVIDENCE_COUNT - 1);
+      int evidence = in.get() & 0xFF;
       byte[] reason = new byte[atMost("reason length", in.getShort() & 0xFFFF, REASON_BYTES_MAX)];
       in.get(reason);
       history[i] =

@@ -6,8 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster's profiles, indexed by number. Number 0 is the default profile, which also applies to
- * unknown numbers. Immutable and thread-safe.
+ * A node's profiles. Only a shard's rows hold their numbers, which change with the settings.
+ * Records and reports hold their names. Number 0 is the default profile, which also applies to
+ * unknown names. Immutable and thread-safe.
  */
 public final class Profiles {
   private final List<Profile> profiles;
@@ -35,19 +36,29 @@ public final class Profiles {
     return profiles.get(number > 0 && number < profiles.size() ? number : 0);
   }
 
+  /** Returns the profile with this name. */
+  public Profile of(String name) {
+    return profiles.get(number(name));
+  }
+
+  /** Returns the name that a {@link ClientSpec} has for this number. */
+  String name(int number) {
+    return number == 0 ? "" : of(number).name();
+  }
+
   /** Returns the number of profiles, including the default. */
   public int size() {
     return profiles.size();
   }
 
-  /** Returns the number of the named profile, or -1. */
-  public int number(String name) {
+  /** Returns the number of the named profile, or 0. */
+  int number(String name) {
     for (int i = 0; i < profiles.size(); i++) {
       if (profiles.get(i).name().equals(name)) {
         return i;
       }
     }
-    return -1;
+    return 0;
   }
 
   /**
@@ -55,17 +66,17 @@ public final class Profiles {
    * profile, unless it is reserved or allows a longer silence than the default.
    *
    * @param name the requested profile; null or empty for none
-   * @return the profile number; 0 if none applies
+   * @return the profile's name; empty if the default applies
    */
-  public int choose(@Nullable String name, String id) {
+  public String choose(@Nullable String name, String id) {
     int assigned = ofId(id);
     if (assigned != 0 || name == null) {
-      return assigned;
+      return name(assigned);
     }
-    int named = Math.max(0, number(name));
+    int named = number(name);
     return of(named).reserved() || of(named).silenceNanosMax() > of(0).silenceNanosMax()
-        ? 0
-        : named;
+        ? ""
+        : name(named);
   }
 
   private int ofId(String id) {

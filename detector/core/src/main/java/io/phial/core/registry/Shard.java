@@ -53,7 +53,7 @@ public final class Shard {
   public Shard(ShardOptions options, SharedCapacity capacity, VerdictSink sink, long nowNanos) {
     this.clock = new PauseAwareClock(options.tickNanos(), options.stallNanos(), nowNanos);
     int seed = (int) (nowNanos ^ nowNanos >>> 32);
-    this.clients = new ClientTable(options.clientsMax(), capacity, seed);
+    this.clients = new ClientTable(options.clientsMax(), capacity, options.allProfiles(), seed);
     this.records = clients.records();
     this.wheel = new TimingWheel(records, options.tickNanos(), nowNanos);
     this.judge = new ClientJudge(options, sink, clients, wheel, clock);

@@ -10,6 +10,7 @@ package io.phial.core.wire;
  * @param udp where clients send datagrams
  * @param http the HTTP API
  * @param capacity relative weight in placement, 1 to 1000
+ * @param formats the format levels that it reads
  */
 public record NodeInfo(
     String id,
@@ -18,4 +19,17 @@ public record NodeInfo(
     Endpoint tcp,
     Endpoint udp,
     Endpoint http,
-    int capacity) {}
+    int capacity,
+    FormatLevels formats) {
+  /** A node of this version. */
+  public NodeInfo(
+      String id,
+      String zone,
+      Endpoint gossip,
+      Endpoint tcp,
+      Endpoint udp,
+      Endpoint http,
+      int capacity) {
+    this(id, zone, gossip, tcp, udp, http, capacity, FormatLevels.SUPPORTED);
+  }
+}

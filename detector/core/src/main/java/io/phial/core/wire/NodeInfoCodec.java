@@ -3,11 +3,12 @@ package io.phial.core.wire;
 import java.nio.ByteBuffer;
 
 /**
- * Writes and reads a {@link NodeInfo}: some 20 bytes for a node with one IPv4 address.
+ * Writes and reads a {@link NodeInfo}: some 25 bytes for a node with one IPv4 address.
  *
- * <p>Layout: id, zone, capacity (2 bytes), then the gossip, tcp, udp and http endpoints. A host is
- * one tag byte: 0 the same as the endpoint before, 4 four bytes of IPv4, otherwise 6 and a text.
- * Stateless and thread-safe.
+ * <p>Layout: id, zone, capacity (2 bytes), the gossip, tcp, udp and http endpoints, the lowest and
+ * highest format level (1 each), then {@link OptionalFields} after their length. A node that passes
+ * a rumour or view on drops the fields that it does not know. A host is one tag byte: 0 the same as
+ * the endpoint before, 4 four bytes of IPv4, otherwise 6 and a text. Stateless and thread-safe.
  */
 public final class NodeInfoCodec {
   /** Longest id. */
@@ -24,7 +25,7 @@ public final class NodeInfoCodec {
 
   /** Maximum encoded size of a {@link NodeInfo}. */
   public static final int BYTES_MAX =
-      1 + ID_CHARS_MAX + 1 + ZONE_CHARS_MAX + 2 + 4 * (1 + 1 + HOST_CHARS_MAX + 2);
+      1 + ID_CHARS_MAX + 1 + ZONE_CHARS_MAX + 2 + 4 * (1 + 1 + HOST_CHARS_MAX + 2) + 3;
 
   private static final int SAME_HOST = 0;
   private static final int IPV4_HOST = 4;
@@ -47,11 +48,13 @@ public final class NodeInfoCodec {
     writeEndpoint(node.tcp(), node.gossip().host(), out);
     writeEndpoint(node.udp(), node.tcp().host(), out);
     writeEndpoint(node.http(), node.udp().host(), out);
+    out.put((byte) node.formats().lowest()).put((byte) node.formats().highest());
+    out.put((byte) 0); // no optional fields yet
   }
 
   /** An upper bound of the bytes that {@link #write} takes for this node. */
   static int bytesMax(NodeInfo node) {
-    return 4
+    return 7
         + node.id().length()
         + node.zone().length()
         + 4 * 4
@@ -74,7 +77,13 @@ public final class NodeInfoCodec {
     Endpoint tcp = readEndpoint(in, gossip.host());
     Endpoint udp = readEndpoint(in, tcp.host());
     Endpoint http = readEndpoint(in, udp.host());
-    return new NodeInfo(id, zone, gossip, tcp, udp, http, capacity);
+    FormatLevels formats =
+        new FormatLevels(WirePrimitives.readByte(in), WirePrimitives.readByte(in));
+    if (formats.lowest() < 1 || formats.highest() < formats.lowest()) {
+      throw new MalformedFrameException("bad format levels");
+    }
+    WirePrimitives.readSlice(in); // skips the optional fields
+    return new NodeInfo(id, zone, gossip, tcp, udp, http, capacity, formats);
   }
 
   private static void check(NodeInfo node) {

@@ -4,11 +4,13 @@ import io.phial.core.wire.RegistrationMessage.Challenge;
 import io.phial.core.wire.RegistrationMessage.Hello;
 import io.phial.core.wire.RegistrationMessage.Refused;
 import io.phial.core.wire.RegistrationMessage.Welcome;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes {@link RegistrationMessage}s. Accepts only the canonical encoding of each message. */
+/** Decodes {@link RegistrationMessage}s. Only a welcome may have unknown fields. */
 final class RegistrationCodec {
   private static final int MAGIC = 'P' << 8 | 'H';
   private static final int USAGE_BYTES = 4;
@@ -17,6 +19,9 @@ final class RegistrationCodec {
   private static final int ZONE = 0x20;
   private static final int GRACE = 0x10;
   private static final int GRACE_BYTES = 4;
+  private static final int WELCOME_BYTES_MIN = 40;
+  private static final int FIRST_BEAT = 1;
+  private static final int QUIET_MAX = 2;
   // Indexed by wire code.
   private static final List<ClientTraits.Mode> MODES =
       List.of(ClientTraits.Mode.UNSAID, ClientTraits.Mode.FOREGROUND, ClientTraits.Mode.BACKGROUND);
@@ -181,31 +186,50 @@ final class RegistrationCodec {
     return length == 24 ? new Challenge(nonce, ByteArrayNumbers.get(data, 16, 8)) : null;
   }
 
+  static byte[] encode(Welcome welcome) {
+    ByteBuffer out = ByteBuffer.wrap(head(3, welcome.nonce(), RegistrationMessage.HELLO_BYTES_MIN));
+    out.putInt(16, welcome.session());
+    welcome.key().write(out.array(), 20);
+    out.position(36).putInt(welcome.intervalMillis());
+    if (welcome.firstBeatMillis() >= 0) {
+      out.put((byte) FIRST_BEAT).put((byte) Integer.BYTES).putInt(welcome.firstBeatMillis());
+    }
+    if (welcome.limitsQuiet()) {
+      out.put((byte) QUIET_MAX).put((byte) Integer.BYTES).putInt(welcome.quietMillisMax());
+    }
+    return Arrays.copyOf(out.array(), out.position());
+  }
+
   private static @Nullable Welcome welcome(long nonce, byte[] data, int length) {
-    if (length != 40 && length != 44 && length != 48) {
+    if (length < WELCOME_BYTES_MIN) {
       return null;
     }
     int session = (int) ByteArrayNumbers.get(data, 16, 4);
     long intervalMillis = ByteArrayNumbers.get(data, 36, 4);
-    long firstBeatMillis = length > 40 ? ByteArrayNumbers.get(data, 40, 4) : -1;
-    boolean limited = length == 48;
-    long quietMillis = limited ? ByteArrayNumbers.get(data, 44, 4) : BeatCodec.SILENCE_MILLIS_MAX;
-    boolean noFirstBeat = limited && (int) firstBeatMillis == -1;
-    boolean valid =
-        session != 0
-            && intervalMillis != 0
-            && ClientIds.isInterval(intervalMillis)
-            && (noFirstBeat || firstBeatMillis <= ClientIds.INTERVAL_MILLIS_MAX)
-            && (!limited || quietMillis < BeatCodec.SILENCE_MILLIS_MAX);
-    return valid
-        ? new Welcome(
-                nonce,
-                session,
-                SessionKey.read(data, 20),
-                (int) intervalMillis,
-                (int) firstBeatMillis)
-            .withQuietMillisMax(quietMillis)
-        : null;
+    if (session == 0 || intervalMillis == 0 || !ClientIds.isInterval(intervalMillis)) {
+      return null;
+    }
+    try {
+      var fields =
+          OptionalFields.read(ByteBuffer.wrap(data, WELCOME_BYTES_MIN, length - WELCOME_BYTES_MIN));
+      int firstBeatMillis = millis(fields.bytes(FIRST_BEAT), -1);
+      return new Welcome(
+              nonce, session, SessionKey.read(data, 20), (int) intervalMillis, firstBeatMillis)
+          .withQuietMillisMax(millis(fields.bytes(QUIET_MAX), BeatCodec.SILENCE_MILLIS_MAX));
+    } catch (MalformedFrameException e) {
+      return null;
+    }
+  }
+
+  private static int millis(ByteBuffer field, int absent) throws MalformedFrameException {
+    if (!field.hasRemaining()) {
+      return absent;
+    }
+    int millis = field.remaining() == Integer.BYTES ? field.getInt() : -1;
+    if (millis < 0 || millis > ClientIds.INTERVAL_MILLIS_MAX) {
+      throw new MalformedFrameException("bad duration");
+    }
+    return millis;
   }
 
   private static @Nullable Refused refused(long nonce, byte[] data, int length) {

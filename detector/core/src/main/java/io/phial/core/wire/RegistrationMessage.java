@@ -31,7 +31,7 @@ public sealed interface RegistrationMessage {
    * @param incarnation increases with each client start; 0 if unknown
    * @param intervalMillis the time between beats, or 0 to let the node learn it
    * @param id a valid client id
-   * @param usage the client's traits; nodes that predate this field drop a hello that sets it
+   * @param usage the client's traits
    */
   record Hello(
       long nonce, long cookie, long incarnation, int intervalMillis, String id, ClientTraits usage)
@@ -76,12 +76,12 @@ public sealed interface RegistrationMessage {
   }
 
   /**
-   * Confirms a registration.
+   * Confirms a registration. It ends with {@link OptionalFields}, and must stay within {@link
+   * #HELLO_BYTES_MIN} so that it cannot amplify an attack.
    *
    * @param session never 0
    * @param intervalMillis the interval to use, never 0
-   * @param firstBeatMillis delay before the first beat, or -1 to let the client choose. Set only if
-   *     the hello had traits, because other clients cannot parse it
+   * @param firstBeatMillis delay before the first beat, or -1 to let the client choose
    * @param ticket binds the session to the id; {@link Tickets#NONE} from an open node
    * @param quietMillisMax the longest silence that the client may announce. On the wire only if it
    *     is below {@link BeatCodec#SILENCE_MILLIS_MAX}
@@ -145,18 +145,7 @@ public sealed interface RegistrationMessage {
       if (ticket != Tickets.NONE) {
         throw new IllegalStateException("a welcome with a ticket must be signed, to hide its key");
       }
-      byte[] data =
-          RegistrationCodec.head(3, nonce, limitsQuiet() ? 48 : firstBeatMillis < 0 ? 40 : 44);
-      ByteArrayNumbers.put(data, 16, session, 4);
-      key.write(data, 20);
-      ByteArrayNumbers.put(data, 36, intervalMillis, 4);
-      if (data.length > 40) {
-        ByteArrayNumbers.put(data, 40, firstBeatMillis, 4);
-      }
-      if (limitsQuiet()) {
-        ByteArrayNumbers.put(data, 44, quietMillisMax, 4);
-      }
-      return data;
+      return RegistrationCodec.encode(this);
     }
   }
 

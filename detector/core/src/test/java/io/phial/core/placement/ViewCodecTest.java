@@ -3,8 +3,13 @@ package io.phial.core.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.MalformedFrameException;
+import io.phial.core.wire.NodeInfo;
 import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -53,5 +58,23 @@ final class ViewCodecTest {
     } catch (MalformedFrameException expected) {
       assertThat(expected.getMessage()).isNotEmpty();
     }
+  }
+
+  // Never change the example bytes of a released format level.
+  private static byte[] example(String nodeFields, String viewFields) {
+    String header = "01" + "0000000000000009" + "02" + "0001"; // version, epoch, level, nodes
+    String node = "026e31" + "00" + "0001" + "040a0000011f0a" + "001f0a".repeat(3) + "0103";
+    return HexFormat.of()
+        .parseHex(header + node + nodeFields + "00".repeat(Slots.COUNT) + viewFields);
+  }
+
+  @Test
+  void shouldWriteTheExampleAndSkipUnknownFields() throws MalformedFrameException {
+    Endpoint at = new Endpoint("10.0.0.1", 7946);
+    NodeInfo node = new NodeInfo("n1", "", at, at, at, at, 1, new FormatLevels(1, 3));
+    View view = new View(9, List.of(node), new short[Slots.COUNT], 2);
+    assertThat(ViewCodec.encode(view)).isEqualTo(example("00", ""));
+    assertThat(ViewCodec.decode(example("00", ""))).isEqualTo(view);
+    assertThat(ViewCodec.decode(example("047f02abcd", "7f01ee"))).isEqualTo(view);
   }
 }

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.phial.core.phi.ArrivalModel;
+import io.phial.core.wire.MalformedFrameException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -17,12 +20,80 @@ import net.jqwik.api.constraints.StringLength;
 import org.junit.jupiter.api.Test;
 
 class ClientRecordCodecTest {
+  // Never change the example bytes of a released format level.
+  private static final String EXAMPLE =
+      "01" // version
+          + "0161"
+          + "017a"
+          + "02"
+          + "03696f74" // id a, zone z, connected, profile iot
+          + "0407"
+          + "8094ebdc03"
+          + "00000000" // session, incarnation, interval, grace, preferences
+          + "026e31"
+          + "03"
+          + "0000000000000005" // home n1, DEAD, last seen
+          + "030109" // sequence 9
+          + "040e"
+          + "01"
+          + "0000000000000006"
+          + "0304"
+          + "000178"; // history
+
+  private static final ClientRecord RECORD =
+      new ClientRecord(
+          new ClientSpec("a", 4, 7, Transport.TCP, 1_000_000_000L, false, "iot", "z"),
+          "n1",
+          Verdict.DEAD,
+          5,
+          new byte[0],
+          0,
+          9,
+          List.of(new PastVerdict(6, Verdict.DEAD, Evidence.GOODBYE, "x")));
+
+  private static ClientRecord decode(String hex) throws MalformedRecordException {
+    return ClientRecordCodec.decode(HexFormat.of().parseHex(hex));
+  }
+
+  @Test
+  void shouldWriteTheExampleAndSkipUnknownFields() throws MalformedRecordException {
+    assertThat(HexFormat.of().formatHex(ClientRecordCodec.encode(RECORD))).isEqualTo(EXAMPLE);
+    assertThat(decode(EXAMPLE)).usingRecursiveComparison().isEqualTo(RECORD);
+    assertThat(decode(EXAMPLE + "7f02abcd")).usingRecursiveComparison().isEqualTo(RECORD);
+  }
+
+  @Test
+  void shouldReadUnknownEvidenceAsSilence() throws MalformedRecordException {
+    assertThat(decode(EXAMPLE.replace("0304000178", "03ff000178")).history())
+        .containsExactly(new PastVerdict(6, Verdict.DEAD, Evidence.SILENCE, "x"));
+  }
+
+  @Test
+  void shouldReadBackTheLargestSpec() throws MalformedFrameException {
+    long nanos = ClientSpec.JOB_NANOS_MAX;
+    ClientSpec spec =
+        new ClientSpec(
+            "i".repeat(128),
+            -1,
+            Long.MAX_VALUE,
+            Transport.UDP,
+            nanos,
+            true,
+            "p".repeat(16),
+            "z".repeat(64),
+            new IntervalPreferences(true, true, 86_400_000, true, 65_535),
+            nanos);
+    ByteBuffer bytes = ByteBuffer.allocate(ClientSpecCodec.BYTES_MAX);
+    ClientSpecCodec.write(spec, bytes);
+    assertThat(ClientSpecCodec.read(bytes.flip())).isEqualTo(spec);
+  }
+
   @Property(tries = 500)
   void shouldReadBackWhatItWrote(
       @ForAll @StringLength(min = 1, max = 128) @CharRange(from = '!', to = '~') String id,
       @ForAll @AlphaChars @StringLength(max = 64) String home,
       @ForAll int session,
-      @ForAll long incarnation,
+      @ForAll @LongRange(min = 0) long incarnation,
       @ForAll Transport transport,
       @ForAll Verdict verdict,
       @ForAll @LongRange(max = ArrivalModel.INTERVAL_NANOS_MAX) long interval,
@@ -37,13 +108,12 @@ class ClientRecordCodecTest {
     byte[] bytes = ClientRecordCodec.encode(record);
     assertThat(bytes.length).isLessThanOrEqualTo(ClientRecordCodec.BYTES_MAX);
     assertThat(ClientRecordCodec.decode(bytes)).usingRecursiveComparison().isEqualTo(record);
+    // A cut between two optional fields leaves a valid record.
     for (int length = 0; length < bytes.length; length++) {
-      byte[] cut = Arrays.copyOf(bytes, length);
-      assertThatThrownBy(() -> ClientRecordCodec.decode(cut))
-          .isInstanceOf(MalformedRecordException.class);
+      refuse(Arrays.copyOf(bytes, length));
     }
     assertThatThrownBy(() -> ClientRecordCodec.decode(Arrays.copyOf(bytes, bytes.length + 1)))
-        .hasMessage("malformed client record: 1 trailing bytes");
+        .hasMessage("malformed client record: truncated");
   }
 
   @Property(tries = 1_000)
@@ -53,7 +123,7 @@ class ClientRecordCodecTest {
     ClientSpec spec = ShardFixture.udp("client", 4);
     byte[] bytes =
         ClientRecordCodec.encode(new ClientRecord(spec, "n1", Verdict.ALIVE, 5, new byte[25]));
-    bytes[at] = value;
+    bytes[at % bytes.length] = value;
     refuse(bytes);
   }
 
@@ -86,7 +156,7 @@ class ClientRecordCodecTest {
   @Test
   void shouldNameTheVersionItDoesNotKnow() {
     assertThatThrownBy(() -> ClientRecordCodec.decode(new byte[] {9}))
-        .hasMessage("malformed client record: version must be 2, was 9");
+        .hasMessage("malformed client record: version must be 1, was 9");
   }
 
   @Test
@@ -94,6 +164,6 @@ class ClientRecordCodecTest {
     ClientRecord record =
         new ClientRecord(ShardFixture.udp("a", 1), "n1", Verdict.ALIVE, 0, new byte[41]);
     assertThatThrownBy(() -> ClientRecordCodec.encode(record))
-        .hasMessage("estimator must be at most 40 bytes, was 41");
+        .hasMessage("estimator must be at most 40, was 41");
   }
 }

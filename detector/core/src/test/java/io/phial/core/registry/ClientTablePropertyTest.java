@@ -16,7 +16,8 @@ class ClientTablePropertyTest {
   void shouldBehaveAsAPlainMap(
       @ForAll @Size(min = 50, max = 600) List<@IntRange(max = 5_999) Integer> operations,
       @ForAll @IntRange(min = 1, max = 300) int ids) {
-    ClientTable table = new ClientTable(100, SharedCapacity.OWN, 7);
+    ClientTable table =
+        new ClientTable(100, SharedCapacity.OWN, ShardFixture.OPTIONS.allProfiles(), 7);
     Map<String, Integer> sessions = new HashMap<>();
     for (int operation : operations) {
       String id = "id-" + "x".repeat(operation % ids % 40) + operation % ids;

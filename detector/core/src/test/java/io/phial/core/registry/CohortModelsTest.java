@@ -110,6 +110,6 @@ class CohortModelsTest {
 
   private static ClientSpec inZone(String id, String zone) {
     ClientSpec spec = udp(id, 0);
-    return new ClientSpec(id, 0, 1, spec.transport(), SECOND, false, 0, zone, spec.terms(), 0);
+    return new ClientSpec(id, 0, 1, spec.transport(), SECOND, false, "", zone, spec.terms(), 0);
   }
 }

@@ -18,7 +18,7 @@ class CommonCauseDetectorTest {
     for (int n = 0; n < CLIENTS; n++) {
       String zone = n % 2 == 0 ? zoneA : zoneB;
       rows[n] =
-          f.register(new ClientSpec("c" + n, n + 1, 1, Transport.UDP, SECOND, false, 0, zone));
+          f.register(new ClientSpec("c" + n, n + 1, 1, Transport.UDP, SECOND, false, "", zone));
     }
     beats(30, n -> true);
   }
@@ -132,7 +132,7 @@ class CommonCauseDetectorTest {
     for (int n = 0; n < CLIENTS; n++) {
       String zone = "z" + n / 5;
       rows[n] =
-          f.register(new ClientSpec("c" + n, n + 1, 1, Transport.UDP, SECOND, false, 0, zone));
+          f.register(new ClientSpec("c" + n, n + 1, 1, Transport.UDP, SECOND, false, "", zone));
     }
     assertThat(f.shard.zonesRefused()).isZero();
     beats(30, n -> true);

@@ -28,7 +28,7 @@ class IntervalAdjusterTest {
   private long intervalNanos = SECOND;
 
   private void register(IntervalPreferences terms) {
-    ClientSpec spec = ShardFixture.udp("a", 77).withProfile(1, SECOND).withTerms(terms);
+    ClientSpec spec = ShardFixture.udp("a", 77).withProfile("s", SECOND).withTerms(terms);
     row = f.register(spec);
   }
 
@@ -107,7 +107,7 @@ class IntervalAdjusterTest {
 
   @Test
   void shouldRegisterWithTheIntervalThatTheLoadAllows() {
-    ClientSpec follows = ShardFixture.udp("a", 77).withProfile(1, SECOND).withTerms(FOLLOWS);
+    ClientSpec follows = ShardFixture.udp("a", 77).withProfile("s", SECOND).withTerms(FOLLOWS);
     ClientSpec keeps = follows.withTerms(new IntervalPreferences(true, false, 0, false, 0));
     for (int steps = 0; steps <= 7; steps++) {
       f.shard.pacing().loadSteps(steps);

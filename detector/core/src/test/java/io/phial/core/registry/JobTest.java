@@ -46,7 +46,7 @@ class JobTest {
 
   @Test
   void shouldAddTheGraceToALearnedInterval() {
-    f.beat(f.register(job("j").withProfile(0, 0)), -1, 20, SECOND);
+    f.beat(f.register(job("j").withProfile("", 0)), -1, 20, SECOND);
     assertAllDieIn(21 * SECOND);
   }
 
@@ -81,7 +81,7 @@ class JobTest {
 
   @Test
   void shouldKeepAMonthlyDeadlineAcrossATakeoverAndStayListed() throws Exception {
-    int row = restore(job("j").withProfile(0, 31 * DAY), 31 * DAY);
+    int row = restore(job("j").withProfile("", 31 * DAY), 31 * DAY);
     assertThat(f.shard.verdict(row)).isEqualTo(Verdict.ALIVE);
     assertThat(f.shard.record(row, "n2", f.now, EPOCH).lastSeenEpochMillis())
         .isEqualTo(EPOCH - 31 * DAY / MILLI);
@@ -120,7 +120,7 @@ class JobTest {
 
   @Test
   void shouldForgetTheIntervalOfARetiredJob() {
-    f.shard.onGoodbye(f.register(job("j").withProfile(0, DAY)), f.now);
+    f.shard.onGoodbye(f.register(job("j").withProfile("", DAY)), f.now);
     int back = f.register(ShardFixture.tcp("j", false, 0));
     int fresh = f.register(ShardFixture.tcp("new", false, 0));
     assertThat(f.shard.spec(back).intervalNanos()).isEqualTo(f.shard.spec(fresh).intervalNanos());

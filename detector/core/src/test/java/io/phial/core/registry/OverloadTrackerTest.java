@@ -61,7 +61,7 @@ class OverloadTrackerTest {
     ShardFixture f = new ShardFixture(ShardFixture.OPTIONS.withProfiles(List.of(profile)), 0);
     PriorityQueue<Beater> fleet = new PriorityQueue<>(Comparator.comparing(Beater::nextNanos));
     for (int i = 0; i < CLIENTS; i++) {
-      ClientSpec spec = ShardFixture.udp("c" + i, i + 1).withProfile(1, INTERVAL);
+      ClientSpec spec = ShardFixture.udp("c" + i, i + 1).withProfile("p", INTERVAL);
       int row = f.register(spec.withTerms(FOLLOWS));
       fleet.add(new Beater(row, 1, INTERVAL * i / CLIENTS, INTERVAL));
     }

@@ -32,9 +32,9 @@ class ProfilesTest {
             List.of(profile("quick", 2, List.of()), profile("slow", 60, List.of())));
     ShardFixture fixture = new ShardFixture(options, 0);
     int none = fixture.register(ShardFixture.udp("none", 1));
-    int quick = fixture.register(ShardFixture.udp("quick", 2).withProfile(1, SECOND));
-    int slow = fixture.register(ShardFixture.udp("slow", 3).withProfile(2, SECOND));
-    int unknown = fixture.register(ShardFixture.udp("unknown", 4).withProfile(9, SECOND));
+    int quick = fixture.register(ShardFixture.udp("quick", 2).withProfile("quick", SECOND));
+    int slow = fixture.register(ShardFixture.udp("slow", 3).withProfile("slow", SECOND));
+    int unknown = fixture.register(ShardFixture.udp("unknown", 4).withProfile("gone", SECOND));
     for (int i = 0; i < 30; i++) {
       fixture.pass(SECOND);
       for (int row : new int[] {none, quick, slow, unknown}) {
@@ -46,7 +46,7 @@ class ProfilesTest {
     assertThat(fixture.shard.snapshot(slow, fixture.now).deadInNanos())
         .isGreaterThanOrEqualTo(60 * SECOND);
     assertThat(fixture.shard.snapshot(unknown, fixture.now).deadInNanos())
-        .as("a number that nobody configured counts as none")
+        .as("a name that nobody configured counts as none")
         .isBetween(noneDead - SECOND, noneDead + SECOND);
     fixture.pass(59 * SECOND);
     assertThat(fixture.shard.verdict(none)).isEqualTo(Verdict.DEAD);
@@ -63,15 +63,15 @@ class ProfilesTest {
             .withProfiles(
                 List.of(profile("a", 3, List.of("dev-")), profile("b", 3, List.of("dev-b*", "x"))))
             .allProfiles();
-    assertThat(profiles.choose("b", "dev-1")).isEqualTo(1);
-    assertThat(profiles.choose("b", "other")).isEqualTo(2);
-    assertThat(profiles.choose(null, "dev-1")).isEqualTo(1);
-    assertThat(profiles.choose("", "dev-b7")).isEqualTo(2);
-    assertThat(profiles.choose("nobody", "dev-1")).isEqualTo(1);
-    assertThat(profiles.choose("", "other")).isZero();
-    assertThat(profiles.choose("", "x/1")).isEqualTo(2);
-    assertThat(profiles.choose("", "xy/1")).isZero();
-    assertThat(profiles.number("nobody")).isEqualTo(-1);
+    assertThat(profiles.choose("b", "dev-1")).isEqualTo("a");
+    assertThat(profiles.choose("b", "other")).isEqualTo("b");
+    assertThat(profiles.choose(null, "dev-1")).isEqualTo("a");
+    assertThat(profiles.choose("", "dev-b7")).isEqualTo("b");
+    assertThat(profiles.choose("nobody", "dev-1")).isEqualTo("a");
+    assertThat(profiles.choose("", "other")).isEmpty();
+    assertThat(profiles.choose("", "x/1")).isEqualTo("b");
+    assertThat(profiles.choose("", "xy/1")).isEmpty();
+    assertThat(profiles.of("nobody").name()).isEqualTo(Profile.DEFAULT_NAME);
   }
 
   @Test
@@ -130,7 +130,29 @@ class ProfilesTest {
                     profile("wide", 3, List.of("*", "ESP*")),
                     profile("narrow", 3, List.of("ESP-"))))
             .allProfiles();
-    assertThat(profiles.choose("", "ESP-1")).isEqualTo(2);
-    assertThat(profiles.choose("", "other")).isEqualTo(1);
+    assertThat(profiles.choose("", "ESP-1")).isEqualTo("narrow");
+    assertThat(profiles.choose("", "other")).isEqualTo("wide");
+  }
+
+  @Test
+  void shouldKeepAStoredClientInItsProfileWhenProfilesChange() throws MalformedRecordException {
+    Profile quick = profile("quick", 2, List.of());
+    Profile slow = profile("slow", 60, List.of());
+    ClientSpec spec = ShardFixture.udp("a", 1).withProfile("slow", SECOND);
+    byte[] stored =
+        ClientRecordCodec.encode(new ClientRecord(spec, "n1", Verdict.ALIVE, 0, new byte[0]));
+
+    assertThat(loaded(stored, quick, slow).spec().profile()).isEqualTo("slow");
+    assertThat(loaded(stored, slow, quick).spec().profile()).isEqualTo("slow");
+    assertThat(loaded(stored, slow, quick).deadInNanos()).isGreaterThanOrEqualTo(60 * SECOND);
+    assertThat(loaded(stored, quick).spec().profile()).isEmpty();
+  }
+
+  private static ClientSnapshot loaded(byte[] record, Profile... profiles)
+      throws MalformedRecordException {
+    ShardFixture fixture =
+        new ShardFixture(ShardFixture.OPTIONS.withProfiles(List.of(profiles)), 0);
+    int row = fixture.register(ClientRecordCodec.decode(record).spec());
+    return fixture.shard.snapshot(row, fixture.now);
   }
 }

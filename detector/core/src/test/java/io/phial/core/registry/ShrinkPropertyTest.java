@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 class ShrinkPropertyTest {
   private static final int CLIENTS = 30_000;
 
-  private final ClientTable table = new ClientTable(CLIENTS, SharedCapacity.OWN, 7);
+  private final ClientTable table =
+      new ClientTable(CLIENTS, SharedCapacity.OWN, ShardFixture.OPTIONS.allProfiles(), 7);
   private final DeadRowQueue retired = new DeadRowQueue();
   private final TimingWheel wheel = new TimingWheel(table.records(), 10, 0);
   private final Map<String, Integer> sessions = new HashMap<>();

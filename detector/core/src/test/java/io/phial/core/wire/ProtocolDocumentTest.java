@@ -37,6 +37,8 @@ class ProtocolDocumentTest {
     long nonce = 0x0102030405060708L;
     assertShown("HELLO", new RegistrationMessage.Hello(nonce, 0, 7, 1_000, "sensor-1").encode());
     assertShown("WELCOME", new RegistrationMessage.Welcome(nonce, SESSION, key, 1_000).encode());
+    assertShown(
+        "WELCOME", new RegistrationMessage.Welcome(nonce, SESSION, key, 1_000, 400).encode());
   }
 
   @Test

@@ -3,6 +3,8 @@ package io.phial.core.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.SplittableRandom;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -111,5 +113,25 @@ class RegistrationMessageTest {
 
   private static String cut(String id) {
     return id.substring(0, Math.min(id.length(), 127));
+  }
+
+  @Test
+  void shouldWriteTheExampleWelcomeAndSkipUnknownFields() {
+    String fixed =
+        "0000000050480103" + "0000000000000001" + "12345678" + "00".repeat(16) + "000003e8";
+    String known = "010400000000" + "020400002710";
+    var welcome =
+        new RegistrationMessage.Welcome(1, 0x12345678, new SessionKey(0, 0), 1_000, 0)
+            .withQuietMillisMax(10_000);
+    assertThat(HexFormat.of().formatHex(welcome.encode())).isEqualTo(fixed + known);
+    assertThat(welcome.encode()).hasSizeLessThanOrEqualTo(RegistrationMessage.HELLO_BYTES_MIN);
+    assertThat(decode(fixed + "7f02abcd" + known + "7e00")).isEqualTo(welcome);
+    for (String bad : List.of("7f02ab", "0102abcd", "0104ffffffff", "020405265c01")) {
+      assertThat(decode(fixed + bad)).as(bad).isNull();
+    }
+  }
+
+  private static RegistrationMessage decode(String hex) {
+    return RegistrationMessage.decode(HexFormat.of().parseHex(hex), hex.length() / 2);
   }
 }

@@ -7,6 +7,7 @@ import io.phial.core.wire.RegistrationMessage.Challenge;
 import io.phial.core.wire.RegistrationMessage.Hello;
 import io.phial.core.wire.RegistrationMessage.Refused;
 import io.phial.core.wire.RegistrationMessage.Welcome;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -77,5 +78,17 @@ class SignedRegistrationTest {
       byte[] data = SignedRegistration.encode(welcome, KEY);
       assertThat(SignedRegistration.decode(data, data.length, KEY)).isEqualTo(welcome);
     }
+  }
+
+  @Test
+  void shouldSkipAnUnknownFieldUnderTheMac() {
+    byte[] known = SignedRegistration.encode(WELCOME, KEY);
+    int end = known.length - 8 + 3;
+    byte[] data = Arrays.copyOf(known, end + 8);
+    System.arraycopy(new byte[] {0x7f, 1, 42}, 0, data, end - 3, 3);
+    ByteArrayNumbers.putLittleEndian(data, end, SipHash.hash(KEY.k0(), KEY.k1(), data, 0, end), 8);
+    assertThat(SignedRegistration.decode(data, data.length, KEY)).isEqualTo(WELCOME);
+    data[end - 1]++;
+    assertThat(SignedRegistration.decode(data, data.length, KEY)).isNull();
   }
 }

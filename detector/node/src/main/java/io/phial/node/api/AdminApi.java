@@ -7,12 +7,14 @@ import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.LogLevel;
 import io.phial.node.config.Secret;
 import io.phial.node.logging.Logging;
+import io.phial.node.view.FormatLevelGuard;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,11 +28,13 @@ public final class AdminApi {
 
   private final Promise<Void> drain = Promise.promise();
   private final LogLevel configuredLevel;
+  private final IntFunction<Future<Void>> raiseFormatLevel;
   private LogLevel level;
   private volatile List<EffectiveSetting> settings = List.of();
 
   /** Creates the endpoints of a node that starts with this log level. */
-  public AdminApi(LogLevel configuredLevel) {
+  public AdminApi(LogLevel configuredLevel, IntFunction<Future<Void>> raiseFormatLevel) {
+    this.raiseFormatLevel = raiseFormatLevel;
     this.configuredLevel = configuredLevel;
     this.level = configuredLevel;
   }
@@ -65,12 +69,39 @@ public final class AdminApi {
           answers.json(request, 200, Map.of("level", levelName()));
         });
     routes.add(
+        "raiseFormatLevel",
+        (request, parameters, rights) -> {
+          if (!parameters.containsKey("level")) {
+            throw new Unreadable("give the level in the URL, as ?level=2");
+          }
+          int wanted = Integer.parseInt(parameters.get("level"));
+          audit(request, rights, "asked for format level " + wanted);
+          Future<String> refusal =
+              raiseFormatLevel.apply(wanted).map("").recover(AdminApi::refusal);
+          answers.later(
+              request,
+              refusal,
+              reason -> {
+                if (reason.isEmpty()) {
+                  answers.json(request, 200, Map.of("formatLevel", wanted));
+                } else {
+                  answers.error(request, 409, reason);
+                }
+              });
+        });
+    routes.add(
         "getConfig",
         (request, none, rights) -> {
           audit(request, rights, "read the configuration");
           answers.json(
               request, 200, Map.of("settings", settings.stream().map(this::shown).toList()));
         });
+  }
+
+  private static Future<String> refusal(Throwable cause) {
+    return cause instanceof FormatLevelGuard.RefusedException
+        ? Future.succeededFuture(cause.getMessage())
+        : Future.failedFuture(cause);
   }
 
   private LogLevel wantedLevel(HttpServerRequest request, @Nullable String name) throws Unreadable {

@@ -1,6 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.core.member.Member;
+import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
 
 /**
@@ -15,6 +16,7 @@ import io.phial.core.wire.NodeInfo;
  * @param roundTripMs the latest round-trip time to three decimals, or -1 if unknown
  * @param observed true when the answering node is one of its observers
  * @param slots the number of slots it owns
+ * @param formats the format levels that it reads
  * @param endpoints its addresses
  * @param reason one sentence that explains the state
  */
@@ -28,6 +30,7 @@ public record NodeRow(
     double roundTripMs,
     boolean observed,
     int slots,
+    FormatLevels formats,
     Endpoints endpoints,
     String reason) {
 
@@ -58,6 +61,7 @@ public record NodeRow(
         -1,
         false,
         0,
+        node.formats(),
         Endpoints.of(node),
         "known from before the restart, not seen since");
   }
@@ -74,6 +78,7 @@ public record NodeRow(
         NumberRounding.exactMillis(member.roundTripNanos()),
         member.observed(),
         slots,
+        member.node().formats(),
         Endpoints.of(member.node()),
         member.reason());
   }

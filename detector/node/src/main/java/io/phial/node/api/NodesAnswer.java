@@ -7,9 +7,15 @@ import java.util.List;
  *
  * @param self the id of the node that answers
  * @param epoch the view's epoch; 0 before the first view
+ * @param formatLevel the cluster's format level
  * @param usable false while the shared view cannot be reached
  * @param problems settings that differ between the answering node and others, one sentence each
  * @param nodes sorted by id, the answering one included
  */
 public record NodesAnswer(
-    String self, long epoch, boolean usable, List<String> problems, List<NodeRow> nodes) {}
+    String self,
+    long epoch,
+    int formatLevel,
+    boolean usable,
+    List<String> problems,
+    List<NodeRow> nodes) {}

@@ -90,7 +90,14 @@ final class ApiOptions {
    * @throws IOException with a user-facing message if the request fails
    */
   private Fields get(String path) throws IOException {
-    try (InputStream body = send(request(path, "application/json", TIMEOUT))) {
+    return call("GET", path);
+  }
+
+  /** Like {@link #get}, with any method. */
+  Fields call(String method, String path) throws IOException {
+    HttpURLConnection request = request(path, "application/json", TIMEOUT);
+    request.setRequestMethod(method);
+    try (InputStream body = send(request)) {
       return Fields.parse(body.readAllBytes());
     } catch (JsonProcessingException e) {
       throw new IOException(api + " must be the HTTP API of a Phial node: it sent no JSON", e);

@@ -94,6 +94,7 @@ public final class Main {
     commands.put("node", () -> new NodeCommand(environment, factory, StopSignals.ofProcess()));
     commands.put("agent", AgentCommand::new);
     commands.put("members", () -> new MembersCommand(environment));
+    commands.put("format-level", () -> new FormatLevelCommand(environment));
     commands.put("clients", () -> new ClientsCommand(environment));
     commands.put("explain", () -> new ExplainCommand(environment));
     commands.put("check", () -> new CheckCommand(environment));

@@ -226,6 +226,7 @@ public final class ClientMonitor {
 
   /** Loads the clients of gained slots and drops those of lost ones. */
   public void onView(@Nullable View previous, View next) {
+    warm.onFormatLevel(next.formatLevel());
     takeover.onView(previous, next);
   }
 

@@ -255,7 +255,6 @@ final class ClientPages {
   }
 
   private @Nullable String profileOf(ClientSpec spec) {
-    int known = spec.profile() < clients.profiles().size() ? spec.profile() : 0;
-    return known == 0 ? null : clients.profiles().of(known).name();
+    return spec.profile().isEmpty() ? null : spec.profile();
   }
 }

@@ -132,7 +132,12 @@ public final class ClusterQueries implements NodeQueries {
     addRemembered(rows);
     return Future.succeededFuture(
         new NodesAnswer(
-            slotOwners.selfId(), slotOwners.epoch(), store.isUsable(), members.problems(), rows));
+            slotOwners.selfId(),
+            slotOwners.epoch(),
+            slotOwners.formatLevel(),
+            store.isUsable(),
+            members.problems(),
+            rows));
   }
 
   @Override

@@ -62,15 +62,15 @@ final class ProfileSelector {
     if (spec.anonymous() && usage.profile().isEmpty()) {
       return spec;
     }
-    int number = profiles.choose(usage.profile(), spec.id());
-    Profile profile = profiles.of(number);
+    String name = profiles.choose(usage.profile(), spec.id());
+    Profile profile = profiles.of(name);
     if (!usage.profile().isEmpty() && !usage.profile().equals(profile.name())) {
       unknownProfiles.increment();
     }
     int natLimitSeconds = Math.max(0, usage.natLimitSeconds());
     if (!mayChoose || spec.isJob() || !profile.isAdaptive()) {
       // Keep the NAT timeout: it explains the client's interval to operators.
-      return spec.withProfile(number, spec.intervalNanos())
+      return spec.withProfile(name, spec.intervalNanos())
           .withTerms(
               natLimitSeconds == 0
                   ? IntervalPreferences.NONE
@@ -84,13 +84,13 @@ final class ProfileSelector {
             usage.mode() == ClientTraits.Mode.BACKGROUND,
             natLimitSeconds(usage));
     long chosen = IntervalRule.chosenNanos(profile, terms, 0, 0);
-    return spec.withProfile(number, intervalMillis(chosen) * 1_000_000L).withTerms(terms);
+    return spec.withProfile(name, intervalMillis(chosen) * 1_000_000L).withTerms(terms);
   }
 
   /** The longest interval of a client's profile; 0 when it has none. */
   long longestIntervalNanos(ClientSpec spec) {
     Profile profile = profiles.of(spec.profile());
-    return spec.profile() == 0
+    return spec.profile().isEmpty()
         ? 0
         : Math.max(profile.intervalNanosMax(), profile.backgroundNanos());
   }

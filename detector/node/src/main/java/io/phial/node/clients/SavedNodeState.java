@@ -5,6 +5,7 @@ import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.MalformedFrameException;
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.NodeInfoCodec;
+import io.phial.core.wire.WirePrimitives;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -17,12 +18,13 @@ import java.util.List;
  *
  * @param incarnation the highest incarnation that this node used
  * @param era identifies one run of the cluster; empty if unknown
+ * @param formatLevel the highest format level that the cluster has had; 0 if unknown
  * @param nodes all known nodes, including this one
  */
-public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
+public record SavedNodeState(long incarnation, String era, int formatLevel, List<Row> nodes) {
   private static final int SEEDS_MAX = 64;
 
-  static final SavedNodeState NONE = new SavedNodeState(0, "", List.of());
+  static final SavedNodeState NONE = new SavedNodeState(0, "", 0, List.of());
 
   /**
    * A saved node.
@@ -35,12 +37,20 @@ public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
     }
   }
 
-  /** Encodes the incarnation and era as the first entry, then one entry per node. */
+  /**
+   * Encodes the incarnation, era and level as the first entry, then one entry per node. Readers
+   * skip whatever follows in an entry, so each can grow.
+   */
   List<byte[]> encode() {
     List<byte[]> entries = new ArrayList<>();
     byte[] name = era.getBytes(StandardCharsets.US_ASCII);
     entries.add(
-        ByteBuffer.allocate(Long.BYTES + name.length).putLong(incarnation).put(name).array());
+        ByteBuffer.allocate(Long.BYTES + 2 + name.length)
+            .putLong(incarnation)
+            .put((byte) name.length)
+            .put(name)
+            .put((byte) formatLevel)
+            .array());
     for (Row row : nodes) {
       byte[] state = row.state().getBytes(StandardCharsets.US_ASCII);
       ByteBuffer out = ByteBuffer.allocate(9 + state.length + NodeInfoCodec.BYTES_MAX);
@@ -60,7 +70,8 @@ public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
     try {
       ByteBuffer own = ByteBuffer.wrap(entries.get(0));
       long incarnation = own.getLong();
-      String era = StandardCharsets.US_ASCII.decode(own).toString();
+      String era = WirePrimitives.readString(own);
+      int formatLevel = WirePrimitives.readByte(own);
       List<Row> rows = new ArrayList<>();
       for (byte[] entry : entries.subList(1, entries.size())) {
         ByteBuffer in = ByteBuffer.wrap(entry);
@@ -70,7 +81,7 @@ public record SavedNodeState(long incarnation, String era, List<Row> nodes) {
         rows.add(
             new Row(NodeInfoCodec.read(in), new String(state, StandardCharsets.US_ASCII), known));
       }
-      return new SavedNodeState(incarnation, era, List.copyOf(rows));
+      return new SavedNodeState(incarnation, era, formatLevel, List.copyOf(rows));
     } catch (RuntimeException | MalformedFrameException e) {
       throw new IOException("malformed node snapshot", e);
     }

@@ -161,7 +161,7 @@ final class SessionlessBeats implements SessionlessBeatSink {
                 || spec.intervalNanos() == known.intervalNanos()
                 || shard.shard().isFoundOut(row);
     boolean isAt = shard.connection(spec.id()) != null || known.transport() == Transport.UDP;
-    boolean sameProfile = spec.profile() == known.profile();
+    boolean sameProfile = spec.profile().equals(known.profile());
     boolean sameGrace =
         spec.graceNanos() == known.graceNanos() || (!spec.isJob() && spec.intervalNanos() == 0);
     return isAt

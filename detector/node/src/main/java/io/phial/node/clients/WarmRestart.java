@@ -74,6 +74,7 @@ final class WarmRestart {
   private final Set<Path> reported = ConcurrentHashMap.newKeySet();
   private volatile SavedNodeState memory = SavedNodeState.NONE;
   private volatile String era = "";
+  private volatile int formatLevel;
   private Round round = new Round();
   private int slice;
   private volatile boolean started;
@@ -136,6 +137,14 @@ final class WarmRestart {
     }
   }
 
+  /** Saves a higher format level at once, so that it survives a crash of all nodes. */
+  void onFormatLevel(int level) {
+    if (started && level > formatLevel) {
+      formatLevel = level;
+      vertx.executeBlocking(this::saveNodes).onFailure(this::onFailure);
+    }
+  }
+
   /** Reads the saved nodes. Fails if the directory is unusable. */
   Future<SavedNodeState> load() {
     if (!enabled) {
@@ -145,6 +154,7 @@ final class WarmRestart {
         () -> {
           Files.createDirectories(nodesFile.path().toAbsolutePath().getParent());
           memory = readNodes();
+          formatLevel = memory.formatLevel();
           return memory;
         });
   }
@@ -155,6 +165,7 @@ final class WarmRestart {
     return new SavedNodeState(
         own.incarnation(),
         own.era(),
+        own.formatLevel(),
         parts.stream().flatMap(part -> part.nodes().stream()).toList());
   }
 
@@ -402,23 +413,27 @@ final class WarmRestart {
   }
 
   private Future<Void> save(List<byte[]> records) {
-    GossipLoop.Snapshot now = gossip.get();
     if (!writing.compareAndSet(false, true)) {
       return vertx.timer(BUSY_MILLIS, TimeUnit.MILLISECONDS).compose(waited -> save(records));
     }
-    List<SavedNodeState.Row> nodes = now.members().stream().map(SavedNodeState.Row::of).toList();
     return eraNow()
         .compose(
             current ->
                 vertx.<Void>executeBlocking(
                     () -> {
-                      long millis = System.currentTimeMillis();
-                      SavedNodeState own = new SavedNodeState(now.incarnation(), current, nodes);
-                      nodesFile.write(millis, own.encode());
-                      clientsFile.write(millis, records);
+                      saveNodes();
+                      clientsFile.write(System.currentTimeMillis(), records);
                       return null;
                     }))
         .onComplete(done -> writing.set(false));
+  }
+
+  private synchronized SavedNodeState saveNodes() throws IOException {
+    GossipLoop.Snapshot now = gossip.get();
+    List<SavedNodeState.Row> nodes = now.members().stream().map(SavedNodeState.Row::of).toList();
+    SavedNodeState own = new SavedNodeState(now.incarnation(), era, formatLevel, nodes);
+    nodesFile.write(System.currentTimeMillis(), own.encode());
+    return own;
   }
 
   // Read the era again. After simultaneous starts or a merge, another node's value may have won.

@@ -60,7 +60,7 @@ final class StoreProbe {
             answer -> answer)
         .onComplete(
             done -> {
-              // Older members do not support this query. The caller then reads the whole view.
+              // After a failure, the caller reads the whole view.
               epoch = done.succeeded() ? done.result() : ClusterStore.EPOCH_UNKNOWN;
               probing.set(false);
             });

@@ -3,6 +3,7 @@ package io.phial.node.view;
 import io.phial.core.member.MemberState;
 import io.phial.core.member.PartitionTracker;
 import io.phial.core.placement.View;
+import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.gossip.GossipLoop;
 import java.util.Set;
@@ -31,6 +32,7 @@ public final class SlotOwners {
   private final String selfId;
   private volatile @Nullable Held held;
   private volatile int life;
+  private volatile int firstFormatLevel = FormatLevels.SUPPORTED.lowest();
 
   public SlotOwners(String selfId) {
     this.selfId = selfId;
@@ -69,6 +71,19 @@ public final class SlotOwners {
   public long epoch() {
     View current = view();
     return current == null ? 0 : current.epoch();
+  }
+
+  /**
+   * The cluster's format level. Ask here before writing anything that needs a level above the
+   * lowest. Before the first view, it is the level at which this node would start a cluster.
+   */
+  public int formatLevel() {
+    View current = view();
+    return current == null ? firstFormatLevel : current.formatLevel();
+  }
+
+  void startAtFormatLevel(int level) {
+    firstFormatLevel = level;
   }
 
   public void adopt(View next) {

@@ -57,6 +57,11 @@ public final class ViewCoordinator extends VerticleBase {
   interface Listener {
     /** A view took effect. */
     void onView(@Nullable View previous, View next);
+
+    /** Whether this node can use a stored view. If it cannot, the coordinator stops. */
+    default boolean accepts(View stored) {
+      return true;
+    }
   }
 
   private final SlotOwners slotOwners;
@@ -280,9 +285,10 @@ public final class ViewCoordinator extends VerticleBase {
         .onComplete(
             result -> {
               busy = false;
+              stopped |= result.succeeded() && !result.result().map(listener::accepts).orElse(true);
               // Discard a read that started before this node was declared dead: it came from the
               // old store.
-              if (result.succeeded() && life == slotOwners.life()) {
+              if (result.succeeded() && !stopped && life == slotOwners.life()) {
                 unsure = false;
                 storedEpoch = result.result().map(View::epoch).orElse(0L);
                 result.result().ifPresent(this::adopt);
@@ -351,7 +357,7 @@ public final class ViewCoordinator extends VerticleBase {
     if (clock.getAsLong() - overdueSinceNanos < rank * STAND_IN_NANOS) {
       return;
     }
-    write(Placement.compute(wanted, current));
+    write(Placement.compute(wanted, current).withFormatLevel(slotOwners.formatLevel()));
   }
 
   /**
@@ -439,6 +445,8 @@ public final class ViewCoordinator extends VerticleBase {
     if (now - unheardSinceNanos < UNHEARD_NANOS) {
       wanted.putAll(before);
     }
-    return List.copyOf(wanted.values());
+    return wanted.values().stream()
+        .filter(node -> node.formats().reads(slotOwners.formatLevel()))
+        .toList();
   }
 }

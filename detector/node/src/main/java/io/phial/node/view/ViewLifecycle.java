@@ -1,7 +1,9 @@
 package io.phial.node.view;
 
 import io.phial.core.placement.View;
+import io.phial.core.wire.FormatLevels;
 import io.phial.node.cluster.ClusterStore;
+import io.phial.node.config.StartException;
 import io.phial.node.gossip.MembershipSource;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -12,18 +14,32 @@ import org.jspecify.annotations.Nullable;
 
 /** Starts and stops the view coordinator. Thread-safe; calls before the start do nothing. */
 public final class ViewLifecycle {
+  private static final long RESTORE_MILLIS = 1_000;
+
   private final Vertx vertx;
   private final SlotOwners slots;
   private final ClusterStore store;
   private final MembershipSource members;
+  private final FormatLevelGuard formatLevel;
   private volatile Optional<ViewCoordinator> viewCoordinator = Optional.empty();
 
   /** Creates the lifecycle without starting the coordinator. */
-  public ViewLifecycle(Vertx vertx, String selfId, ClusterStore store, MembershipSource members) {
+  public ViewLifecycle(
+      Vertx vertx,
+      String selfId,
+      FormatLevels formats,
+      ClusterStore store,
+      MembershipSource members) {
     this.vertx = vertx;
     this.slots = new SlotOwners(selfId);
     this.store = store;
     this.members = members;
+    this.formatLevel = new FormatLevelGuard(formats, slots, store, members::sharing);
+  }
+
+  /** The guard of the cluster's format level. */
+  public FormatLevelGuard formatLevel() {
+    return formatLevel;
   }
 
   /** The current slot owners. */
@@ -32,21 +48,35 @@ public final class ViewLifecycle {
   }
 
   /**
-   * Starts to follow the view, and completes when this node is in it.
+   * Starts to follow the view, and completes when this node is in it. Fails if this node cannot
+   * read the view's format level.
    *
    * @param onView takes the previous view, null at first, and the new one
    */
   public Future<Void> start(BiConsumer<@Nullable View, View> onView) {
     Promise<Void> inView = Promise.promise();
-    BiConsumer<@Nullable View, View> listener =
-        (previous, next) -> {
-          onView.accept(previous, next);
-          if (next.nodes().stream().anyMatch(node -> node.id().equals(slots.selfId()))) {
-            inView.tryComplete();
+    ViewCoordinator.Listener listener =
+        new ViewCoordinator.Listener() {
+          @Override
+          public void onView(@Nullable View previous, View next) {
+            onView.accept(previous, next);
+            if (next.nodes().stream().anyMatch(node -> node.id().equals(slots.selfId()))) {
+              inView.tryComplete();
+            }
+          }
+
+          @Override
+          public boolean accepts(View stored) {
+            String refusal = formatLevel.refusal(stored);
+            if (refusal != null && !inView.tryFail(new StartException(refusal))) {
+              formatLevel.exclude(refusal);
+            }
+            return refusal == null;
           }
         };
     ViewCoordinator started =
-        new ViewCoordinator(slots, store, members::sharing, listener::accept, System::nanoTime);
+        new ViewCoordinator(slots, store, members::sharing, listener, System::nanoTime);
+    vertx.setPeriodic(RESTORE_MILLIS, timer -> formatLevel.restore());
     viewCoordinator = Optional.of(started);
     return vertx.deployVerticle(started).compose(deployed -> inView.future());
   }

@@ -394,6 +394,31 @@ paths:
           schema: {type: string, enum: [trace, debug, info, warn, error]}
       responses: *levelResponses
 
+  /v1/admin/format-level:
+    put:
+      operationId: raiseFormatLevel
+      security: [{token: [admin]}, {certificate: [admin]}]
+      tags: [admin]
+      summary: Raise the cluster's format level
+      description: The level never falls. Versions that cannot read it can no longer join.
+      parameters:
+        - name: level
+          in: query
+          required: true
+          description: The new level. The current one changes nothing.
+          schema: {type: integer, minimum: 1, maximum: 255, examples: [1]}
+      responses:
+        '200':
+          description: The cluster has this level.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/FormatLevel'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: A node cannot read the level, the level is lower, or this node is cut off.
+          content: {application/problem+json: {schema: {$ref: 'schemas.yaml#/Problem'}}}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/admin/config:
     get:
       operationId: getConfig

@@ -284,10 +284,11 @@ Peer:
 NodeList:
   description: The nodes as one of them sees them.
   type: object
-  required: [self, epoch, usable, problems, nodes]
+  required: [self, epoch, formatLevel, usable, problems, nodes]
   properties:
     self: {type: string, description: The answering node.}
     epoch: {type: integer, format: int64, description: "The view's version, 0 before the first."}
+    formatLevel: {type: integer, description: The cluster's format level.}
     usable: {type: boolean, description: The shared store responds.}
     problems:
       type: array
@@ -302,7 +303,7 @@ Node:
   description: A member of the cluster.
   type: object
   required: [id, zone, state, reason, incarnation, phi, silenceMs, roundTripMs, observed, slots,
-    endpoints]
+    formats, endpoints]
   properties:
     id: {type: string, description: The node's name.}
     zone: {type: string, description: Its failure domain. May be empty.}
@@ -320,7 +321,16 @@ Node:
     roundTripMs: {type: number, description: "The latest round-trip time, or -1."}
     observed: {type: boolean, description: The answering node is one of its observers.}
     slots: {type: integer, description: The number of slots it owns.}
+    formats: {$ref: '#/FormatLevels', description: The format levels that it reads.}
     endpoints: {$ref: '#/Endpoints', description: Its addresses.}
+
+FormatLevels:
+  description: A range of format levels.
+  type: object
+  required: [lowest, highest]
+  properties:
+    lowest: {type: integer, description: The first level.}
+    highest: {type: integer, description: The last level.}
 
 Endpoints:
   description: A node's addresses, each as `host:port`.
@@ -424,6 +434,12 @@ LogLevel:
   type: object
   required: [level]
   properties: {level: {type: string, description: As in `log.level`.}}
+
+FormatLevel:
+  description: The cluster's format level.
+  type: object
+  required: [formatLevel]
+  properties: {formatLevel: {type: integer, description: The level that nodes write.}}
 
 Configuration:
   description: The settings of one node.

@@ -55,7 +55,7 @@ public final class RecordingSink implements BeatSink {
       return spec;
     }
     int declaredMillis = (int) (spec.intervalNanos() / 1_000_000);
-    return spec.withProfile(0, chosenNanos)
+    return spec.withProfile("", chosenNanos)
         .withTerms(new IntervalPreferences(true, false, declaredMillis, false, 0));
   }
 

@@ -34,7 +34,7 @@ public final class ApiFixture implements AutoCloseable {
           .version(HttpClient.Version.HTTP_1_1)
           .connectTimeout(Duration.ofSeconds(10))
           .build();
-  final AdminApi admin = new AdminApi(LogLevel.INFO);
+  final AdminApi admin = new AdminApi(LogLevel.INFO, level -> Future.succeededFuture());
   final int port;
   private final Vertx vertx = BudgetedTransport.open(new VertxOptions().setEventLoopPoolSize(2));
   private final HttpApi api;

@@ -103,7 +103,13 @@ class ApiRightsTest {
   @Test
   void shouldRefuseEveryAdminOperationToOtherCallersAndToPages() throws Exception {
     for (String operation :
-        List.of("POST drain", "GET config", "HEAD config", "GET log-level", "PUT log-level")) {
+        List.of(
+            "POST drain",
+            "GET config",
+            "HEAD config",
+            "GET log-level",
+            "PUT log-level",
+            "PUT format-level?level=1")) {
       String line = operation.replace(" ", " /v1/admin/");
       assertThat(status(api, line, "x: y")).contains("401");
       assertThat(status(api, line, "authorization: Bearer bad")).contains("401");

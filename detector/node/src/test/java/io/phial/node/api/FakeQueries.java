@@ -65,6 +65,7 @@ final class FakeQueries implements NodeQueries {
         new NodesAnswer(
             "n1",
             7,
+            1,
             true,
             List.of(),
             List.of(row("n1", MemberState.ALIVE), row("n2", MemberState.SUSPECT))));

@@ -67,7 +67,8 @@ class HttpApiTest {
   void shouldListNodes() throws Exception {
     JsonNode answer = json("/v1/nodes");
 
-    assertThat(keys(answer)).containsExactly("self", "epoch", "usable", "problems", "nodes");
+    assertThat(keys(answer))
+        .containsExactly("self", "epoch", "formatLevel", "usable", "problems", "nodes");
     assertThat(answer.path("nodes")).hasSize(2);
     JsonNode node = answer.path("nodes").get(0);
     assertThat(keys(node))
@@ -81,6 +82,7 @@ class HttpApiTest {
             "roundTripMs",
             "observed",
             "slots",
+            "formats",
             "endpoints",
             "reason");
     assertThat(node.path("phi").doubleValue()).isEqualTo(2.0);

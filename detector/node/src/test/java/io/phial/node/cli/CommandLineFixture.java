@@ -25,6 +25,11 @@ public final class CommandLineFixture {
         CommandLineFixture::none);
   }
 
+  /** Returns what the commands wrote to stdout. */
+  public String output() {
+    return out.toString();
+  }
+
   /** Returns what the commands wrote to stderr. */
   public String errors() {
     return err.toString();

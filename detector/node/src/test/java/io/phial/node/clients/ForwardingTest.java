@@ -222,7 +222,7 @@ class ForwardingTest {
 
   private final ClientSpec paced =
       udp(id)
-          .withProfile(2, 1_000_000_000L)
+          .withProfile("service", 1_000_000_000L)
           .withTerms(new IntervalPreferences(true, true, 0, false, 0));
 
   private ShardsFixture owner() {

@@ -26,7 +26,9 @@ class PacedConnectionTest {
   private final View view = view("n1", "n2");
   private final String id = idOf(view, "n1", 0);
   private final ClientSpec spec =
-      tcp(id).withProfile(2, SECOND).withTerms(new IntervalPreferences(true, true, 0, false, 0));
+      tcp(id)
+          .withProfile("service", SECOND)
+          .withTerms(new IntervalPreferences(true, true, 0, false, 0));
   private final RecordingStore store = new RecordingStore();
   private final ShardsFixture loaded =
       new ShardsFixture(

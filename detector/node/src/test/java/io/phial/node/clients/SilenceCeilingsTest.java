@@ -49,15 +49,15 @@ class SilenceCeilingsTest {
 
   private ClientSpec declared(ClientSpec spec, long seconds, String profile) {
     return node.clientRouter.profiled(
-        spec.withProfile(0, seconds * SECOND),
+        spec.withProfile("", seconds * SECOND),
         new ClientTraits(profile, ClientTraits.Mode.UNSAID, 0),
         false);
   }
 
   @Test
   void shouldIgnoreALaxerOrReservedProfile() {
-    assertThat(declared(udp("a"), 1, "iot").profile()).isZero();
-    assertThat(declared(udp("a"), 1, "shop").profile()).isZero();
+    assertThat(declared(udp("a"), 1, "iot").profile()).isEmpty();
+    assertThat(declared(udp("a"), 1, "shop").profile()).isEmpty();
     assertThat(node.clientRouter.register(declared(udp("shop/a"), 6, "im")).result())
         .isEqualTo(new Registration.Refused("above profiles.shop.silence-max of 10s", 60_000));
   }

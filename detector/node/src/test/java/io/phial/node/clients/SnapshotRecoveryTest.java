@@ -138,7 +138,7 @@ class SnapshotRecoveryTest {
 
   @Test
   void shouldKeepTheIncarnationWhenASavedNodeDoesNotDecode() throws Exception {
-    List<byte[]> entries = new ArrayList<>(new SavedNodeState(7, "era", List.of()).encode());
+    List<byte[]> entries = new ArrayList<>(new SavedNodeState(7, "era", 1, List.of()).encode());
     entries.add(new byte[] {1});
     new SnapshotFile(directory.resolve("nodes.snapshot"), 2).write(1, entries);
     assertThat(started(CLIENTS).memory().incarnation()).isEqualTo(7);

@@ -145,7 +145,7 @@ class StoredBytesFuzzTest {
   void shouldReadTheMemoryOfNodesOrRefuseIt(@ForAll long seed) {
     SavedNodeState memory =
         new SavedNodeState(
-            7, "era", List.of(new SavedNodeState.Row(ShardsFixture.node("n1"), "ALIVE", 7)));
+            7, "era", 1, List.of(new SavedNodeState.Row(ShardsFixture.node("n1"), "ALIVE", 7)));
     List<byte[]> valid = memory.encode();
     Fuzz fuzz = new Fuzz(seed);
     byte[] own = fuzz.bytes(valid);

@@ -7,6 +7,8 @@ import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
 import io.phial.node.clients.ShardsFixture;
 import io.phial.node.cluster.RecordingStore;
@@ -404,5 +406,21 @@ class ViewCoordinatorTest {
     pass(viewCoordinator);
     assertThat(adopted).hasSize(3).last().isEqualTo(store.view);
     assertThat(before).last().isEqualTo(own);
+  }
+
+  @Test
+  void shouldKeepTheFormatLevelAndGiveNoSlotsToANodeThatCannotReadIt() {
+    store.view = ShardsFixture.view("n1").withFormatLevel(2);
+    gossip =
+        sees(reading("n1", 1, 3), reading("n2", 1, 1), reading("n3", 2, 3), reading("n4", 3, 3));
+    pass(viewCoordinator("n1"));
+    assertThat(nodes()).containsExactly("n1", "n3");
+    assertThat(store.view.formatLevel()).isEqualTo(2);
+  }
+
+  private static Member reading(String id, int lowest, int highest) {
+    Endpoint at = node(id).gossip();
+    NodeInfo node = new NodeInfo(id, "", at, at, at, at, 1, new FormatLevels(lowest, highest));
+    return new Member(node, 1, MemberState.ALIVE, 0, 0, 0, false, "");
   }
 }

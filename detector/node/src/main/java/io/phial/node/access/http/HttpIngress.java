@@ -197,7 +197,9 @@ public final class HttpIngress {
   private ClientSpec profiled(ClientSpec spec, ClientTraits usage) {
     boolean follows = !usage.profile().isEmpty();
     ClientSpec profiled = sink.profiled(spec, usage, follows);
-    if (!profiled.isJob() && profiled.profile() == 0 && spec.intervalNanos() >= JOB_NANOS_MIN) {
+    if (!profiled.isJob()
+        && profiled.profile().isEmpty()
+        && spec.intervalNanos() >= JOB_NANOS_MIN) {
       return profiled.withGrace(ClientSpec.defaultGraceNanos(spec.intervalNanos()));
     }
     return follows ? profiled.withTerms(profiled.terms().following()) : profiled;

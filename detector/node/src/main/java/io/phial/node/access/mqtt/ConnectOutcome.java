@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param id the client id, or a generated id for an observer
  * @param isObserver true if the client has no id of its own
  * @param terms the parameters of this connection
- * @param profile the profile number
+ * @param profile the profile's name
  * @param zone the client's failure domain; may be empty
  * @param graceNanos the grace of a job, otherwise 0
  */
@@ -37,7 +37,7 @@ record ConnectOutcome(
     String id,
     boolean isObserver,
     SessionParameters terms,
-    int profile,
+    String profile,
     String zone,
     long graceNanos) {
   private static final int VERSION_5 = 5;

@@ -1,0 +1,26 @@
+package io.phial.core.wire;
+
+/**
+ * The format levels that a node reads and writes. A change that other nodes cannot skip needs a new
+ * level, and a node may write it only once the view has that level.
+ *
+ * @param lowest 1 or more
+ * @param highest {@code lowest} to {@value #LEVEL_MAX}
+ */
+public record FormatLevels(int lowest, int highest) {
+  /** A level takes one byte. */
+  public static final int LEVEL_MAX = 255;
+
+  /** The levels of this version. Neighbouring releases must have one in common. */
+  public static final FormatLevels SUPPORTED = new FormatLevels(1, 1);
+
+  /** Whether the level is in this range. */
+  public boolean reads(int level) {
+    return level >= lowest && level <= highest;
+  }
+
+  @Override
+  public String toString() {
+    return lowest == highest ? "level " + lowest : "levels " + lowest + " to " + highest;
+  }
+}
