@@ -153,7 +153,7 @@ final class ChartReview {
   private void policy(JsonNode spec) {
     expectPods(spec.at("/podSelector/matchLabels"), "policy");
     JsonNode nodes = Manifests.parse("podSelector: " + spec.path("podSelector"));
-    JsonNode anyPod = Manifests.parse("namespaceSelector: {}");
+
     Set<String> open = new HashSet<>();
     for (JsonNode rule : spec.path("ingress")) {
       List<JsonNode> from = rule.path("from").valueStream().toList();

@@ -1,6 +1,7 @@
 package io.phial.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.report.Message;
 import io.phial.core.wire.SessionMasterSecret;
@@ -190,6 +191,12 @@ final class ClientMonitor {
     return warm.saveAll()
         .compose(saved -> checkpoint.writeAll())
         .compose(written -> vertx.timer(RECORDS_SETTLE_MILLIS));
+  }
+
+  /** Loads the clients of gained slots and drops those of lost ones. */
+  void onView(@Nullable View previous, View next) {
+    warm.onFormatLevel(next.formatLevel());
+    routing.onView(previous, next);
   }
 
   /** Handles a membership update of the nodes that share clients. Runs on the gossip loop. */

@@ -525,7 +525,7 @@ final class ReportHandler {
         && (holder(row) != null || known.transport() == Transport.UDP)
         && sameGrace
         && sameInterval
-        && spec.profile() == known.profile()
+        && profiles.of(spec.profile()).equals(profiles.of(known.profile()))
         && spec.incarnation() <= known.incarnation();
   }
 

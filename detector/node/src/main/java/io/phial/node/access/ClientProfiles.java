@@ -54,7 +54,7 @@ public final class ClientProfiles {
    * id, or else the one it names. A name that does not apply is counted and ignored.
    *
    * @param mayChoose true if the node may override the declared interval
-   * @return the client with its profile number and effective interval
+   * @return the client with its profile name and effective interval
    */
   public ClientSpec profiled(ClientSpec declared, ClientTraits usage, boolean mayChoose) {
     ClientSpec spec = usage.zone().isEmpty() ? declared : declared.withZone(usage.zone());
@@ -66,15 +66,15 @@ public final class ClientProfiles {
     if (spec.anonymous() && usage.profile().isEmpty()) {
       return spec;
     }
-    int number = profiles.choose(usage.profile(), spec.id());
-    Profile profile = profiles.of(number);
+    String name = profiles.choose(usage.profile(), spec.id());
+    Profile profile = profiles.of(name);
     if (!usage.profile().isEmpty() && !usage.profile().equals(profile.name())) {
       unknownProfiles.increment();
     }
     int natLimitSeconds = Math.max(0, usage.natLimitSeconds());
     if (!mayChoose || spec.isJob() || !profile.isAdaptive()) {
       // Keep the NAT timeout: it explains the client's interval to operators.
-      return spec.withProfile(number, spec.intervalNanos())
+      return spec.withProfile(name, spec.intervalNanos())
           .withTerms(
               natLimitSeconds == 0
                   ? IntervalPreferences.NONE
@@ -88,13 +88,13 @@ public final class ClientProfiles {
             usage.mode() == ClientTraits.Mode.BACKGROUND,
             natLimitSeconds(usage));
     long chosen = IntervalRule.chosenNanos(profile, terms, 0, 0);
-    return spec.withProfile(number, intervalMillis(chosen) * MILLI).withTerms(terms);
+    return spec.withProfile(name, intervalMillis(chosen) * MILLI).withTerms(terms);
   }
 
   /** The longest interval of a client's profile; 0 when it has none. */
   public long longestIntervalNanos(ClientSpec spec) {
     Profile profile = profiles.of(spec.profile());
-    return spec.profile() == 0
+    return spec.profile().isEmpty()
         ? 0
         : Math.max(profile.intervalNanosMax(), profile.backgroundNanos());
   }
@@ -107,12 +107,12 @@ public final class ClientProfiles {
   }
 
   /** Returns the longest payload of a profile in bytes. The node-wide limit also applies. */
-  public int payloadBytesMax(int profile) {
+  public int payloadBytesMax(String profile) {
     return profiles.of(profile).payloadBytesMax();
   }
 
   /** Returns whether a payload fits the profile's limit. Counts oversized payloads. */
-  public boolean isPayloadWithin(int profile, int bytes) {
+  public boolean isPayloadWithin(String profile, int bytes) {
     if (bytes <= payloadBytesMax(profile)) {
       return true;
     }
@@ -153,12 +153,12 @@ public final class ClientProfiles {
   }
 
   /** Returns why the profile forbids this quiet time, or null. */
-  public @Nullable String quietProblem(int profile, int millis) {
+  public @Nullable String quietProblem(String profile, int millis) {
     return exceeds(profile, millis * MILLI) ? "quiet is " + above(profile) : null;
   }
 
   /** Returns the longest quiet time that a profile allows, in milliseconds. */
-  public long quietMillisMax(int profile) {
+  public long quietMillisMax(String profile) {
     return profiles.of(profile).silenceNanosMax() / MILLI;
   }
 
@@ -172,7 +172,7 @@ public final class ClientProfiles {
     return scheduleProblem(spec) == null ? null : new Refused(above(spec.profile()), RETRY_MILLIS);
   }
 
-  private boolean exceeds(int profile, long nanos) {
+  private boolean exceeds(String profile, long nanos) {
     boolean isAbove = nanos > profiles.of(profile).silenceNanosMax();
     if (isAbove) {
       silenceExceeded.increment();
@@ -180,8 +180,8 @@ public final class ClientProfiles {
     return isAbove;
   }
 
-  private String above(int number) {
-    Profile profile = profiles.of(number);
+  private String above(String name) {
+    Profile profile = profiles.of(name);
     boolean inherited = profile.silenceNanosMax() == profiles.of(0).silenceNanosMax();
     String group = inherited ? "clients" : "profiles." + profile.name();
     return "above " + group + ".silence-max of " + DurationText.exact(profile.silenceNanosMax());

@@ -140,7 +140,12 @@ public final class ClusterQueries implements NodeQueries {
     addRemembered(rows);
     return Future.succeededFuture(
         new NodesAnswer(
-            slotOwners.selfId(), slotOwners.epoch(), store.isUsable(), problems.get(), rows));
+            slotOwners.selfId(),
+            slotOwners.epoch(),
+            slotOwners.formatLevel(),
+            store.isUsable(),
+            problems.get(),
+            rows));
   }
 
   @Override

@@ -12,11 +12,6 @@ import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.Endpoint;
-import io.phial.core.wire.ForwardedBeatWithPayload;
-import io.phial.core.wire.ForwardedBeats;
-import io.phial.core.wire.ForwardedSilenceAnnouncement;
-import io.phial.core.wire.UnknownSessions;
-import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.cluster.RecordingStore;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -222,7 +217,7 @@ class ForwardingTest {
 
   private final ClientSpec paced =
       udp(id)
-          .withProfile(2, 1_000_000_000L)
+          .withProfile("service", 1_000_000_000L)
           .withTerms(new IntervalPreferences(true, true, 0, false, 0));
 
   private ShardsFixture owner() {

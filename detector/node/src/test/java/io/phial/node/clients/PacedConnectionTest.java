@@ -9,9 +9,6 @@ import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.IntervalPreferences;
 import io.phial.core.registry.ShardOptions;
-import io.phial.node.access.BeatSink.Connected;
-import io.phial.node.access.BeatSink.Listener;
-import io.phial.node.access.BeatSink.Registration.Refused;
 import io.phial.node.cluster.RecordingStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,7 +23,9 @@ class PacedConnectionTest {
   private final View view = view("n1", "n2");
   private final String id = idOf(view, "n1", 0);
   private final ClientSpec spec =
-      tcp(id).withProfile(2, SECOND).withTerms(new IntervalPreferences(true, true, 0, false, 0));
+      tcp(id)
+          .withProfile("service", SECOND)
+          .withTerms(new IntervalPreferences(true, true, 0, false, 0));
   private final RecordingStore store = new RecordingStore();
   private final ShardsFixture loaded =
       new ShardsFixture(

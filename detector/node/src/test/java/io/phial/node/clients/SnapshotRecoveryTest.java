@@ -9,6 +9,9 @@ import io.phial.core.registry.ClientRecordCodec;
 import io.phial.node.cluster.RecordingStore;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.gossip.GossipLoop;
+import io.phial.node.owner.SavedNodeState;
+import io.phial.node.owner.SnapshotFile;
+import io.phial.node.owner.WarmRestart;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Files;
@@ -138,7 +141,7 @@ class SnapshotRecoveryTest {
 
   @Test
   void shouldKeepTheIncarnationWhenASavedNodeDoesNotDecode() throws Exception {
-    List<byte[]> entries = new ArrayList<>(new SavedNodeState(7, "era", List.of()).encode());
+    List<byte[]> entries = new ArrayList<>(new SavedNodeState(7, "era", 1, List.of()).encode());
     entries.add(new byte[] {1});
     new SnapshotFile(directory.resolve("nodes.snapshot"), 2).write(1, entries);
     assertThat(started(CLIENTS).memory().incarnation()).isEqualTo(7);

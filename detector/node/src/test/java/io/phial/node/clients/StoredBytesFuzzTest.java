@@ -7,7 +7,6 @@ import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.registry.Verdict;
 import io.phial.node.ClientEndpoints;
-import io.phial.node.access.BeatSink.Registration;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
@@ -16,6 +15,8 @@ import io.phial.node.cluster.SharedValueDecoder;
 import io.phial.node.events.EventLine;
 import io.phial.node.events.EventOrigin;
 import io.phial.node.events.VerdictEvent;
+import io.phial.node.owner.SavedNodeState;
+import io.phial.node.owner.SnapshotFile;
 import io.phial.testkit.Fuzz;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -145,7 +146,7 @@ class StoredBytesFuzzTest {
   void shouldReadTheMemoryOfNodesOrRefuseIt(@ForAll long seed) {
     SavedNodeState memory =
         new SavedNodeState(
-            7, "era", List.of(new SavedNodeState.Row(ShardsFixture.node("n1"), "ALIVE", 7)));
+            7, "era", 1, List.of(new SavedNodeState.Row(ShardsFixture.node("n1"), "ALIVE", 7)));
     List<byte[]> valid = memory.encode();
     Fuzz fuzz = new Fuzz(seed);
     byte[] own = fuzz.bytes(valid);

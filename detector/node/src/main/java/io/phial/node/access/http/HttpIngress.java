@@ -119,7 +119,7 @@ public final class HttpIngress {
 
   /** Answers a beat that exceeds a limit of its profile, and then returns false. */
   private boolean isWithinProfile(HttpServerRequest request, Report.DeclaredBeat beat) {
-    int profile = beat.spec().profile();
+    String profile = beat.spec().profile();
     String tooLong = profiles.scheduleProblem(beat.spec());
     tooLong = tooLong == null ? profiles.quietProblem(profile, beat.quietMillis()) : tooLong;
     if (tooLong != null) {
@@ -195,7 +195,9 @@ public final class HttpIngress {
   private ClientSpec profiled(ClientSpec spec, ClientTraits usage) {
     boolean follows = !usage.profile().isEmpty();
     ClientSpec profiled = profiles.profiled(spec, usage, follows);
-    if (!profiled.isJob() && profiled.profile() == 0 && spec.intervalNanos() >= JOB_NANOS_MIN) {
+    if (!profiled.isJob()
+        && profiled.profile().isEmpty()
+        && spec.intervalNanos() >= JOB_NANOS_MIN) {
       return profiled.withGrace(ClientSpec.defaultGraceNanos(spec.intervalNanos()));
     }
     return follows ? profiled.withTerms(profiled.terms().following()) : profiled;

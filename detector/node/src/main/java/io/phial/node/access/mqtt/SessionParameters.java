@@ -9,7 +9,7 @@ package io.phial.node.access.mqtt;
  * @param askedSeconds the requested keep-alive, or 0
  * @param profile the client's profile
  */
-record SessionParameters(boolean isV5, int keepAliveSeconds, int askedSeconds, int profile) {
+record SessionParameters(boolean isV5, int keepAliveSeconds, int askedSeconds, String profile) {
   private static final long SECOND = 1_000_000_000L;
   private static final double PUNCTUAL = 1.25;
   private static final long UNWATCHED_NANOS = 3600 * SECOND;
