@@ -25,15 +25,15 @@ final class ClientLines {
 
   /** Returns the limit in a node's refusal of a quiet time, or 0 for any other line. */
   static int quietMillisMax(String reply) {
-    if (!reply.startsWith("ERR quiet is above ")) {
+    if (!isQuietRefusal(reply)) {
       return 0;
     }
     long millis = BeatLine.millis(reply.substring(reply.lastIndexOf(' ') + 1));
     return millis > 0 && millis < BeatCodec.SILENCE_MILLIS_MAX ? (int) millis : 0;
   }
 
-  static byte[] ping() {
-    return of("PING");
+  static boolean isQuietRefusal(String reply) {
+    return reply.startsWith("ERR quiet is above ");
   }
 
   /** Reports how the watched program ended. */

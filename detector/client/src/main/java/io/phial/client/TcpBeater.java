@@ -54,8 +54,7 @@ final class TcpBeater implements Beater {
   private long silenceNanos;
   // A node may have registered this client, or should, so connect if needed to report its end.
   private boolean known;
-  // The announcement has its ACK, but an ERR may still follow before the PONG.
-  private boolean confirming;
+
   private int quietMillisMax = Integer.MAX_VALUE;
   // Consecutive attempts at which the connection or the credentials were refused.
   private int refusals;
@@ -112,7 +111,7 @@ final class TcpBeater implements Beater {
   }
 
   private void onStatement(long nowNanos) {
-    confirming = false;
+
     waiting.unmarkStatement();
     refusals = 0;
     if (statements.isLast() && !known) {
@@ -143,11 +142,7 @@ final class TcpBeater implements Beater {
   }
 
   /** Disconnects during the silence, because an idle connection might not survive it. */
-  private void onPong(long nowNanos) {
-    confirming = false;
-    if (waiting.acked(nowNanos) < 0 || !waiting.wasStatement()) {
-      return;
-    }
+  private void onSilenceConfirmed(long nowNanos) {
     statements.confirm();
     tally.disconnected();
     out.disconnect();
@@ -209,7 +204,7 @@ final class TcpBeater implements Beater {
     state = State.CONNECTING;
     dueNanos = nowNanos + patience.connectNanos(attempts, tally.size(), nowNanos);
     waiting.clear();
-    confirming = false;
+
     line.setLength(0);
     closeReason = "";
     out.connect(tally.node());
@@ -274,8 +269,7 @@ final class TcpBeater implements Beater {
       statements.confirm();
     } else if (text.equals("ACK")) {
       onAck(nowNanos);
-    } else if (text.equals("PONG")) {
-      onPong(nowNanos);
+
     } else if (IntervalLine.decode(text) > 0) {
       follow(IntervalLine.decode(text) * MILLI, nowNanos);
     } else if (RedirectPolicy.isHint(text)) {
@@ -296,12 +290,15 @@ final class TcpBeater implements Beater {
     closeReason = closes ? text.substring(4) : closeReason;
     tally.refused(tally.node(), text.substring(4), retryAfterNanos);
     int limitMillis = ClientLines.quietMillisMax(text);
+    // A silence that is too long gets this line in place of its ACK.
+    boolean isSilenceRefused =
+        ClientLines.isQuietRefusal(text) && waiting.acked(nowNanos) >= 0 && waiting.wasStatement();
     if (closes && statements.isPending()) {
       fail(closeReason, nowNanos);
-    } else if (confirming && statements.is(Kind.HANDOVER) && limitMillis > 0) {
+    } else if (isSilenceRefused && statements.is(Kind.HANDOVER) && limitMillis > 0) {
       quietMillisMax = limitMillis;
       onStatement(nowNanos);
-    } else if (confirming) {
+    } else if (isSilenceRefused) {
       statements.fail(tally.problem(), nowNanos);
     }
   }
@@ -342,11 +339,8 @@ final class TcpBeater implements Beater {
     if (wasStatement && statements.is(Kind.JOB_BEAT)) {
       statements.confirm();
     } else if (wasStatement && statements.isPending()) {
-      // A node acknowledges the beat even if it then refuses the silence, so wait for a PONG.
-      confirming = true;
-      waiting.markStatement();
-      waiting.add(nowNanos);
-      out.write(ClientLines.ping());
+      onSilenceConfirmed(nowNanos);
+      return;
     }
     if (waiting.isEmpty()) {
       pace.onAnswered(silenceNanos);

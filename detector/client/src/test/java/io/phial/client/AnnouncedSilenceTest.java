@@ -276,14 +276,14 @@ class AnnouncedSilenceTest {
   }
 
   @Test
-  void shouldKeepBeatingWhenAnErrorFollowsTheAck() {
+  void shouldKeepBeatingWhenTheSilenceIsRefused() {
     connected();
     Statement tooLong = silence(60_000);
     tcp.state(tooLong, now);
     refusal();
-    line("PONG");
+
     assertThat(tooLong.confirmed()).isCompletedWithValue(false);
-    assertThat(done).containsExactly("HEARTBEAT quiet=60000ms", "PING", "HEARTBEAT");
+    assertThat(done).containsExactly("HEARTBEAT quiet=60000ms", "HEARTBEAT");
   }
 
   @Test
@@ -303,12 +303,11 @@ class AnnouncedSilenceTest {
     tcp.state(shorter, now);
     refusal();
     line("ACK");
-    line("PONG");
+
     assertThat(shorter.confirmed()).isCompletedWithValue(true);
   }
 
   private void refusal() {
-    line("ACK");
     line("ERR quiet is above clients.silence-max of 10s");
   }
 
@@ -330,9 +329,7 @@ class AnnouncedSilenceTest {
     tcp.state(silence(60_000), now);
     assertThat(done).containsExactly("HEARTBEAT quiet=60000ms");
     line("ACK");
-    assertThat(last.confirmed()).as("an error may follow").isNotDone();
-    assertThat(done).endsWith("PING");
-    line("PONG");
+
     assertThat(last.confirmed()).isCompletedWithValue(true);
     assertThat(done).endsWith("disconnect");
     done.clear();
@@ -365,7 +362,7 @@ class AnnouncedSilenceTest {
     tcp.goodbye(now);
     assertThat(tcp.isDone()).isFalse();
     line("ACK");
-    line("PONG");
+
     assertThat(tcp.isDone()).isTrue();
     assertThat(done).doesNotContain("BYE");
   }

@@ -322,7 +322,7 @@ class TcpBeaterTest {
     drain();
     manual.state(Statement.silence(Kind.HANDOVER, () -> 30_000), now);
     assertThat(drain()).containsExactly("HEARTBEAT quiet=30000ms");
-    bytes("ACK\nPONG\n");
+    bytes("ACK\n");
     assertThat(manual.isDone()).isTrue();
   }
 
@@ -334,9 +334,8 @@ class TcpBeaterTest {
     bytes("ACK\n");
     drain();
     manual.state(Statement.silence(Kind.HANDOVER, () -> 300_000), now);
-    bytes("ACK\nERR quiet is above profiles.shop.silence-max of 1m30s\n");
-    assertThat(drain())
-        .containsExactly("HEARTBEAT quiet=300000ms", "PING", "HEARTBEAT quiet=90000ms");
+    bytes("ERR quiet is above profiles.shop.silence-max of 1m30s\n");
+    assertThat(drain()).containsExactly("HEARTBEAT quiet=300000ms", "HEARTBEAT quiet=90000ms");
   }
 
   @Test
