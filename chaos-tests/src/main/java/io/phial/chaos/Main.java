@@ -1,6 +1,7 @@
 package io.phial.chaos;
 
 import io.phial.chaos.bench.BenchCommand;
+import io.phial.chaos.check.real.CheckCommand;
 import io.phial.chaos.prove.ProveCommand;
 import io.phial.chaos.qos.QosCommand;
 import io.phial.chaos.qos.RecordCommand;
@@ -21,6 +22,7 @@ import picocli.CommandLine.ParameterException;
     versionProvider = Main.Version.class,
     subcommands = {
       BenchCommand.class,
+      CheckCommand.class,
       CompareCommand.class,
       HealCommand.class,
       ProveCommand.class,

@@ -119,6 +119,19 @@ public final class Cluster implements AutoCloseable {
     return client;
   }
 
+  /**
+   * Lets this process open sockets to members in namespaces. It must have a network namespace of
+   * its own, as after {@code unshare --net}, because all clusters use the same addresses.
+   *
+   * @throws IllegalStateException with {@link Isolation#PROCESSES}
+   */
+  public synchronized void connectThisProcess() throws IOException, InterruptedException {
+    if (lab == null) {
+      throw new IllegalStateException("with Isolation.PROCESSES, the members are on loopback");
+    }
+    lab.connectThisProcess();
+  }
+
   /** Returns all members in order. */
   public List<Member> members() {
     return List.copyOf(members);
@@ -265,6 +278,25 @@ public final class Cluster implements AutoCloseable {
     List<NetLab.Rule> rules = List.of(NetLab.lossRule(member.host(), share));
     return filter(
         "loss of " + share + " at " + member, rules, (observer, subject) -> false, timeToLive);
+  }
+
+  /**
+   * Drops a random share of the packets between two groups of members, in both directions.
+   *
+   * @param share more than 0, less than 1
+   */
+  public Fault loss(
+      Collection<Member> one, Collection<Member> other, double share, Duration timeToLive)
+      throws IOException, InterruptedException {
+    List<NetLab.Rule> rules = new ArrayList<>();
+    for (Member a : one) {
+      for (Member b : other) {
+        rules.add(NetLab.lossRule(a.host(), b.host(), share));
+        rules.add(NetLab.lossRule(b.host(), a.host(), share));
+      }
+    }
+    String description = "loss of " + share + " between " + one + " and " + other;
+    return filter(description, rules, (observer, subject) -> false, timeToLive);
   }
 
   /**

@@ -95,6 +95,14 @@ public final class NetLab implements AutoCloseable {
     }
   }
 
+  /** Adds a link from this process's namespace to the bridge. It goes when the lab closes. */
+  void connectThisProcess() throws IOException, InterruptedException {
+    Tool.run("ip", "link", "add", "lab", "type", "veth", "peer", "name", "v0", "netns", hub());
+    Tool.run("ip", "-n", hub(), "link", "set", "v0", "master", "br0", "up");
+    Tool.run("ip", "addr", "add", NETWORK + "254/24", "dev", "lab");
+    Tool.run("ip", "link", "set", "lab", "up");
+  }
+
   String hub() {
     return label + "-hub";
   }
@@ -123,7 +131,11 @@ public final class NetLab implements AutoCloseable {
 
   /** Randomly drops a share of the packets from one host to another, in that direction only. */
   public void loss(Host from, Host to, double share) throws IOException, InterruptedException {
-    lossRule(to, share, "-s", from.address()).add();
+    lossRule(from, to, share).add();
+  }
+
+  static Rule lossRule(Host from, Host to, double share) {
+    return lossRule(to, share, "-s", from.address());
   }
 
   private static Rule lossRule(Host at, double share, String option, String value) {

@@ -1,0 +1,212 @@
+package io.phial.chaos.check;
+
+import io.phial.chaos.check.Link.Outcome;
+import io.phial.chaos.check.Story.Action;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/** What the clients really did, what happened to the nodes, and what those said. Thread-safe. */
+public final class History {
+  /**
+   * A step that a client has played.
+   *
+   * @param node where the client was when the step got its outcome
+   * @param endMillis when it got its outcome: for a beating client, the first acknowledgement
+   */
+  record Act(Story.Step step, int node, long beginMillis, long endMillis, Outcome outcome) {
+    static Act begun(Story.Step step, int node, long nowMillis) {
+      return new Act(step, node, nowMillis, nowMillis, Outcome.UNANSWERED);
+    }
+
+    Action action() {
+      return step.action();
+    }
+
+    boolean isAcknowledged() {
+      return outcome == Outcome.ACKNOWLEDGED;
+    }
+
+    /** When the client's silence is no longer excused, at the latest. */
+    long dueMillis() {
+      return endMillis + step.silenceMillis();
+    }
+
+    @Override
+    public String toString() {
+      String text = action() + " over " + step.protocol() + " at " + Backend.name(node);
+      if (step.silenceMillis() > 0) {
+        text += " for " + seconds(step.silenceMillis());
+      }
+      if (action().isBeating() || action().isStatement()) {
+        text += ", " + outcome + " after " + (endMillis - beginMillis) + " ms";
+      }
+      return text.toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** A fault, from its injection until the cluster was whole again. */
+  record Outage(NodeFault fault, long beginMillis, long endMillis) {
+    boolean overlaps(long fromMillis, long untilMillis) {
+      return beginMillis <= untilMillis && fromMillis <= endMillis;
+    }
+
+    @Override
+    public String toString() {
+      return fault + ", recovered at " + seconds(endMillis);
+    }
+  }
+
+  /**
+   * A change of a client's verdict.
+   *
+   * @param key the same for all copies of one event: its judge, the judge's life and its number
+   * @param atMillis when the judge decided
+   * @param seenMillis when a node passed it to its readers
+   */
+  public record Event(
+      String key,
+      String id,
+      String verdict,
+      boolean isPartial,
+      String reason,
+      long atMillis,
+      long seenMillis) {
+    boolean is(String wanted) {
+      return verdict.equals(wanted);
+    }
+
+    @Override
+    public String toString() {
+      String delay = seenMillis - atMillis < 500 ? "" : ", seen at " + seconds(seenMillis);
+      return verdict + (isPartial ? " (partial)" : "") + " by " + key + delay + ": " + reason;
+    }
+  }
+
+  /**
+   * What one node answers at the end of a run.
+   *
+   * @param atMillis when the first question was asked
+   * @param verdicts by id, from the list of clients
+   * @param log the whole event log, in the order in which the node serves it
+   */
+  public record Snapshot(int node, long atMillis, Map<String, String> verdicts, List<Event> log) {}
+
+  private final boolean isLossy;
+  private final Map<String, List<Act>> acts = new LinkedHashMap<>();
+  private final Map<String, List<Event>> events = new HashMap<>();
+  private final Set<String> eventKeys = new HashSet<>();
+  private final List<Outage> outages = new ArrayList<>();
+  private final List<Snapshot> snapshots = new ArrayList<>();
+  private final List<String> clusterFailures = new ArrayList<>();
+  private final List<String> gaps = new ArrayList<>();
+  private long overMillis;
+
+  /**
+   * Creates an empty history.
+   *
+   * @param isLossy true if packets between nodes are lost throughout, so that a statement may stay
+   *     unanswered without any other fault
+   */
+  public History(boolean isLossy) {
+    this.isLossy = isLossy;
+  }
+
+  /** Adds an event that some node has passed to its readers. Ignores further copies. */
+  public synchronized void add(Event event) {
+    if (eventKeys.add(event.key() + " " + event.id())) {
+      events.computeIfAbsent(event.id(), id -> new ArrayList<>()).add(event);
+    }
+  }
+
+  /** Adds a node's final answers. */
+  public synchronized void add(Snapshot snapshot) {
+    snapshots.add(snapshot);
+    snapshot.log().forEach(this::add);
+  }
+
+  synchronized void add(Outage outage) {
+    outages.add(outage);
+  }
+
+  /** Records that a node exited by itself, or that the cluster did not recover from a fault. */
+  public synchronized void clusterFailed(String what) {
+    clusterFailures.add(what);
+  }
+
+  /** Records why a part of the run could not be played or observed. The run then cannot pass. */
+  public synchronized void couldNotCheck(String why) {
+    gaps.add(why);
+  }
+
+  synchronized void begin(String id, Act act) {
+    acts.computeIfAbsent(id, unused -> new ArrayList<>()).add(act);
+  }
+
+  /** Gives the client's latest act its outcome. */
+  synchronized void finish(String id, Outcome outcome, int node, long nowMillis) {
+    List<Act> all = acts.get(id);
+    Act act = all.remove(all.size() - 1);
+    all.add(new Act(act.step(), node, act.beginMillis(), nowMillis, outcome));
+  }
+
+  /** Records when the run was over, for the case that no node gives a snapshot. */
+  synchronized void over(long nowMillis) {
+    overMillis = nowMillis;
+  }
+
+  synchronized long overMillis() {
+    return overMillis;
+  }
+
+  boolean isLossy() {
+    return isLossy;
+  }
+
+  synchronized boolean isClusterWhole() {
+    return clusterFailures.isEmpty();
+  }
+
+  synchronized List<String> ids() {
+    return List.copyOf(acts.keySet());
+  }
+
+  synchronized List<Act> acts(String id) {
+    return List.copyOf(acts.get(id));
+  }
+
+  /** Returns a client's events in the order in which they were decided. */
+  synchronized List<Event> events(String id) {
+    return events.getOrDefault(id, List.of()).stream()
+        .sorted(Comparator.comparingLong(Event::atMillis))
+        .toList();
+  }
+
+  /** Returns the faults that overlap a period. */
+  synchronized List<Outage> outages(long fromMillis, long untilMillis) {
+    return outages.stream().filter(outage -> outage.overlaps(fromMillis, untilMillis)).toList();
+  }
+
+  synchronized List<Snapshot> snapshots() {
+    return List.copyOf(snapshots);
+  }
+
+  synchronized List<String> clusterFailures() {
+    return List.copyOf(clusterFailures);
+  }
+
+  synchronized List<String> gaps() {
+    return List.copyOf(gaps);
+  }
+
+  /** Formats a time, such as 1.50 s. */
+  public static String seconds(long millis) {
+    return String.format(Locale.ROOT, "%.2f s", millis / 1e3);
+  }
+}

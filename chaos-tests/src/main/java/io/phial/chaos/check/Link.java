@@ -1,0 +1,59 @@
+package io.phial.chaos.check;
+
+import java.util.function.Consumer;
+
+/**
+ * One client's socket for one protocol. It connects and registers when it needs to. Timeouts,
+ * retries and the choice of the node are up to the caller.
+ */
+public interface Link {
+  /** The reason that a client gives with {@link Kind#FAILURE}. */
+  String FAILURE_REASON = "disk on fire";
+
+  /**
+   * What a client declares about itself.
+   *
+   * @param graceMillis 0 unless it is a job
+   */
+  record Sender(String id, long incarnation, long intervalMillis, long graceMillis) {}
+
+  /** What a message says. */
+  enum Kind {
+    /** A beat, which is a statement if the sender is a job. */
+    BEAT,
+    /** Announces a silence. */
+    QUIET,
+    /** Says goodbye. */
+    GOODBYE,
+    /** Reports that the watched program has died. Only TCP can. */
+    FAILURE
+  }
+
+  /**
+   * A beat or a statement.
+   *
+   * @param number stays the same when the message is repeated
+   * @param quietMillis 0 unless it announces a silence
+   */
+  record Message(Kind kind, long number, long quietMillis) {}
+
+  /** What became of a message. */
+  enum Outcome {
+    /** A node has acknowledged it. */
+    ACKNOWLEDGED,
+    /** It was written to a connection, and the protocol has no acknowledgement for it. */
+    SENT,
+    /** It was refused, the connection failed, or no answer came. It may still have arrived. */
+    UNANSWERED
+  }
+
+  /**
+   * Sends a message once, and gives up on the previous one. Closes a connection to another node.
+   *
+   * @param onOutcome is called once at most, and need not be called if no answer comes
+   */
+  void send(int node, Message message, Consumer<Outcome> onOutcome);
+
+  /** Closes the socket without a goodbye, as a crash does. */
+  void close();
+}

@@ -1,0 +1,79 @@
+package io.phial.chaos.check;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.random.RandomGenerator;
+
+/**
+ * One fault of the schedule. No fault keeps a client from reaching the other nodes.
+ *
+ * @param peer another node, to which {@link Kind#CUT} drops the packets
+ * @param calmMillis from the cluster's recovery from the previous fault to this one
+ */
+public record NodeFault(Kind kind, int node, int peer, long calmMillis, long lastsMillis) {
+  /** The share of packets that {@link Kind#LOSS} drops. */
+  public static final double LOSS_SHARE = 0.3;
+
+  private static final long CALM_MILLIS_MIN = 6_000;
+  private static final long CALM_MILLIS_MAX = 14_000;
+
+  /** What happens to the node. */
+  public enum Kind {
+    /** It is killed, and starts again with its data directory. */
+    KILL(1, 10),
+    /** It stands still while its sockets fill, and then continues. */
+    FREEZE(2, 15),
+    /** It stops gracefully, and starts again. */
+    STOP(1, 8),
+    /** The spare node joins, stays for the time, and stops gracefully. */
+    JOIN(5, 12),
+    /** Its packets to one peer are dropped. */
+    CUT(5, 20),
+    /** A share of the packets between it and the other nodes is dropped, in both directions. */
+    LOSS(8, 20),
+    /** No node reaches the store, while gossip works. */
+    STORE_AWAY(8, 20);
+
+    private final int secondsMin;
+    private final int secondsMax;
+
+    Kind(int secondsMin, int secondsMax) {
+      this.secondsMin = secondsMin;
+      this.secondsMax = secondsMax;
+    }
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+  }
+
+  /** Returns more faults than fit into the duration. No kind repeats before all have occurred. */
+  public static List<NodeFault> random(
+      RandomGenerator random, Set<Kind> kinds, long durationMillis) {
+    List<NodeFault> faults = new ArrayList<>();
+    List<Kind> unused = new ArrayList<>();
+    while (!kinds.isEmpty() && faults.size() * CALM_MILLIS_MIN < durationMillis) {
+      if (unused.isEmpty()) {
+        unused.addAll(new TreeSet<>(kinds));
+      }
+      Kind kind = unused.remove(random.nextInt(unused.size()));
+      int node = kind == Kind.JOIN ? Backend.SPARE : random.nextInt(Backend.SPARE);
+      int peer = (node + random.nextInt(1, Backend.SPARE)) % Backend.SPARE;
+      long calmMillis = random.nextLong(CALM_MILLIS_MIN, CALM_MILLIS_MAX);
+      long lastsMillis = random.nextLong(kind.secondsMin * 1_000L, kind.secondsMax * 1_000L);
+      faults.add(new NodeFault(kind, node, peer, calmMillis, lastsMillis));
+    }
+    return faults;
+  }
+
+  @Override
+  public String toString() {
+    String subject = kind == Kind.STORE_AWAY ? "" : " " + Backend.name(node);
+    String target = kind == Kind.CUT ? " to " + Backend.name(peer) : "";
+    return kind + subject + target + " for " + History.seconds(lastsMillis);
+  }
+}

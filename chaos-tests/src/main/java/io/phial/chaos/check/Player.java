@@ -1,0 +1,233 @@
+package io.phial.chaos.check;
+
+import io.phial.chaos.check.History.Act;
+import io.phial.chaos.check.Link.Kind;
+import io.phial.chaos.check.Link.Message;
+import io.phial.chaos.check.Link.Outcome;
+import io.phial.chaos.check.Story.Action;
+import io.phial.chaos.check.Story.Step;
+import java.util.Iterator;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One client. It plays its story by the failover rules of {@code docs/reference/protocol.md}, and
+ * records what it really did. It waits for one answer at a time.
+ */
+final class Player {
+  /** How long a client repeats a statement. */
+  private static final long REPEAT_MILLIS = 10_000;
+
+  /** How long a connection stays open after its client has gone on without it. */
+  private static final long ABANDONED_MILLIS = 45_000;
+
+  private final String id;
+  private final Iterator<Step> steps;
+  private final long endMillis;
+  private final Backend backend;
+  private final History history;
+  private final RandomGenerator random;
+
+  private @Nullable Link link;
+  private Protocol protocol = Protocol.HTTP;
+  private long incarnation;
+  private int node;
+  private int misses;
+  private long links;
+  private long messages;
+  private long attempts;
+
+  /** The number of the attempt that awaits its outcome, or 0. */
+  private long awaited;
+
+  /** Changes when the client stops beating, or beats anew, which makes older timers stale. */
+  private long rhythm;
+
+  private boolean isBeating;
+  private @Nullable Runnable onFirstAck;
+  private @Nullable Runnable onIdle;
+
+  Player(Story story, long endMillis, Backend backend, History history, RandomGenerator random) {
+    this.id = story.id();
+    this.steps = story.steps().iterator();
+    this.endMillis = endMillis;
+    this.backend = backend;
+    this.history = history;
+    this.random = random;
+  }
+
+  void nextStep() {
+    if (!steps.hasNext() || backend.nowMillis() >= endMillis) {
+      return;
+    }
+    Step step = steps.next();
+    rhythm++;
+    isBeating = false;
+    if (awaited == 0 || step.action() == Action.CRASH || step.action() == Action.HANG) {
+      play(step);
+    } else {
+      // Otherwise a statement could overtake the client's own last beat.
+      onIdle = () -> play(step);
+    }
+  }
+
+  private void play(Step step) {
+    switch (step.action()) {
+      case START, JOB -> {
+        incarnation = backend.nowMillis() + 1;
+        open(step, 0);
+      }
+      case MOVE -> open(step, 0);
+      case ROAM -> open(step, ABANDONED_MILLIS);
+      case RESUME -> {
+        if (link == null) {
+          open(step, 0);
+        }
+      }
+      default -> {}
+    }
+    history.begin(id, Act.begun(step, node, backend.nowMillis()));
+    switch (step.action()) {
+      case START, RESUME, MOVE, ROAM -> {
+        isBeating = true;
+        onFirstAck = () -> finish(step, Outcome.ACKNOWLEDGED);
+        beat(rhythm);
+      }
+      case CRASH -> {
+        close(0);
+        backend.later(step.lastsMillis(), this::nextStep);
+      }
+      case HANG -> backend.later(step.lastsMillis(), this::nextStep);
+      case GOODBYE -> state(step, Kind.GOODBYE, 0);
+      case FAILURE -> state(step, Kind.FAILURE, 0);
+      case QUIET -> state(step, Kind.QUIET, step.silenceMillis());
+      case JOB -> state(step, Kind.BEAT, 0);
+    }
+  }
+
+  private void finish(Step step, Outcome outcome) {
+    history.finish(id, outcome, node, backend.nowMillis());
+    backend.later(step.lastsMillis(), this::nextStep);
+  }
+
+  private void open(Step step, long closeOldMillis) {
+    close(closeOldMillis);
+    boolean isJob = step.action() == Action.JOB;
+    long graceMillis = isJob ? step.silenceMillis() / 3 : 0;
+    long intervalMillis = isJob ? step.silenceMillis() - graceMillis : Story.INTERVAL_MILLIS;
+    protocol = step.protocol();
+    node = step.node();
+    misses = 0;
+    Link.Sender sender = new Link.Sender(id, incarnation, intervalMillis, graceMillis);
+    long number = ++links;
+    link = backend.link(protocol, sender, from -> onSentAway(number, from));
+  }
+
+  private void close(long afterMillis) {
+    if (link != null) {
+      backend.later(afterMillis, link::close);
+      link = null;
+    }
+  }
+
+  private void onSentAway(long linkNumber, int from) {
+    if (linkNumber == links && from == node) {
+      node = after(from);
+      if (isBeating && awaited == 0) {
+        beat(++rhythm);
+      }
+    }
+  }
+
+  /** Sends a beat, tries other nodes for an interval at most, and schedules the next beat. */
+  private void beat(long ofRhythm) {
+    if (ofRhythm != rhythm) {
+      return;
+    }
+    long dueMillis = backend.nowMillis() + Story.INTERVAL_MILLIS;
+    Consumer<Outcome> then =
+        outcome -> {
+          Runnable first = onFirstAck;
+          if (outcome == Outcome.ACKNOWLEDGED && first != null) {
+            onFirstAck = null;
+            first.run();
+          }
+          backend.later(Math.max(0, dueMillis - backend.nowMillis()), () -> beat(ofRhythm));
+        };
+    new Delivery(new Message(Kind.BEAT, ++messages, 0), dueMillis, then).attempt(node);
+  }
+
+  private void state(Step step, Kind kind, long quietMillis) {
+    Consumer<Outcome> then =
+        outcome -> {
+          // Without an acknowledgement, give the node time to read the statement and to close.
+          close(outcome == Outcome.SENT ? 1_000 : 0);
+          finish(step, outcome);
+        };
+    Message message = new Message(kind, ++messages, quietMillis);
+    new Delivery(message, backend.nowMillis() + REPEAT_MILLIS, then).attempt(node);
+  }
+
+  private static int after(int node) {
+    return (node + 1) % Backend.NODES;
+  }
+
+  /** Offers one message to one node after the other, until one takes it or the time is up. */
+  private final class Delivery {
+    private final long ofRhythm = rhythm;
+    private final Message message;
+    private final long untilMillis;
+    private final Consumer<Outcome> then;
+    private int failures;
+
+    Delivery(Message message, long untilMillis, Consumer<Outcome> then) {
+      this.message = message;
+      this.untilMillis = untilMillis;
+      this.then = then;
+    }
+
+    void attempt(int target) {
+      if (ofRhythm != rhythm) {
+        return;
+      }
+      long attempt = ++attempts;
+      awaited = attempt;
+      Consumer<Outcome> once =
+          outcome -> {
+            if (awaited == attempt) {
+              awaited = 0;
+              onOutcome(target, outcome);
+            }
+          };
+      Objects.requireNonNull(link).send(target, message, once);
+      backend.later(protocol.timeoutMillis(), () -> once.accept(Outcome.UNANSWERED));
+    }
+
+    private void onOutcome(int target, Outcome outcome) {
+      boolean hasFailed = outcome == Outcome.UNANSWERED;
+      if (target == node) {
+        misses = hasFailed ? misses + 1 : 0;
+        if (misses >= (protocol == Protocol.UDP ? 2 : 1)) {
+          node = after(node);
+          misses = 0;
+        }
+      }
+      Runnable waiting = onIdle;
+      if (waiting != null) {
+        onIdle = null;
+        waiting.run();
+      }
+      if (ofRhythm != rhythm) {
+        return;
+      }
+      if (!hasFailed || backend.nowMillis() >= untilMillis) {
+        then.accept(outcome);
+      } else {
+        boolean isRoundOver = ++failures % Backend.NODES == 0;
+        backend.later(isRoundOver ? random.nextLong(500) : 0, () -> attempt(after(target)));
+      }
+    }
+  }
+}

@@ -1,0 +1,151 @@
+package io.phial.chaos.check;
+
+import static io.phial.chaos.check.History.seconds;
+
+import io.phial.chaos.check.History.Act;
+import io.phial.chaos.check.History.Event;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * What the {@link Checker} found.
+ *
+ * @param gaps why parts of the run could not be checked
+ */
+public record Result(
+    History history, List<Finding> findings, List<Detection> detections, List<String> gaps) {
+  /** How long before a client's first act a fault may still explain a finding. */
+  private static final long BEFORE_MILLIS = 10_000;
+
+  /** What must hold. */
+  public enum Rule {
+    /** No client that runs is DEAD or LEFT, unless the verdict is partial and is taken back. */
+    ACCURACY,
+    /** Every death that outlasts the bound is reported, and once unless there was a partition. */
+    COMPLETENESS,
+    /** A death is reported within the bound, also during a node's fault. */
+    DETECTION_TIME,
+    /** A statement holds if it was acknowledged, or if no fault was near. */
+    STATEMENTS,
+    /** After the faults have healed, each client's last event agrees with the API. */
+    AGREEMENT,
+    /** The cluster is whole again after each fault, and answers its clients. */
+    RECOVERY;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    }
+  }
+
+  /**
+   * A broken rule.
+   *
+   * @param id the client, or empty if it is about the cluster
+   */
+  public record Finding(Rule rule, String id, String text) {}
+
+  /**
+   * The time from a crash or hang to its report.
+   *
+   * @param isDuringFault true if a node's fault overlapped that time
+   */
+  public record Detection(long millis, boolean isDuringFault) {}
+
+  /** True if everything was checked and nothing was found. */
+  public boolean hasPassed() {
+    return findings.isEmpty() && gaps.isEmpty();
+  }
+
+  /** Describes the findings, each client's with its {@link #trace}. */
+  public String details() {
+    StringBuilder text = new StringBuilder();
+    for (String id : findings.stream().map(Finding::id).distinct().toList()) {
+      String subject = id.isEmpty() ? "cluster" : id;
+      findings.stream()
+          .filter(finding -> finding.id().equals(id))
+          .forEach(
+              finding -> text.append(subject + ", " + finding.rule + ": " + finding.text + "\n"));
+      text.append(id.isEmpty() ? "" : trace(id)).append('\n');
+    }
+    return text.toString();
+  }
+
+  /** Returns the traces of all clients. */
+  public String traces() {
+    return history.ids().stream().map(id -> id + "\n" + trace(id)).collect(Collectors.joining());
+  }
+
+  /** Lists a client's acts, its events and the faults near them in the order of time. */
+  public String trace(String id) {
+    record Line(long atMillis, String source, Object what) {}
+    List<Line> lines = new ArrayList<>();
+    history.acts(id).forEach(act -> lines.add(new Line(act.beginMillis(), "client", act)));
+    history.events(id).forEach(event -> lines.add(new Line(event.atMillis(), "event", event)));
+    long fromMillis = lines.get(0).atMillis() - BEFORE_MILLIS;
+    long lastMillis = lines.stream().mapToLong(Line::atMillis).max().orElseThrow();
+    history
+        .outages(fromMillis, lastMillis + Checker.BOUND_MILLIS)
+        .forEach(outage -> lines.add(new Line(outage.beginMillis(), "fault", outage)));
+    return lines.stream()
+        .sorted(Comparator.comparingLong(Line::atMillis))
+        .map(
+            l ->
+                String.format(
+                    Locale.ROOT, "%11s  %-6s  %s\n", seconds(l.atMillis), l.source, l.what))
+        .collect(Collectors.joining());
+  }
+
+  /** Says what was played, how fast deaths were reported, and which rules were broken. */
+  public String summary() {
+    List<String> lines = new ArrayList<>();
+    history
+        .outages(0, Long.MAX_VALUE)
+        .forEach(outage -> lines.add("fault at " + seconds(outage.beginMillis()) + ": " + outage));
+    Map<Link.Outcome, Integer> statements = new TreeMap<>();
+    long partial = 0;
+    for (String id : history.ids()) {
+      for (Act act : history.acts(id)) {
+        if (act.action().isStatement()) {
+          statements.merge(act.outcome(), 1, Integer::sum);
+        }
+      }
+      partial += history.events(id).stream().filter(Event::isPartial).count();
+    }
+    lines.add(history.ids().size() + " clients, " + partial + " partial verdicts");
+    lines.add(
+        "statements: " + statements.toString().toLowerCase(Locale.ROOT).replaceAll("[{}]", ""));
+    lines.add("crashes and hangs without a fault: " + times(false));
+    lines.add("crashes and hangs during a fault: " + times(true));
+    for (Rule rule : Rule.values()) {
+      long count = findings.stream().filter(finding -> finding.rule() == rule).count();
+      lines.add("findings, " + rule + ": " + count);
+    }
+    gaps.forEach(why -> lines.add("not checked: " + why));
+    lines.add(hasPassed() ? "passed" : findings.isEmpty() ? "INCOMPLETE" : "FAILED");
+    return String.join("\n", lines);
+  }
+
+  private String times(boolean isDuringFault) {
+    long[] millis =
+        detections.stream()
+            .filter(detection -> detection.isDuringFault() == isDuringFault)
+            .mapToLong(Detection::millis)
+            .sorted()
+            .toArray();
+    if (millis.length == 0) {
+      return "none reported";
+    }
+    String median = seconds(millis[millis.length / 2]);
+    return millis.length
+        + " reported, median "
+        + median
+        + ", worst "
+        + seconds(millis[millis.length - 1]);
+  }
+}

@@ -1,0 +1,72 @@
+package io.phial.chaos.check;
+
+import java.util.Iterator;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/** Plays the stories and the faults of one seed on a backend whose cluster is ready. */
+public final class Run {
+  /** Time for the last statement, the silence that it announces, and most of the bound. */
+  private static final long SETTLE_MILLIS = 30_000;
+
+  /**
+   * What to play.
+   *
+   * @param durationMillis after this time, no fault and no step of a story begins
+   * @param gapMillis between the starts of two stories
+   */
+  public record Plan(long seed, long durationMillis, long gapMillis, Set<NodeFault.Kind> faults) {}
+
+  private final Plan plan;
+  private final Backend backend;
+  private final History history;
+  private final Runnable onOver;
+
+  /**
+   * Creates a run without starting it.
+   *
+   * @param onOver runs when it is time for the snapshots; the living clients go on beating
+   */
+  public Run(Plan plan, Backend backend, History history, Runnable onOver) {
+    this.plan = plan;
+    this.backend = backend;
+    this.history = history;
+    this.onOver = onOver;
+  }
+
+  /** Starts the run. Call it on the backend's thread, at time 0. */
+  public void start() {
+    SplittableRandom random = new SplittableRandom(plan.seed());
+    long endMillis = plan.durationMillis();
+    injectNext(NodeFault.random(random.split(), plan.faults(), endMillis).iterator());
+    for (Story story : Story.random(random.split(), endMillis, plan.gapMillis())) {
+      Player player = new Player(story, endMillis, backend, history, random.split());
+      backend.later(story.startMillis(), player::nextStep);
+    }
+  }
+
+  private void end() {
+    history.over(backend.nowMillis());
+    onOver.run();
+  }
+
+  private void injectNext(Iterator<NodeFault> faults) {
+    long leftMillis = Math.max(0, plan.durationMillis() - backend.nowMillis());
+    NodeFault fault = faults.hasNext() && history.isClusterWhole() ? faults.next() : null;
+    if (fault == null || fault.calmMillis() >= leftMillis) {
+      backend.later(leftMillis + SETTLE_MILLIS, this::end);
+      return;
+    }
+    backend.later(
+        fault.calmMillis(),
+        () -> {
+          long beginMillis = backend.nowMillis();
+          backend.inject(
+              fault,
+              () -> {
+                history.add(new History.Outage(fault, beginMillis, backend.nowMillis()));
+                injectNext(faults);
+              });
+        });
+  }
+}

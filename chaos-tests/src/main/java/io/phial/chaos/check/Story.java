@@ -1,0 +1,154 @@
+package io.phial.chaos.check;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/** What one client is going to do. It stays in the state of its last step. */
+public record Story(String id, long startMillis, List<Step> steps) {
+  /** The interval of all clients but jobs. */
+  public static final long INTERVAL_MILLIS = 1_000;
+
+  /** A silence that outlasts the run. */
+  private static final long DAY_MILLIS = 86_400_000;
+
+  private static final int STEADY_CLIENTS = 20;
+  private static final List<Protocol> PROTOCOLS = List.of(Protocol.values());
+
+  /** What a client does in a step. */
+  public enum Action {
+    /** Starts as a new incarnation and beats. */
+    START,
+    /** Beats again after a hang or an announced silence, as the same incarnation. */
+    RESUME,
+    /** Closes its socket, and goes on at another node or over another protocol. */
+    MOVE,
+    /** Like {@link #MOVE}, but the old connection stays open, as after a change of network. */
+    ROAM,
+    /** Stops and closes its socket. */
+    CRASH,
+    /** Stops and leaves its socket open. */
+    HANG,
+    /** Says goodbye and ends. */
+    GOODBYE,
+    /** Reports its own failure and ends. */
+    FAILURE,
+    /** Announces a silence and disconnects. */
+    QUIET,
+    /** Starts as a job, sends one beat and ends. */
+    JOB;
+
+    boolean isBeating() {
+      return this == START || this == RESUME || this == MOVE || this == ROAM;
+    }
+
+    boolean isStatement() {
+      return this == GOODBYE || this == FAILURE || this == QUIET || this == JOB;
+    }
+  }
+
+  /**
+   * One step of a story.
+   *
+   * @param node where a new link tries first
+   * @param silenceMillis the announced silence, or a job's interval plus grace; otherwise 0
+   * @param lastsMillis from the step's first answer, if it expects one, to the next step
+   */
+  public record Step(
+      Action action, Protocol protocol, int node, long silenceMillis, long lastsMillis) {}
+
+  /** Returns some clients that beat throughout, and a new random story at each gap. */
+  public static List<Story> random(RandomGenerator random, long durationMillis, long gapMillis) {
+    List<Story> stories = new ArrayList<>();
+    for (int i = 0; i < STEADY_CLIENTS; i++) {
+      Protocol protocol = PROTOCOLS.get(i % PROTOCOLS.size());
+      Step beat = new Step(Action.START, protocol, random.nextInt(Backend.NODES), 0, 0);
+      stories.add(new Story("c" + i, random.nextLong(INTERVAL_MILLIS), List.of(beat)));
+    }
+    for (long at = 0; at < durationMillis; at += gapMillis) {
+      stories.add(new Story("c" + stories.size(), at, new Author(random).write()));
+    }
+    return stories;
+  }
+
+  /** Draws the steps of one story. */
+  private static final class Author {
+    private final RandomGenerator random;
+    private final List<Step> steps = new ArrayList<>();
+    private Protocol protocol;
+
+    Author(RandomGenerator random) {
+      this.random = random;
+      this.protocol = anyProtocol();
+    }
+
+    List<Step> write() {
+      // A job needs MQTT 5, and the clients speak 3.1.1.
+      if (protocol != Protocol.MQTT && random.nextInt(6) == 0) {
+        runAsJob();
+        return steps;
+      }
+      beat(Action.START);
+      Action ending = end();
+      while (random.nextInt(3) == 0) {
+        boolean canResume = ending == Action.HANG || ending == Action.QUIET;
+        if (canResume && random.nextBoolean()) {
+          beat(Action.RESUME);
+        } else {
+          protocol = random.nextInt(4) == 0 ? anyProtocol() : protocol;
+          beat(Action.START);
+        }
+        ending = end();
+      }
+      return steps;
+    }
+
+    private void runAsJob() {
+      if (random.nextInt(3) == 0) {
+        add(Action.JOB, DAY_MILLIS, 0);
+        return;
+      }
+      for (int runs = random.nextInt(1, 5); runs > 0; runs--) {
+        boolean isLate = random.nextInt(5) == 0;
+        add(Action.JOB, 12_000, isLate ? random.nextLong(12_000, 40_000) : 8_000);
+      }
+    }
+
+    private void beat(Action first) {
+      add(first, 0, beatingMillis());
+      while (random.nextInt(4) == 0) {
+        protocol = random.nextBoolean() ? anyProtocol() : protocol;
+        add(random.nextBoolean() ? Action.MOVE : Action.ROAM, 0, beatingMillis());
+      }
+    }
+
+    /** Some clients beat for longer than {@link Checker#BOUND_MILLIS}, so a stale DEAD shows. */
+    private long beatingMillis() {
+      return random.nextLong(5_000, random.nextInt(5) == 0 ? 35_000 : 10_000);
+    }
+
+    private Action end() {
+      Action ending =
+          switch (random.nextInt(8)) {
+            case 0, 1 -> Action.CRASH;
+            case 2 -> Action.HANG;
+            case 3, 4 -> Action.GOODBYE;
+            case 5, 6 -> Action.QUIET;
+            default -> protocol == Protocol.TCP ? Action.FAILURE : Action.GOODBYE;
+          };
+      long silenceMillis = random.nextInt(3) == 0 ? 10_000 : DAY_MILLIS;
+      long awayMillis = random.nextLong(2_000, random.nextBoolean() ? 6_000 : 35_000);
+      add(ending, ending == Action.QUIET ? silenceMillis : 0, awayMillis);
+      return ending;
+    }
+
+    private void add(Action action, long silenceMillis, long lastsMillis) {
+      int node = random.nextInt(Backend.NODES);
+      steps.add(new Step(action, protocol, node, silenceMillis, lastsMillis));
+    }
+
+    private Protocol anyProtocol() {
+      return PROTOCOLS.get(random.nextInt(PROTOCOLS.size()));
+    }
+  }
+}

@@ -1,0 +1,209 @@
+package io.phial.chaos.check.real;
+
+import io.phial.chaos.check.Backend;
+import io.phial.chaos.check.Checker;
+import io.phial.chaos.check.History;
+import io.phial.chaos.check.NodeFault.Kind;
+import io.phial.chaos.check.Result;
+import io.phial.chaos.check.Run;
+import io.phial.demo.JavaCommand;
+import io.phial.harness.Cluster;
+import io.phial.harness.Isolation;
+import io.phial.node.config.Durations;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code phial-chaos check}: random stories and faults on real nodes. */
+@Command(
+    name = "check",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description = {
+      "Plays clients whose true story is known against three nodes that fail one at a time.",
+      "Then compares the events and the API with that truth."
+    },
+    exitCodeListHeading = "Exit codes:%n",
+    exitCodeList = {
+      "0:all rules held",
+      "1:a rule was broken",
+      "2:bad usage",
+      "3:nothing was found, but not everything could be checked"
+    })
+public final class CheckCommand implements Callable<Integer> {
+  private static final int INCOMPLETE = 3;
+  private static final long GAP_MILLIS = 250;
+  private static final int HEAP_MEGABYTES = 256;
+
+  /** A longer run would have more clients than one list of the API holds. */
+  private static final Duration DURATION_MAX = Duration.ofMinutes(30);
+
+  private static final Set<Kind> NETWORK_FAULTS = Set.of(Kind.CUT, Kind.LOSS, Kind.STORE_AWAY);
+
+  @Spec private @Nullable CommandSpec spec;
+
+  @Option(
+      names = "--seed",
+      paramLabel = "N",
+      description = "Selects stories and faults (default 1).")
+  private long seed = 1;
+
+  @Option(
+      names = "--duration",
+      paramLabel = "DURATION",
+      converter = Time.class,
+      description = "How long stories and faults begin (default 5m). A run takes a minute more.")
+  private Duration duration = Duration.ofMinutes(5);
+
+  @Option(
+      names = "--faults",
+      paramLabel = "KIND",
+      split = ",",
+      description =
+          "Some of kill, freeze, stop, join, cut, loss and store-away, or none."
+              + " The last three need Linux and root (default: all that can run).")
+  private @Nullable List<String> faults;
+
+  @Option(
+      names = "--loss",
+      paramLabel = "PERCENT",
+      description = "Drop this share of the packets between nodes throughout (default 0).")
+  private int lossPercent;
+
+  @Option(
+      names = "--node-jar",
+      paramLabel = "FILE",
+      description = "The phial.jar to check (default: the node in this program).")
+  private @Nullable Path nodeJar;
+
+  @Option(names = "--set", paramLabel = "NAME=VALUE", description = "A setting for all nodes.")
+  private List<String> settings = new ArrayList<>();
+
+  @Option(
+      names = "--logs",
+      paramLabel = "DIR",
+      description = "Where to create the run's directory (default: the temporary directory).")
+  private Path logs = Path.of(System.getProperty("java.io.tmpdir"));
+
+  @Option(names = "--in-own-network", hidden = true)
+  private boolean isInOwnNetwork;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    check(
+        duration.toSeconds() >= 10 && duration.compareTo(DURATION_MAX) <= 0,
+        "--duration must be 10s to 30m, was " + duration.toSeconds() + "s");
+    check(lossPercent >= 0 && lossPercent < 100, "--loss must be 0 to 99, was " + lossPercent);
+    check(nodeJar == null || Files.isRegularFile(nodeJar), "--node-jar is no file: " + nodeJar);
+    Set<Kind> kinds = kinds();
+    PrintWriter out = new PrintWriter(spec().commandLine().getOut(), true);
+    try {
+      if (!isInOwnNetwork
+          && (lossPercent > 0 || kinds.stream().anyMatch(NETWORK_FAULTS::contains))) {
+        Optional<String> obstacle = Isolation.NAMESPACES.obstacle();
+        if (obstacle.isEmpty()) {
+          return restartInOwnNetwork();
+        }
+        if (faults != null || lossPercent > 0) {
+          throw new IOException(obstacle.get());
+        }
+        out.println("Leaving out cut, loss and store-away, because " + obstacle.get());
+        kinds.removeAll(NETWORK_FAULTS);
+      }
+      return run(kinds, out);
+    } catch (IOException e) {
+      out.println("not checked: " + e.getMessage());
+      return INCOMPLETE;
+    }
+  }
+
+  private Set<Kind> kinds() {
+    if (faults == null) {
+      return EnumSet.allOf(Kind.class);
+    }
+    Set<Kind> kinds = EnumSet.noneOf(Kind.class);
+    for (String name : faults) {
+      Optional<Kind> kind =
+          Arrays.stream(Kind.values()).filter(each -> each.toString().equals(name)).findFirst();
+      check(
+          kind.isPresent() || name.equals("none"),
+          "--faults must be some of " + Arrays.toString(Kind.values()) + " or none, was " + name);
+      kind.ifPresent(kinds::add);
+    }
+    return kinds;
+  }
+
+  /** All runs use the same addresses, so the clients of each need a network namespace too. */
+  private int restartInOwnNetwork() throws IOException, InterruptedException {
+    List<String> args =
+        new ArrayList<>(spec().root().commandLine().getParseResult().originalArgs());
+    args.add("--in-own-network");
+    String main = spec().root().userObject().getClass().getName();
+    String script = "ip link set lo up && exec \"$@\"";
+    List<String> command = new ArrayList<>(List.of("unshare", "--net", "sh", "-c", script, "sh"));
+    command.addAll(JavaCommand.of(main, HEAP_MEGABYTES, args));
+    Process child = new ProcessBuilder(command).inheritIO().start();
+    Runtime.getRuntime().addShutdownHook(new Thread(child::destroy));
+    return child.waitFor();
+  }
+
+  private int run(Set<Kind> kinds, PrintWriter out) throws IOException, InterruptedException {
+    Path directory =
+        Files.createTempDirectory(Files.createDirectories(logs), "phial-check-" + seed + "-");
+    out.println("seed " + seed + ", faults " + kinds + ", loss " + lossPercent + " %");
+    out.println("logs in " + directory);
+    History history = new History(lossPercent > 0);
+    Isolation isolation = isInOwnNetwork ? Isolation.NAMESPACES : Isolation.PROCESSES;
+    try (Cluster cluster = Cluster.open(Backend.NODES, "n", isolation, directory)) {
+      if (isInOwnNetwork) {
+        cluster.connectThisProcess();
+      }
+      Nodes nodes = new Nodes(cluster, directory, nodeJar, settings);
+      try (ProcessBackend backend = new ProcessBackend(nodes, history, out)) {
+        backend.play(new Run.Plan(seed, duration.toMillis(), GAP_MILLIS, kinds), lossPercent / 1e2);
+        // Closing the clients' sockets causes verdicts, which must not reach the checker.
+        Result result = Checker.check(history);
+        String report = result.details() + result.summary();
+        out.println("\n" + report);
+        Files.writeString(directory.resolve("report.txt"), report + "\n");
+        Files.writeString(directory.resolve("clients.txt"), result.traces());
+        return result.hasPassed() ? 0 : result.findings().isEmpty() ? INCOMPLETE : 1;
+      }
+    }
+  }
+
+  /** Reads a duration. */
+  static final class Time implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return Durations.parse(text);
+    }
+  }
+
+  private CommandSpec spec() {
+    return Objects.requireNonNull(spec);
+  }
+
+  private void check(boolean holds, String message) {
+    if (!holds) {
+      throw new ParameterException(spec().commandLine(), message);
+    }
+  }
+}

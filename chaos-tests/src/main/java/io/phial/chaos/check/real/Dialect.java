@@ -1,0 +1,129 @@
+package io.phial.chaos.check.real;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.phial.chaos.check.Link;
+import io.phial.chaos.check.Link.Kind;
+import io.phial.chaos.check.Link.Message;
+import io.phial.chaos.check.Link.Sender;
+import io.phial.testkit.Mqtt;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The bytes of each protocol on top of TCP, written from {@code docs/reference/protocol.md}. One
+ * character stands for one byte.
+ */
+enum Dialect {
+  HTTP {
+    @Override
+    Exchange encode(Sender sender, Message message) {
+      String path = " /v1/clients/" + sender.id() + "/beat";
+      String request =
+          message.kind() == Kind.GOODBYE
+              ? "DELETE" + path
+              : "PUT" + path + "?" + keys(sender, message, "&");
+      String head =
+          " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
+      return new Exchange(request + head, Pattern.compile("HTTP/1.1 2"));
+    }
+  },
+
+  TCP {
+    @Override
+    Exchange greeting(Sender sender, Message first) {
+      boolean namesNobody = first.kind() == Kind.GOODBYE || first.kind() == Kind.FAILURE;
+      return namesNobody ? encode(sender, new Message(Kind.BEAT, 0, 0)) : NOTHING;
+    }
+
+    @Override
+    Exchange encode(Sender sender, Message message) {
+      String beat = "HEARTBEAT " + sender.id() + " " + keys(sender, message, " ") + "\n";
+      return switch (message.kind()) {
+        case BEAT -> Exchange.of(beat, "ACK\n");
+        case QUIET -> Exchange.of(beat + "PING\n", "ACK\nPONG\n");
+        case GOODBYE -> new Exchange("BYE\n", null);
+        case FAILURE -> new Exchange("GONE " + Link.FAILURE_REASON + "\n", null);
+      };
+    }
+  },
+
+  /** Only messages count as beats, so the client need not answer pings. */
+  WEBSOCKET {
+    @Override
+    Exchange greeting(Sender sender, Message first) {
+      String keys = keys(sender, new Message(Kind.BEAT, 0, 0), "&");
+      String request =
+          ("GET /v1/beat?count=messages&id=" + sender.id() + "&" + keys + " HTTP/1.1\r\n")
+              + "Host: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+              + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
+      return new Exchange(request, Pattern.compile("(?s)HTTP/1.1 101.*?\r\n\r\n"));
+    }
+
+    @Override
+    Exchange encode(Sender sender, Message message) {
+      return switch (message.kind()) {
+        case BEAT -> new Exchange(frame("HEARTBEAT"), ACK_FRAME);
+        case QUIET -> new Exchange(frame("QUIET " + message.quietMillis() + "ms"), ACK_FRAME);
+        case GOODBYE, FAILURE -> new Exchange(frame("BYE"), null);
+      };
+    }
+
+    /** A short text frame with a mask of zeros. */
+    private String frame(String text) {
+      return "\201" + (char) (0x80 | text.length()) + "\0\0\0\0" + text;
+    }
+  },
+
+  /** Version 3.1.1, which has no incarnation and no grace. */
+  MQTT {
+    @Override
+    Exchange greeting(Sender sender, Message first) {
+      byte[] head = {Mqtt.V311, Mqtt.CLEAN, 0, (byte) (sender.intervalMillis() / 1_000)};
+      byte[] connect = Mqtt.packet(0x10, Mqtt.string("MQTT"), head, Mqtt.string(sender.id()));
+      return Exchange.of(new String(connect, ISO_8859_1), "\40\2\0\0"); // CONNACK
+    }
+
+    @Override
+    Exchange encode(Sender sender, Message message) {
+      return switch (message.kind()) {
+        case BEAT -> Exchange.of("\300\0", "\320\0"); // PINGREQ, PINGRESP
+        case QUIET -> {
+          byte[] topic = Mqtt.string("phial/quiet/" + sender.id());
+          byte[] silence = (message.quietMillis() + "ms").getBytes(ISO_8859_1);
+          byte[] publish = Mqtt.packet(0x32, topic, Mqtt.number(1), silence); // QoS 1
+          yield Exchange.of(new String(publish, ISO_8859_1), "\100\2\0\1"); // PUBACK
+        }
+        case GOODBYE, FAILURE -> new Exchange("\340\0", null); // DISCONNECT
+      };
+    }
+  };
+
+  private static final Exchange NOTHING = Exchange.of("", "");
+  private static final Pattern ACK_FRAME = Pattern.compile("\\x81\\x03ACK");
+
+  /**
+   * What to write, and what to wait for.
+   *
+   * @param acknowledgement found in what the node sends next; null if the protocol has none
+   */
+  record Exchange(String request, @Nullable Pattern acknowledgement) {
+    static Exchange of(String request, String acknowledgement) {
+      return new Exchange(request, Pattern.compile(acknowledgement, Pattern.LITERAL));
+    }
+  }
+
+  /** Returns what a new connection needs before its first message. */
+  Exchange greeting(Sender sender, Message first) {
+    return NOTHING;
+  }
+
+  abstract Exchange encode(Sender sender, Message message);
+
+  private static String keys(Sender sender, Message message, String separator) {
+    String keys = "interval=" + sender.intervalMillis() + "ms incarnation=" + sender.incarnation();
+    keys += sender.graceMillis() > 0 ? " grace=" + sender.graceMillis() + "ms" : "";
+    keys += message.kind() == Kind.QUIET ? " quiet=" + message.quietMillis() + "ms" : "";
+    return keys.replace(" ", separator);
+  }
+}

@@ -1,0 +1,239 @@
+package io.phial.chaos.check.real;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.chaos.check.Backend;
+import io.phial.chaos.check.NodeFault;
+import io.phial.core.wire.KeyRing;
+import io.phial.demo.JavaCommand;
+import io.phial.harness.Cluster;
+import io.phial.harness.Fault;
+import io.phial.harness.Member;
+import io.phial.harness.Poll;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The node processes of a run, and their faults. All methods block. */
+final class Nodes {
+  /** Offsets from a member's first port, which serves HTTP. */
+  static final int BEATS = 1;
+
+  static final int WEBSOCKET = 2;
+  static final int MQTT = 3;
+  private static final int GOSSIP = 4;
+  private static final int HAZELCAST = 5;
+
+  static final Duration RECOVERY_LIMIT = Duration.ofMinutes(2);
+  private static final Duration STOP_LIMIT = Duration.ofSeconds(15);
+
+  /** Faults are healed by hand. */
+  private static final Duration FOREVER = Duration.ofDays(1);
+
+  /** Nothing may be forgotten before the end, and the event log must be quick to read. */
+  private static final List<String> SETTINGS =
+      List.of("clients.dead-retention=1d", "events.capacity=200000", "http.event-keep-alive=1s");
+
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  private final Cluster cluster;
+  private final Path directory;
+  private final @Nullable Path jar;
+  private final List<String> settings;
+  private final String keys;
+  private final List<Fault> loss = new ArrayList<>();
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  /**
+   * Prepares the nodes without starting them.
+   *
+   * @param jar null for the node on this program's class path
+   */
+  Nodes(Cluster cluster, Path directory, @Nullable Path jar, List<String> settings) {
+    this.cluster = cluster;
+    this.directory = directory;
+    this.jar = jar;
+    this.settings = Stream.concat(SETTINGS.stream(), settings.stream()).toList();
+    byte[] key = new byte[KeyRing.CLUSTER_BYTES];
+    new SecureRandom().nextBytes(key);
+    this.keys = KeyRing.of(1, key).withCluster(new byte[KeyRing.CLUSTER_BYTES]).text().strip();
+  }
+
+  List<Member> all() {
+    return cluster.members();
+  }
+
+  /** Returns all nodes but the spare. */
+  List<Member> regular() {
+    return all().subList(0, Backend.SPARE);
+  }
+
+  /** Starts the regular nodes. Returns false if they do not form a cluster. */
+  boolean start(Consumer<String> onOutput) throws IOException, InterruptedException {
+    all().forEach(node -> node.onOutput(onOutput));
+    for (Member node : regular()) {
+      launch(node);
+    }
+    return awaitWhole(regular());
+  }
+
+  private void launch(Member node) throws IOException {
+    Path data = Files.createDirectories(directory.resolve(node.name() + "-data"));
+    String seeds =
+        regular().stream()
+            .map(seed -> seed.address() + ":" + (seed.port() + GOSSIP))
+            .collect(Collectors.joining(","));
+    List<String> args = new ArrayList<>(List.of("--auth-open", "--print-events"));
+    args.addAll(List.of("--id=" + node.name(), "--bind=" + node.address(), "--join=" + seeds));
+    args.add("--node-data-dir=" + data);
+    args.add("--http-port=" + node.port());
+    args.add("--tcp-port=" + (node.port() + BEATS));
+    args.add("--udp-port=" + (node.port() + BEATS));
+    args.add("--websocket-port=" + (node.port() + WEBSOCKET));
+    args.add("--mqtt-port=" + (node.port() + MQTT));
+    args.add("--gossip-port=" + (node.port() + GOSSIP));
+    args.add("--hazelcast-port=" + (node.port() + HAZELCAST));
+    settings.forEach(setting -> args.add("--set=" + setting));
+    Path home = Path.of(System.getProperty("java.home"));
+    List<String> command = new ArrayList<>(JavaCommand.node(home, List.of(), args));
+    if (jar != null) {
+      command.set(command.indexOf("-cp") + 1, jar.toString());
+    }
+    node.relaunch(command, Map.of("PHIAL_GOSSIP_KEYS", keys));
+  }
+
+  /** Drops a share of the packets between all nodes, until {@link #endLoss}. */
+  void beginLoss(double share) throws IOException, InterruptedException {
+    for (int i = 1; i < all().size(); i++) {
+      loss.add(cluster.loss(all().subList(0, i), List.of(all().get(i)), share, FOREVER));
+    }
+  }
+
+  /** Returns false if the cluster does not recover. */
+  boolean endLoss() throws IOException, InterruptedException {
+    while (!loss.isEmpty()) {
+      loss.remove(0).heal();
+    }
+    return awaitWhole(regular());
+  }
+
+  /** Injects a fault and heals it. Returns false if the cluster does not recover. */
+  boolean suffer(NodeFault fault) throws IOException, InterruptedException {
+    Member node = all().get(fault.node());
+    List<Fault> active = new ArrayList<>();
+    switch (fault.kind()) {
+      case KILL -> active.add(cluster.kill(node, FOREVER));
+      case FREEZE -> active.add(cluster.freeze(node, FOREVER));
+      case STOP -> active.add(cluster.restart(node, FOREVER));
+      case CUT -> active.add(cluster.block(node, all().get(fault.peer()), FOREVER));
+      case LOSS -> {
+        List<Member> others = all().stream().filter(other -> !other.equals(node)).toList();
+        active.add(cluster.loss(List.of(node), others, NodeFault.LOSS_SHARE, FOREVER));
+      }
+      case STORE_AWAY -> {
+        for (Member each : regular()) {
+          active.add(cluster.blockPort(each, each.port() + HAZELCAST, FOREVER));
+        }
+      }
+      case JOIN -> {
+        launch(node);
+        if (!awaitWhole(all())) {
+          return false;
+        }
+      }
+    }
+    Thread.sleep(fault.lastsMillis());
+    for (Fault each : active) {
+      each.heal();
+    }
+    if (fault.kind() == NodeFault.Kind.JOIN) {
+      node.process().end(STOP_LIMIT);
+    }
+    return awaitWhole(regular());
+  }
+
+  /** Waits until these nodes share all slots, reach each other and can use the store. */
+  private boolean awaitWhole(List<Member> nodes) throws InterruptedException {
+    Set<String> names = nodes.stream().map(Member::name).collect(Collectors.toSet());
+    return Poll.until(
+        RECOVERY_LIMIT,
+        () -> {
+          Thread.sleep(400); // the questions must not keep a starting node busy
+          try {
+            for (Member node : nodes) {
+              get(node, "/readyz");
+              if (!owners(node).equals(names)
+                  || (loss.isEmpty() && isPartial(node))
+                  || get(node, "/metrics").contains("\nphial_cluster_usable 0")) {
+                return false;
+              }
+            }
+            return true;
+          } catch (IOException e) {
+            return false;
+          }
+        });
+  }
+
+  /** Under packet loss, most lists are partial although nothing is broken. */
+  private boolean isPartial(Member node) throws IOException, InterruptedException {
+    return ask(node, "/v1/clients?limit=0").path("partial").asBoolean();
+  }
+
+  private Set<String> owners(Member node) throws IOException, InterruptedException {
+    JsonNode view = ask(node, "/v1/view");
+    return view.path("owners")
+        .valueStream()
+        .map(owner -> view.path("nodes").path(owner.asInt()).asText())
+        .collect(Collectors.toSet());
+  }
+
+  JsonNode ask(Member node, String path) throws IOException, InterruptedException {
+    return JSON.readTree(get(node, path));
+  }
+
+  private String get(Member node, String path) throws IOException, InterruptedException {
+    HttpResponse<String> response = http.send(request(node, path), BodyHandlers.ofString());
+    if (response.statusCode() != 200) {
+      throw new IOException(node + " answered " + path + " with " + response.statusCode());
+    }
+    return response.body();
+  }
+
+  /** Returns the JSON of each entry of the event log. */
+  List<String> eventLog(Member node) throws IOException, InterruptedException {
+    HttpRequest request = request(node, "/v1/events?after=0");
+    try (Stream<String> lines = http.send(request, BodyHandlers.ofLines()).body()) {
+      // The node sends all existing events before the first keep-alive.
+      return lines
+          .takeWhile(line -> !line.startsWith(": keep-alive"))
+          .filter(line -> line.startsWith("data: "))
+          .map(line -> line.substring("data: ".length()))
+          .toList();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  private static HttpRequest request(Member node, String path) {
+    URI uri = URI.create("http://" + node.address() + ":" + node.port() + path);
+    return HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(5)).build();
+  }
+}

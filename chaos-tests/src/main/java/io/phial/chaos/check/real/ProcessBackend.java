@@ -1,0 +1,236 @@
+package io.phial.chaos.check.real;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.phial.chaos.check.Backend;
+import io.phial.chaos.check.History;
+import io.phial.chaos.check.History.Event;
+import io.phial.chaos.check.Link;
+import io.phial.chaos.check.NodeFault;
+import io.phial.chaos.check.Protocol;
+import io.phial.chaos.check.Run;
+import io.phial.harness.Member;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.net.NetClient;
+import io.vertx.core.net.SocketAddress;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.lang.management.ManagementFactory;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.IntConsumer;
+
+/**
+ * Plays a run against node processes. One event loop runs all clients, while the calling thread
+ * injects the faults. The clock is the wall clock, because the nodes' events use it.
+ */
+final class ProcessBackend implements Backend, AutoCloseable {
+  /** Clients that stand still for this long are not the clients of their stories. */
+  private static final long STALL_MILLIS = 2_000;
+
+  /** Time for the event log to catch up after packet loss. */
+  private static final long CATCH_UP_MILLIS = 15_000;
+
+  private static final long WATCH_MILLIS = 100;
+  private static final int LIST_MAX = 10_000;
+  private static final int SNAPSHOT_ATTEMPTS = 10;
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** Work for the calling thread. */
+  private interface Chore {
+    void run() throws IOException, InterruptedException;
+  }
+
+  private final Nodes nodes;
+  private final History history;
+  private final PrintWriter out;
+  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+  private final Context loop = vertx.getOrCreateContext();
+  private final NetClient connections = vertx.createNetClient();
+  private final BlockingQueue<Chore> chores = new LinkedBlockingQueue<>();
+  private volatile long originMillis;
+  private boolean isOver;
+
+  ProcessBackend(Nodes nodes, History history, PrintWriter out) {
+    this.nodes = nodes;
+    this.history = history;
+    this.out = out;
+  }
+
+  /** Starts the nodes, plays the run and takes the snapshots. */
+  void play(Run.Plan plan, double lossShare) throws IOException, InterruptedException {
+    if (!nodes.start(line -> parse(line).ifPresent(history::add))) {
+      history.couldNotCheck("the nodes did not form a cluster");
+      return;
+    }
+    if (lossShare > 0) {
+      nodes.beginLoss(lossShare);
+    }
+    originMillis = System.currentTimeMillis();
+    out.println("0.00 s is " + Instant.ofEpochMilli(originMillis));
+    loop.exceptionHandler(e -> history.couldNotCheck("a client failed: " + e));
+    Run run = new Run(plan, this, history, () -> chores.add(() -> isOver = true));
+    loop.runOnContext(
+        unused -> {
+          watchForStalls();
+          run.start();
+        });
+    while (!isOver) {
+      chores.take().run();
+    }
+    if (lossShare > 0) {
+      if (!nodes.endLoss()) {
+        history.clusterFailed("not whole again after the packet loss has ended");
+      }
+      Thread.sleep(CATCH_UP_MILLIS);
+    }
+    for (int node = 0; node < SPARE; node++) {
+      addSnapshot(node);
+    }
+  }
+
+  private void watchForStalls() {
+    long dueMillis = nowMillis() + WATCH_MILLIS;
+    later(
+        WATCH_MILLIS,
+        () -> {
+          long lateMillis = nowMillis() - dueMillis;
+          if (Math.abs(lateMillis) > STALL_MILLIS) {
+            String when = History.seconds(lateMillis) + " from " + History.seconds(dueMillis);
+            history.couldNotCheck("the clients stood still for " + when);
+          }
+          watchForStalls();
+        });
+  }
+
+  @Override
+  public long nowMillis() {
+    return System.currentTimeMillis() - originMillis;
+  }
+
+  @Override
+  public void later(long millis, Runnable task) {
+    if (millis == 0) {
+      loop.runOnContext(unused -> task.run());
+    } else {
+      vertx.setTimer(millis, unused -> task.run());
+    }
+  }
+
+  @Override
+  public Link link(Protocol protocol, Link.Sender sender, IntConsumer onSentAway) {
+    int offset =
+        switch (protocol) {
+          case HTTP -> 0;
+          case TCP, UDP -> Nodes.BEATS;
+          case WEBSOCKET -> Nodes.WEBSOCKET;
+          case MQTT -> Nodes.MQTT;
+        };
+    List<SocketAddress> ports =
+        nodes.all().stream()
+            .map(node -> SocketAddress.inetSocketAddress(node.port() + offset, node.address()))
+            .toList();
+    if (protocol == Protocol.UDP) {
+      return new DatagramLink(sender, vertx.createDatagramSocket(), ports, onSentAway);
+    }
+    Dialect dialect = Dialect.valueOf(protocol.name());
+    return new StreamLink(dialect, sender, n -> connections.connect(ports.get(n)), onSentAway);
+  }
+
+  @Override
+  public void inject(NodeFault fault, Runnable onRecovered) {
+    chores.add(
+        () -> {
+          // On an overloaded machine, the other nodes are not healthy either.
+          long load =
+              Math.round(ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+          out.println(History.seconds(nowMillis()) + ": " + fault + ", load average " + load);
+          if (areAllRunning() && !nodes.suffer(fault)) {
+            long limit = Nodes.RECOVERY_LIMIT.toSeconds();
+            history.clusterFailed("not whole again within " + limit + " s after: " + fault);
+          }
+          later(0, onRecovered);
+        });
+  }
+
+  private boolean areAllRunning() {
+    List<Member> gone = nodes.regular().stream().filter(node -> !node.isRunning()).toList();
+    gone.forEach(node -> history.clusterFailed(node + " has exited by itself"));
+    return gone.isEmpty();
+  }
+
+  private void addSnapshot(int node) throws InterruptedException {
+    Member member = nodes.all().get(node);
+    if (!member.isRunning()) {
+      history.clusterFailed(member + " does not run at the end");
+      return;
+    }
+    for (int attempt = 1; attempt <= SNAPSHOT_ATTEMPTS; attempt++) {
+      try {
+        history.add(snapshot(node, member));
+        return;
+      } catch (IOException e) {
+        if (attempt == SNAPSHOT_ATTEMPTS) {
+          history.couldNotCheck("no snapshot of " + member + ": " + e.getMessage());
+        }
+        Thread.sleep(1_000);
+      }
+    }
+  }
+
+  private History.Snapshot snapshot(int node, Member member)
+      throws IOException, InterruptedException {
+    long atMillis = nowMillis();
+    JsonNode page = nodes.ask(member, "/v1/clients?limit=" + LIST_MAX);
+    Map<String, String> verdicts = new HashMap<>();
+    page.path("clients")
+        .forEach(row -> verdicts.put(row.path("id").asText(), row.path("verdict").asText()));
+    if (page.path("partial").asBoolean() || page.path("total").asInt() != verdicts.size()) {
+      throw new IOException("its list of clients is partial");
+    }
+    List<Event> log = new ArrayList<>();
+    for (String line : nodes.eventLog(member)) {
+      if (line.startsWith("{\"missed\"")) {
+        throw new IOException("its event log has a gap: " + line);
+      }
+      parse(line).ifPresent(log::add);
+    }
+    return new History.Snapshot(node, atMillis, verdicts, log);
+  }
+
+  /** Returns nothing unless the line is an event about a client. */
+  private Optional<Event> parse(String line) {
+    JsonNode json;
+    try {
+      json = JSON.readTree(line);
+    } catch (JsonProcessingException e) {
+      return Optional.empty();
+    }
+    if (!json.path("kind").asText().equals("client")) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Event(
+            json.path("judge").asText() + "/" + json.path("life") + "/" + json.path("number"),
+            json.path("id").asText(),
+            json.path("to").asText(),
+            json.path("partial").asBoolean(),
+            json.path("reason").asText(),
+            json.path("at").asLong() - originMillis,
+            nowMillis()));
+  }
+
+  @Override
+  public void close() {
+    vertx.close().await();
+  }
+}

@@ -1,0 +1,241 @@
+package io.phial.chaos.check;
+
+import static io.phial.chaos.check.Link.Outcome.ACKNOWLEDGED;
+import static io.phial.chaos.check.Link.Outcome.SENT;
+import static io.phial.chaos.check.Link.Outcome.UNANSWERED;
+import static io.phial.chaos.check.NodeFault.Kind.CUT;
+import static io.phial.chaos.check.NodeFault.Kind.FREEZE;
+import static io.phial.chaos.check.Result.Rule.ACCURACY;
+import static io.phial.chaos.check.Result.Rule.AGREEMENT;
+import static io.phial.chaos.check.Result.Rule.COMPLETENESS;
+import static io.phial.chaos.check.Result.Rule.DETECTION_TIME;
+import static io.phial.chaos.check.Result.Rule.RECOVERY;
+import static io.phial.chaos.check.Result.Rule.STATEMENTS;
+import static io.phial.chaos.check.Story.Action.CRASH;
+import static io.phial.chaos.check.Story.Action.FAILURE;
+import static io.phial.chaos.check.Story.Action.GOODBYE;
+import static io.phial.chaos.check.Story.Action.JOB;
+import static io.phial.chaos.check.Story.Action.QUIET;
+import static io.phial.chaos.check.Story.Action.START;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.chaos.check.History.Event;
+import io.phial.chaos.check.Link.Outcome;
+import io.phial.chaos.check.Result.Finding;
+import io.phial.chaos.check.Result.Rule;
+import io.phial.chaos.check.Story.Action;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Hand-made histories of one client, in seconds. Each run ends at 100 s. */
+class CheckerTest {
+  private static final String ID = "c1";
+
+  @Test
+  void shouldPassACrashThatIsReportedOnceAndInTime() {
+    Result result = running().does(10, CRASH).event(16, "DEAD").check("DEAD");
+    assertThat(result.hasPassed()).isTrue();
+    assertThat(result.summary()).contains("without a fault: 1 reported, median 6.00 s");
+  }
+
+  @Test
+  void shouldFindAFalseVerdictEvenIfItIsTakenBack() {
+    running().event(10, "DEAD").event(11, "ALIVE").breaks(ACCURACY);
+    running().event(10, "LEFT").event(11, "ALIVE").breaks(ACCURACY);
+  }
+
+  @Test
+  void shouldAllowAPartialDeathOnlyIfItIsTakenBack() {
+    running().fault(CUT, 5, 30).partial(10, "DEAD").event(35, "ALIVE").breaks();
+    running().fault(CUT, 5, 30).partial(10, "DEAD").event(60, "ALIVE").breaks(ACCURACY);
+    running().fault(CUT, 5, 30).partial(10, "DEAD").breaks(ACCURACY);
+  }
+
+  @Test
+  void shouldAllowAVerdictToCrossARestartButNotToOutlastIt() {
+    running().does(10, CRASH).starts(14).event(15, "DEAD").event(16, "ALIVE").breaks();
+    running().does(10, CRASH).starts(14).event(25, "DEAD").event(26, "ALIVE").breaks(ACCURACY);
+    running().does(10, CRASH).event(15, "DEAD").starts(20).event(50, "ALIVE").breaks(ACCURACY);
+    running().does(10, CRASH).starts(14).event(15, "DEAD").event(50, "ALIVE").breaks(ACCURACY);
+  }
+
+  @Test
+  void shouldFindAnUnreportedDeathUnlessItWasShort() {
+    running().does(10, CRASH).breaks(COMPLETENESS);
+    running().does(10, CRASH).starts(31).breaks(COMPLETENESS);
+    running().does(10, CRASH).starts(29).breaks();
+  }
+
+  @Test
+  void shouldFindALateReport() {
+    running().fault(FREEZE, 9, 20).does(10, CRASH).event(31, "DEAD").breaks(DETECTION_TIME);
+  }
+
+  @Test
+  void shouldAllowASecondReportOnlyAroundAPartition() {
+    running().fault(CUT, 9, 30).does(10, CRASH).event(16, "DEAD").event(25, "DEAD").breaks();
+    running()
+        .fault(FREEZE, 9, 30)
+        .does(10, CRASH)
+        .event(16, "DEAD")
+        .event(25, "DEAD")
+        .breaks(COMPLETENESS);
+  }
+
+  @Test
+  void shouldHoldAnAcknowledgedGoodbye() {
+    nearFault(GOODBYE, 0, ACKNOWLEDGED).event(10, "LEFT").breaks();
+    nearFault(GOODBYE, 0, ACKNOWLEDGED).breaks(STATEMENTS);
+    nearFault(GOODBYE, 0, ACKNOWLEDGED).event(16, "DEAD").breaks(STATEMENTS);
+    nearFault(GOODBYE, 0, ACKNOWLEDGED)
+        .event(10, "LEFT")
+        .event(20, "ALIVE")
+        .event(21, "LEFT")
+        .breaks(STATEMENTS);
+  }
+
+  @Test
+  void shouldAllowBothOutcomesOfAnUnacknowledgedGoodbyeNearAFault() {
+    for (Outcome outcome : List.of(SENT, UNANSWERED)) {
+      nearFault(GOODBYE, 0, outcome).event(10, "LEFT").breaks();
+      nearFault(GOODBYE, 0, outcome).event(16, "DEAD").breaks();
+      nearFault(GOODBYE, 0, outcome).breaks(COMPLETENESS);
+    }
+  }
+
+  @Test
+  void shouldHoldEveryStatementWithoutAFault() {
+    running().says(10, GOODBYE, 0, SENT).event(16, "DEAD").breaks(STATEMENTS);
+    running().says(10, GOODBYE, 0, UNANSWERED).event(16, "DEAD").breaks(STATEMENTS);
+    running().says(10, FAILURE, 0, SENT).event(13, "DEAD").breaks(STATEMENTS);
+    running().says(10, FAILURE, 0, SENT).event(10, "DEAD", false, Link.FAILURE_REASON).breaks();
+  }
+
+  @Test
+  void shouldHoldAnAcknowledgedSilenceUntilItEnds() {
+    nearFault(QUIET, 1_000, ACKNOWLEDGED).breaks();
+    nearFault(QUIET, 1_000, ACKNOWLEDGED).event(16, "DEAD").breaks(STATEMENTS);
+    assertThat(nearFault(QUIET, 1_000, ACKNOWLEDGED).check("UNKNOWN").findings()).isEmpty();
+    nearFault(QUIET, 1_000, UNANSWERED).event(16, "DEAD").breaks();
+    nearFault(QUIET, 30, ACKNOWLEDGED).event(46, "DEAD").breaks();
+    nearFault(QUIET, 30, ACKNOWLEDGED).breaks(COMPLETENESS);
+  }
+
+  @Test
+  void shouldMoveAJobsDeadlineOnlyForAnAcknowledgedBeat() {
+    job(ACKNOWLEDGED).event(20, "DEAD").breaks();
+    job(ACKNOWLEDGED).event(12, "DEAD").breaks(STATEMENTS);
+    job(UNANSWERED).event(12, "DEAD").breaks();
+    job(UNANSWERED).event(10, "DEAD").breaks(ACCURACY);
+  }
+
+  @Test
+  void shouldFindALastEventThatDisagreesWithTheList() {
+    Client client = running().does(10, CRASH).event(16, "DEAD");
+    client.log.remove(1);
+    assertThat(client.check("DEAD").findings()).extracting(Finding::rule).containsOnly(AGREEMENT);
+  }
+
+  @Test
+  void shouldFindAClusterThatDoesNotRecover() {
+    Client client = running();
+    client.history.clusterFailed("n2 has exited by itself");
+    client.breaks(RECOVERY);
+    new Client().says(0, START, 0, UNANSWERED).event(0, "ALIVE").breaks(RECOVERY);
+  }
+
+  @Test
+  void shouldNotPassWhatWasNotChecked() {
+    assertThat(Checker.check(running().history).hasPassed()).as("no snapshot").isFalse();
+    assertThat(running().check("ALIVE").hasPassed()).as("no crash").isFalse();
+    Client client = running().does(10, CRASH).event(16, "DEAD");
+    client.history.couldNotCheck("the clients stood still");
+    assertThat(client.check("DEAD").summary()).endsWith("the clients stood still\nINCOMPLETE");
+  }
+
+  @Test
+  void shouldPrintStoryFaultsAndEventsWithAFinding() {
+    Result result = nearFault(GOODBYE, 0, ACKNOWLEDGED).event(16, "DEAD").check("DEAD");
+    assertThat(result.details())
+        .containsSubsequence(
+            "c1, statements: DEAD at 16.00 s",
+            "0.00 s  client  start over tcp at n1",
+            "9.00 s  fault   freeze n1",
+            "10.00 s  client  goodbye over tcp at n1, acknowledged",
+            "16.00 s  event   DEAD");
+  }
+
+  private static Client running() {
+    return new Client().starts(0).event(0, "ALIVE");
+  }
+
+  private static Client nearFault(Action statement, int silence, Outcome outcome) {
+    return running().fault(FREEZE, 9, 20).says(10, statement, silence, outcome);
+  }
+
+  private static Client job(Outcome ofSecondBeat) {
+    return new Client()
+        .fault(FREEZE, 7, 20)
+        .says(0, JOB, 12, ACKNOWLEDGED)
+        .event(0, "ALIVE")
+        .says(8, JOB, 12, ofSecondBeat);
+  }
+
+  private static final class Client {
+    final History history = new History(false);
+    final List<Event> log = new ArrayList<>();
+
+    Client starts(int at) {
+      return says(at, START, 0, ACKNOWLEDGED);
+    }
+
+    Client does(int at, Action action) {
+      return says(at, action, 0, UNANSWERED);
+    }
+
+    Client says(int at, Action action, int silence, Outcome outcome) {
+      Story.Step step = new Story.Step(action, Protocol.TCP, 0, silence * 1_000L, 0);
+      history.begin(ID, History.Act.begun(step, 0, at * 1_000L));
+      history.finish(ID, outcome, 0, at * 1_000L);
+      return this;
+    }
+
+    Client fault(NodeFault.Kind kind, int from, int until) {
+      NodeFault fault = new NodeFault(kind, 0, 1, 0, (until - from) * 1_000L);
+      history.add(new History.Outage(fault, from * 1_000L, until * 1_000L));
+      return this;
+    }
+
+    Client event(int at, String verdict) {
+      return event(at, verdict, false, "silent");
+    }
+
+    Client event(int at, String verdict, boolean isPartial, String reason) {
+      long millis = at * 1_000L;
+      Event event = new Event("n1/" + log.size(), ID, verdict, isPartial, reason, millis, millis);
+      log.add(event);
+      history.add(event);
+      return this;
+    }
+
+    Client partial(int at, String verdict) {
+      return event(at, verdict, true, "silent");
+    }
+
+    Result check(String listed) {
+      history.add(new History.Snapshot(0, 100_000, Map.of(ID, listed), log));
+      return Checker.check(history);
+    }
+
+    /** Asserts which rules are broken, if the list agrees with the last event. */
+    void breaks(Rule... rules) {
+      Result result = check(log.get(log.size() - 1).verdict());
+      assertThat(result.findings())
+          .as(result.details())
+          .extracting(Finding::rule)
+          .containsExactly(rules);
+    }
+  }
+}
