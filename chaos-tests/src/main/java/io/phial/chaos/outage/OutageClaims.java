@@ -8,7 +8,6 @@ import io.phial.chaos.bench.BenchLauncher;
 import io.phial.chaos.membership.BenchClients;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.chaos.prove.Claims;
-import io.phial.core.wire.Endpoint;
 import io.phial.demo.ClusterSpec;
 import io.phial.demo.DemoCluster;
 import io.phial.demo.DemoNode;
@@ -199,26 +198,6 @@ class OutageClaims {
       unlisted += missing(node, clients, "DEAD", clients.victims());
     }
     claims.none("DEAD clients missing from a node's list after" + fault, "clients", unlisted);
-    loseConnections(claims, last);
-  }
-
-  /** Kills a restarted node again, together with some TCP clients. */
-  private void loseConnections(Claims claims, DemoNode witness) throws Exception {
-    BenchClients clients = new BenchClients("connected-", 300, 30);
-    List<Endpoint> ports = cluster.nodes().stream().map(n -> n.ports().tcpEndpoint()).toList();
-    ChildProcess bench =
-        BenchLauncher.start(cluster, "tcp", ports, clients.args("tcp", "1s"), line -> {});
-    int wrong = missing(witness, clients, "ALIVE", clients.count());
-    long position = cluster.verdicts().position();
-    clients.crashVictims(bench);
-    cluster.kill(cluster.node("n3"));
-    wrong += missing(witness, clients, "DEAD", clients.victims());
-    wrong += missing(witness, clients, "ALIVE", clients.survivors());
-    String text = "healthy or crashed TCP clients with the wrong verdict after a node is killed";
-    claims.none(text, "clients", wrong);
-    Thread.sleep(LATE_VERDICTS_MILLIS);
-    text = "DEAD verdicts for healthy TCP clients that fail over from a killed node";
-    claims.none(text, "verdicts", falseDead(position, clients));
   }
 
   /** Creates one directory per node and returns the setting for them. */

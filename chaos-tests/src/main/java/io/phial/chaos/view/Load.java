@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 
 /** UDP clients in a {@code phial-chaos bench} process. They are killed from the last downwards. */
 final class Load {
@@ -60,17 +59,15 @@ final class Load {
     return status.path(field).asLong();
   }
 
-  /** Stops clients without a goodbye until {@value #VICTIMS} of them match. Returns these. */
-  Set<String> kill(Predicate<String> wanted) {
+  /** Stops {@value #VICTIMS} clients without a goodbye, and returns their ids. */
+  Set<String> kill() {
     Set<String> ids = new HashSet<>();
     int until = living;
     while (ids.size() < VICTIMS) {
-      assertTrue(living > 0, "too few clients match");
+      assertTrue(living > 0, "too few clients are left");
       String id = PREFIX + --living;
       cluster.health().ill(CLIENT, id, System.currentTimeMillis());
-      if (wanted.test(id)) {
-        ids.add(id);
-      }
+      ids.add(id);
     }
     process.tell("abandon " + living + " " + until);
     return ids;

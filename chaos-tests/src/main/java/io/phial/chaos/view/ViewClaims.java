@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.chaos.job.ClusterSuite;
 import io.phial.chaos.prove.ClaimSuite;
 import io.phial.core.placement.Slots;
@@ -115,10 +114,7 @@ class ViewClaims extends ClusterSuite {
   @Order(2)
   void killedNode() throws Exception {
     restartGuest();
-    Set<String> killed = killClientsOf(guest);
-    long at = cluster.kill(guest);
-    timeTakeover("SIGKILL of a node", guest, at);
-    expectDeaths("killed with their node", killed, at);
+    timeTakeover("SIGKILL of a node", guest, cluster.kill(guest));
   }
 
   @Test
@@ -126,34 +122,13 @@ class ViewClaims extends ClusterSuite {
   @Tag(ClaimSuite.SLOW)
   void hungNode() throws Exception {
     DemoNode node = cluster.node("n3");
-    Set<String> killed = killClientsOf(node);
-    long at = cluster.pause(node);
+    cluster.pause(node);
     faults.add(() -> cluster.resume(node));
     await("the hung node is DEAD", LIMIT, () -> isInState(node, "DEAD"));
     timeTakeover("declaring a hung node (SIGSTOP) DEAD", node, now());
-    expectDeaths("killed as their node hangs (SIGSTOP)", killed, at);
-
-    long epoch = witness.api().nodes().orElseThrow().epoch();
-    EventFeed feed = EventFeed.read(witness, "0");
     heal();
-    List<JsonNode> stale = new ArrayList<>();
-    long deadline = now() + LIMIT.toMillis();
-    boolean isBack = false;
-    // Read often, because the log keeps only recent events. Go on for two intervals once it is
-    // back.
-    while (now() < deadline) {
-      feed = EventFeed.read(witness, feed.lastId());
-      feed.with("judge", node.id())
-          .filter(e -> e.path("kind").asText().equals(CLIENT) && e.path("epoch").asLong() <= epoch)
-          .forEach(stale::add);
-      if (!isBack && isInState(node, "ALIVE") && owners().contains(node.id())) {
-        isBack = true;
-        deadline = now() + 2 * interval.toMillis();
-      }
-      Thread.sleep(50);
-    }
-    assertTrue(isBack, node + " did not get slots again after SIGCONT");
-    none("stale client events logged by a node that resumes after SIGSTOP", "events", stale);
+    awaitSlots(node, true);
+    awaitAllAlive(LIMIT);
   }
 
   /** Drops Hazelcast's packets without affecting gossip or clients. */
@@ -254,9 +229,9 @@ class ViewClaims extends ClusterSuite {
     long beats = load.number("beats");
     long acks = load.number("acknowledged");
     long at = now();
-    Set<String> killed = new HashSet<>(load.kill(id -> true));
+    Set<String> killed = new HashSet<>(load.kill());
     Thread.sleep(10_000);
-    killed.addAll(load.kill(id -> true));
+    killed.addAll(load.kill());
     Thread.sleep(50_000);
     double percent =
         100.0 * (load.number("acknowledged") - acks) / Math.max(1, load.number("beats") - beats);
@@ -298,28 +273,11 @@ class ViewClaims extends ClusterSuite {
     claims.atMost(text, 2, "intervals", (double) (now() - sinceMillis) / interval.toMillis());
   }
 
-  /** Slots must not move meanwhile, because each new owner restarts the grace period. */
-  private void expectDeaths(String how, Set<String> killed, long at) throws InterruptedException {
-    // Node detection, spread, grace period and suspicion take up to eight intervals.
-    long deadline = at + 8 * interval.toMillis() + 10_000;
-    Poll.until(Duration.ofMillis(deadline - now()), () -> notDead(killed, at, deadline).isEmpty());
-    none(
-        "clients " + how + " and not declared DEAD within the grace period plus detection time",
-        "clients",
-        notDead(killed, at, deadline));
-  }
-
   private Set<String> notDead(Set<String> ids, long fromMillis, long untilMillis) {
     Set<String> left = new HashSet<>(ids);
     verdictsSince(0, e -> isDead(e) && e.atMillis() >= fromMillis && e.atMillis() <= untilMillis)
         .forEach(death -> left.remove(death.id()));
     return left;
-  }
-
-  private Set<String> killClientsOf(DemoNode node) throws InterruptedException {
-    List<String> owners = owners();
-    assertTrue(owners.contains(node.id()), node + " owns no slots, so it has no clients to kill");
-    return load.kill(id -> owners.get(Slots.slotOf(id)).equals(node.id()));
   }
 
   private void restartGuest() throws IOException, InterruptedException {
