@@ -173,7 +173,13 @@ final class RegistrationHandler {
       if (spec.isJob()) {
         restoreSchedule(row, record, nowEpochMillis);
       }
-      restoreVerdict(row, record);
+      if (quietNanos > 0 && record.verdict() == Verdict.ALIVE && !spec.isJob()) {
+        // The record says when its next beat is due, so its verdict still holds.
+        judge.restored(row, Verdict.ALIVE, Evidence.BEAT, clock.localNanos());
+        clients.set(row, RowFlags.UNHEARD, false);
+      } else {
+        restoreVerdict(row, record);
+      }
     }
     return row;
   }
