@@ -29,6 +29,7 @@ import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
 import io.phial.node.events.StatusFeed;
+import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.ServerSocketSetup;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -64,6 +65,7 @@ final class Ingresses {
   private final String bind;
   private final NodeBus bus;
   private final ServerSocketSetup sockets;
+  private final AdmissionBacklog backlog;
   private final TcpIngress tcp;
   private final UdpIngress udp;
   private final HttpIngress http;
@@ -84,6 +86,7 @@ final class Ingresses {
     this.protocols = config.protocols();
     this.bind = config.node().bind();
     this.bus = cluster.bus();
+    this.backlog = AdmissionBacklog.of(vertx);
     BeatSink beats = clients.beats();
     SessionlessBeatSink sessionless = clients.sessionlessBeats();
     StatusFeed status = clients.status();
@@ -200,6 +203,14 @@ final class Ingresses {
         tcp.tlsPort(),
         webSocket == null ? 0 : webSocket.tlsPort(),
         mqtt == null ? 0 : mqtt.tlsPort());
+  }
+
+  /**
+   * Returns how long new connections have been waiting without a break for this node to handle
+   * their handshakes or check their tokens, or 0 if none waits. Thread-safe.
+   */
+  long waitingNanos(long nowNanos) {
+    return backlog.waitingNanos(nowNanos);
   }
 
   int udpPort() {

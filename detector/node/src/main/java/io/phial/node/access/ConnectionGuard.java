@@ -6,6 +6,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.phial.core.wire.ClientIds;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.Rights;
+import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.OpenFileBudget;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
@@ -91,7 +92,9 @@ public final class ConnectionGuard {
     // In a storm, thousands of good clients have connected but not sent their tokens yet.
     LongSupplier room =
         () -> Math.max(untrustedMax, Math.min(connectionsMax / 4, files.clientsLeft()));
-    this.pool = new UntrustedPool(room, Runtime.getRuntime().maxMemory() / 32, expelled);
+    this.pool =
+        new UntrustedPool(
+            room, Runtime.getRuntime().maxMemory() / 32, expelled, AdmissionBacklog.of(vertx));
   }
 
   /** True if this node checks nothing. */
@@ -141,7 +144,8 @@ public final class ConnectionGuard {
       caller.checksPending++;
     }
     authenticator
-        .authenticate(token, tlsSession(channel), addressOf(channel).getHostAddress())
+        .authenticate(
+            token, tlsSession(channel), addressOf(channel).getHostAddress(), channel::isOpen)
         .onComplete(
             done ->
                 loop.emit(

@@ -51,6 +51,7 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   private final int baseBytes;
   private final long openedNanos = System.nanoTime();
   private final Allowance input = new Allowance(BURST_BYTES, BYTES_PER_SECOND, openedNanos);
+  private long heardNanos = openedNanos;
   private @Nullable ByteBuf held;
   private @Nullable Long firstTurnNanos;
   private boolean isDelivering;
@@ -86,6 +87,7 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     ByteBuf chunk = (ByteBuf) message;
+    heardNanos = System.nanoTime();
     if (weightBytes > 0 && weightBytes < HELD_BYTES_MAX) {
       pool.grow(this, chunk.readableBytes());
     }
@@ -105,12 +107,29 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event instanceof ChannelInputShutdownEvent) {
+    if (!(event instanceof ChannelInputShutdownEvent)) {
+      context.fireUserEventTriggered(event);
+    } else if (hasGivenUp()) {
+      pool.expel(this);
+    } else {
       hasInputEnded = true;
       proceed();
-    } else {
-      context.fireUserEventTriggered(event);
     }
+  }
+
+  /**
+   * True if a client that closes now has no use for the work it waits for. It cannot finish a TLS
+   * handshake any more. A job closes right after its beat, but a client that first waited for the
+   * answer will try again.
+   */
+  private boolean hasGivenUp() {
+    return checksPending > 0
+        ? System.nanoTime() - heardNanos > PROGRESS_NANOS
+        : awaitsHandshake() && held != null;
+  }
+
+  private boolean awaitsHandshake() {
+    return baseBytes == TLS_BYTES && firstTurnNanos == null;
   }
 
   /** True if the connection waits for its first turn, or had it a moment ago. */
@@ -122,9 +141,7 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
 
   /** True if a TLS handshake has waited so long that it may time out before it is done. */
   boolean isStale() {
-    return baseBytes == TLS_BYTES
-        && firstTurnNanos == null
-        && System.nanoTime() - openedNanos > PROGRESS_NANOS;
+    return awaitsHandshake() && System.nanoTime() - openedNanos > PROGRESS_NANOS;
   }
 
   /** Takes the next step after new input, a turn or a check. */

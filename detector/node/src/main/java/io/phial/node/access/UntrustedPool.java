@@ -2,6 +2,7 @@ package io.phial.node.access;
 
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.EventLoop;
+import io.phial.node.sockets.AdmissionBacklog;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * short. Time spent on a connection that proves its right is refunded, so good clients are not
  * slowed. When a flood has used up the shared time, an address that has wasted none can still go on
  * credit.
+ *
+ * <p>The loop reads all its sockets between two slices. Established connections therefore wait for
+ * one slice at most, and an overload queues here, where the pool can drop what has become useless.
  */
 final class UntrustedPool {
   // A quarter of the event loop, in slices of at most 25 ms.
@@ -40,6 +44,7 @@ final class UntrustedPool {
   private final long bytesMax;
   private final LongSupplier connectionsMax;
   private final Counter expelled;
+  private final AdmissionBacklog backlog;
   private final Allowance time = new Allowance(SLICE_NANOS, NANOS_PER_SECOND, System.nanoTime());
   private final Map<String, NavigableSet<UntrustedConnection>> bySource = new HashMap<>();
   private final NavigableSet<NavigableSet<UntrustedConnection>> largestFirst =
@@ -55,7 +60,9 @@ final class UntrustedPool {
   private int size;
   private boolean isServing;
 
-  UntrustedPool(LongSupplier connectionsMax, long bytesMax, Counter expelled) {
+  UntrustedPool(
+      LongSupplier connectionsMax, long bytesMax, Counter expelled, AdmissionBacklog backlog) {
+    this.backlog = backlog;
     this.connectionsMax = connectionsMax;
     this.bytesMax = bytesMax;
     this.expelled = expelled;
@@ -135,7 +142,7 @@ final class UntrustedPool {
     connection.reset();
   }
 
-  /** Delivers a connection's input now, or when its address has a turn. */
+  /** Delivers a connection's input when its address has a turn. */
   void enqueue(UntrustedConnection connection, EventLoop loop) {
     waiting
         .computeIfAbsent(
@@ -143,12 +150,18 @@ final class UntrustedPool {
             key -> new TreeSet<>(Comparator.comparingLong(one -> one.placeInQueue)))
         .add(connection);
     if (!isServing) {
-      serve(loop);
+      backlog.report(this, waiting.size());
+      serveAfter(0, loop);
     }
   }
 
-  private void serve(EventLoop loop) {
+  /** Unlike a plain task, a timer runs at most once between two polls of the sockets. */
+  private void serveAfter(long millis, EventLoop loop) {
     isServing = true;
+    var unused = loop.schedule(() -> serve(loop), millis, TimeUnit.MILLISECONDS);
+  }
+
+  private void serve(EventLoop loop) {
     long beganNanos = System.nanoTime();
     long nowNanos = beganNanos;
     try {
@@ -175,9 +188,10 @@ final class UntrustedPool {
         nowNanos = System.nanoTime();
       }
     } finally {
-      isServing = !waiting.isEmpty();
-      if (isServing) {
-        var unused = loop.schedule(() -> serve(loop), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+      isServing = false;
+      backlog.report(this, waiting.size());
+      if (!waiting.isEmpty()) {
+        serveAfter(PAUSE_MILLIS, loop);
       }
     }
   }

@@ -4,11 +4,13 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.node.config.AuthSettings;
+import io.phial.node.sockets.AdmissionBacklog;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +42,7 @@ public final class AccessControl implements Authenticator {
               claims -> TokenClaims.declared(claims, settings.issuers()),
               meters));
     }
-    tokens = new TokenVerifier(sources, meters);
+    tokens = new TokenVerifier(sources, AdmissionBacklog.of(vertx), meters);
     invalid = meters.counter("phial.auth.failures", "reason", "invalid");
     deferred = meters.counter("phial.auth.failures", "reason", "retry");
     Gauge.builder(
@@ -63,6 +65,12 @@ public final class AccessControl implements Authenticator {
   @Override
   public Future<Rights> authenticate(
       @Nullable String token, @Nullable SSLSession tls, String host) {
+    return authenticate(token, tls, host, () -> true);
+  }
+
+  @Override
+  public Future<Rights> authenticate(
+      @Nullable String token, @Nullable SSLSession tls, String host, BooleanSupplier isAwaited) {
     if (token == null) {
       Rights rights = tls != null && acceptsCertificates ? CertificateRights.of(tls) : Rights.NONE;
       return unlessExpired(rights, "the client certificate has expired");
@@ -75,7 +83,8 @@ public final class AccessControl implements Authenticator {
     Rights known = tokens.cached(token);
     return known != null
         ? unlessExpired(known, TOKEN_EXPIRED)
-        : Future.fromCompletionStage(tokens.verify(token, host), vertx.getOrCreateContext())
+        : Future.fromCompletionStage(
+                tokens.verify(token, host, isAwaited), vertx.getOrCreateContext())
             .compose(rights -> unlessExpired(rights, TOKEN_EXPIRED), this::refuse);
   }
 

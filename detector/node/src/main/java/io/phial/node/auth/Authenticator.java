@@ -2,6 +2,7 @@ package io.phial.node.auth;
 
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,17 @@ public interface Authenticator {
    * @return fails with {@link AuthenticationException}
    */
   Future<Rights> authenticate(@Nullable String token, @Nullable SSLSession tls, String host);
+
+  /**
+   * Like {@link #authenticate(String, SSLSession, String)}, but may fail without checking a token
+   * that nobody waits for.
+   *
+   * @param isAwaited false once the caller has gone; called on any thread
+   */
+  default Future<Rights> authenticate(
+      @Nullable String token, @Nullable SSLSession tls, String host, BooleanSupplier isAwaited) {
+    return authenticate(token, tls, host);
+  }
 
   /** Returns the rights of an HTTP request's bearer token or client certificate. */
   default Future<Rights> authenticate(HttpServerRequest request) {

@@ -2,6 +2,7 @@ package io.phial.node.auth;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.SourceAddress;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -32,7 +34,11 @@ final class SignatureQueue {
   private static final int RETRY_MILLIS = 1_000;
 
   private record Check<T>(
-      String address, int bytes, Supplier<T> work, CompletableFuture<T> result) {}
+      String address,
+      int bytes,
+      BooleanSupplier isAwaited,
+      Supplier<T> work,
+      CompletableFuture<T> result) {}
 
   // Both are in the order of their turns, and an address is in at most one.
   private final Map<String, Deque<Check<?>>> normal = new LinkedHashMap<>();
@@ -46,6 +52,7 @@ final class SignatureQueue {
   private final List<Thread> threads = new ArrayList<>();
   private final Map<String, Long> bytesByAddress = new HashMap<>();
   private final long bytesMax;
+  private final AdmissionBacklog backlog;
   private long bytes;
   private long pausedUntilNanos = System.nanoTime();
 
@@ -54,7 +61,8 @@ final class SignatureQueue {
    * fleet can reconnect from behind one NAT. Throttled addresses are refused once a quarter is
    * used.
    */
-  SignatureQueue(long bytesMax) {
+  SignatureQueue(long bytesMax, AdmissionBacklog backlog) {
+    this.backlog = backlog;
     this.bytesMax = bytesMax;
   }
 
@@ -73,8 +81,12 @@ final class SignatureQueue {
     threads.forEach(Thread::interrupt);
   }
 
-  /** Queues a check, which fails by throwing. If the queue is full, asks the caller to retry. */
-  synchronized <T> CompletableFuture<T> submit(String host, int tokenBytes, Supplier<T> work) {
+  /**
+   * Queues a check, which fails by throwing. The result asks the caller to retry if the queue is
+   * full, or if the check is no longer awaited when its turn comes.
+   */
+  synchronized <T> CompletableFuture<T> submit(
+      String host, int tokenBytes, BooleanSupplier isAwaited, Supplier<T> work) {
     String address = SourceAddress.of(host);
     boolean isThrottled =
         throttled.containsKey(address) || failedRecently.getIfPresent(address) != null;
@@ -88,7 +100,7 @@ final class SignatureQueue {
       return CompletableFuture.failedFuture(busy());
     }
     Check<T> check =
-        new Check<>(address, CHECK_BYTES + tokenBytes, work, new CompletableFuture<>());
+        new Check<>(address, CHECK_BYTES + tokenBytes, isAwaited, work, new CompletableFuture<>());
     checks.add(check);
     count(address, check.bytes());
     notifyAll();
@@ -99,6 +111,8 @@ final class SignatureQueue {
     bytes += moreBytes;
     bytesByAddress.merge(address, moreBytes, Long::sum);
     bytesByAddress.remove(address, 0L);
+    // Throttled addresses wait because of their own failures.
+    backlog.report(this, normal.size());
   }
 
   static AuthenticationException busy() {
@@ -116,6 +130,10 @@ final class SignatureQueue {
   }
 
   private <T> void perform(Check<T> check) {
+    if (!check.isAwaited().getAsBoolean()) {
+      check.result().completeExceptionally(busy());
+      return;
+    }
     long startNanos = cpuNanos();
     try {
       check.result().complete(check.work().get());
@@ -165,6 +183,7 @@ final class SignatureQueue {
     List<Check<?>> dropped = new ArrayList<>();
     Deque<Check<?>> checks = normal.remove(address);
     if (checks != null) {
+      backlog.report(this, normal.size());
       while (checks.size() > (bytes > bytesMax / 4 ? 0 : PER_THROTTLED_ADDRESS_MAX)) {
         count(address, -checks.getLast().bytes());
         dropped.add(checks.removeLast());

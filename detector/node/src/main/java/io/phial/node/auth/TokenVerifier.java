@@ -6,6 +6,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.node.sockets.AdmissionBacklog;
 import io.vertx.core.json.JsonObject;
 import java.util.Base64;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -33,13 +35,19 @@ final class TokenVerifier {
 
   private record Verified(Rights rights, KeySource source, VerificationKey key) {}
 
+  /** A check that has not finished. */
+  private static final class Pending {
+    final CompletableFuture<Rights> result = new CompletableFuture<>();
+    volatile boolean isShared;
+  }
+
   private final List<KeySource> sources;
   private final Counter checks;
-  private final SignatureQueue queue = new SignatureQueue(Runtime.getRuntime().maxMemory() / 32);
+  private final SignatureQueue queue;
   private final Semaphore awaitingKeys = new Semaphore(AWAITING_KEYS_MAX);
 
   // Separate from the cache, so that forged tokens evict nothing.
-  private final Map<String, CompletableFuture<Rights>> pending = new ConcurrentHashMap<>();
+  private final Map<String, Pending> pending = new ConcurrentHashMap<>();
   private final Cache<String, Verified> cache =
       Caffeine.newBuilder()
           .maximumWeight(Runtime.getRuntime().maxMemory() / 32)
@@ -48,7 +56,8 @@ final class TokenVerifier {
           .build();
 
   /** If several sources hold a key, the first one decides the rights. */
-  TokenVerifier(List<KeySource> sources, MeterRegistry meters) {
+  TokenVerifier(List<KeySource> sources, AdmissionBacklog backlog, MeterRegistry meters) {
+    queue = new SignatureQueue(Runtime.getRuntime().maxMemory() / 32, backlog);
     this.sources = sources;
     checks = meters.counter("phial.auth.token.checks");
   }
@@ -76,16 +85,25 @@ final class TokenVerifier {
     return known != null && known.source().keys().contains(known.key()) ? known.rights() : null;
   }
 
-  /** Checks all but the expiry. Concurrent callers with the same token share one check. */
-  CompletableFuture<Rights> verify(String token, String host) {
-    CompletableFuture<Rights> result = new CompletableFuture<>();
-    CompletableFuture<Rights> running = pending.putIfAbsent(token, result);
+  /**
+   * Checks all but the expiry. Concurrent callers with the same token share one check. A check is
+   * skipped if its only caller has gone.
+   */
+  CompletableFuture<Rights> verify(String token, String host, BooleanSupplier isAwaited) {
+    Pending own = new Pending();
+    Pending running = pending.putIfAbsent(token, own);
     if (running != null) {
-      return running;
+      running.isShared = true;
+      return running.result;
     }
+    CompletableFuture<Rights> result = own.result;
     var unused =
         queue
-            .submit(host, token.length(), () -> check(token))
+            .submit(
+                host,
+                token.length(),
+                () -> own.isShared || isAwaited.getAsBoolean(),
+                () -> check(token))
             .exceptionallyCompose(
                 failure ->
                     UNTRUSTED.equals(failure.getMessage())
@@ -118,7 +136,7 @@ final class TokenVerifier {
     return CompletableFuture.allOf(reloads)
         .completeOnTimeout(null, KeyLocation.TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .whenComplete((done, failure) -> awaitingKeys.release())
-        .thenCompose(done -> queue.submit(host, token.length(), () -> check(token)));
+        .thenCompose(done -> queue.submit(host, token.length(), () -> true, () -> check(token)));
   }
 
   private AuthenticationException explain(Throwable failure) {

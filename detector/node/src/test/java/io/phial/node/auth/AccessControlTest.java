@@ -10,6 +10,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.node.config.AuthSettings;
+import io.phial.node.sockets.AdmissionBacklog;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -72,8 +73,26 @@ class AccessControlTest {
 
   @Test
   void shouldShareOneCheckBetweenConcurrentCallers() {
-    TokenVerifier notStarted = new TokenVerifier(List.of(), meters);
-    assertThat(notStarted.verify(TOKEN, "10.0.0.1")).isSameAs(notStarted.verify(TOKEN, "10.0.0.2"));
+    TokenVerifier notStarted = new TokenVerifier(List.of(), new AdmissionBacklog(), meters);
+    assertThat(notStarted.verify(TOKEN, "10.0.0.1", () -> true))
+        .isSameAs(notStarted.verify(TOKEN, "10.0.0.2", () -> true));
+  }
+
+  @Test
+  void shouldSkipACheckOnlyWhenItsOnlyCallerHasGone() {
+    TokenVerifier verifier = new TokenVerifier(List.of(), new AdmissionBacklog(), meters);
+    var abandoned = verifier.verify("abandoned", "10.0.0.1", () -> false);
+    var unused = verifier.verify("shared", "10.0.0.1", () -> false);
+    var shared = verifier.verify("shared", "10.0.0.1", () -> true);
+    verifier.start().join();
+    try {
+      assertThat(abandoned.handle((none, failure) -> failure).join())
+          .hasMessageContaining("waiting");
+      assertThat(shared.handle((none, failure) -> failure).join()).hasMessageContaining("JWT");
+      assertThat(meters.counter("phial.auth.token.checks").count()).isOne();
+    } finally {
+      verifier.stop();
+    }
   }
 
   @Test

@@ -2,9 +2,11 @@ package io.phial.node.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.node.sockets.AdmissionBacklog;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -14,8 +16,9 @@ import org.junit.jupiter.api.Timeout;
 class SignatureQueueTest {
   private static final int CHECKS_MAX = 4_096;
 
+  private final AdmissionBacklog backlog = new AdmissionBacklog();
   private final SignatureQueue queue =
-      new SignatureQueue((long) CHECKS_MAX * SignatureQueue.CHECK_BYTES);
+      new SignatureQueue((long) CHECKS_MAX * SignatureQueue.CHECK_BYTES, backlog);
   private final AtomicInteger forgeriesChecked = new AtomicInteger();
 
   @AfterEach
@@ -26,13 +29,11 @@ class SignatureQueueTest {
   @Test
   void shouldServeOtherAddressesBeforeOneThatSentAForgery() throws Exception {
     List<CompletableFuture<Integer>> flood =
-        IntStream.range(0, 5_000)
-            .mapToObj(i -> queue.submit("fd00::" + i, 0, this::forgery))
-            .toList();
+        IntStream.range(0, 5_000).mapToObj(i -> submit("fd00::" + i, 0, this::forgery)).toList();
     assertThat(flood.stream().filter(check -> !check.isDone())).hasSize(CHECKS_MAX / 2);
     List<CompletableFuture<Integer>> good =
         IntStream.range(0, 100)
-            .mapToObj(i -> queue.submit("10.0.0.1", 0, forgeriesChecked::get))
+            .mapToObj(i -> submit("10.0.0.1", 0, forgeriesChecked::get))
             .toList();
     queue.start(1);
     assertThat(good.get(99).get()).isOne();
@@ -42,8 +43,8 @@ class SignatureQueueTest {
 
   @Test
   void shouldPauseAfterAForgeryAndThenServeTheSameAddress() throws Exception {
-    CompletableFuture<Integer> forged = queue.submit("10.0.0.1", 0, this::forgery);
-    CompletableFuture<Long> good = queue.submit("10.0.0.1", 0, System::nanoTime);
+    CompletableFuture<Integer> forged = submit("10.0.0.1", 0, this::forgery);
+    CompletableFuture<Long> good = submit("10.0.0.1", 0, System::nanoTime);
     long startNanos = System.nanoTime();
     queue.start(1);
     assertThat(good.get() - startNanos).isGreaterThanOrEqualTo(20_000_000);
@@ -55,22 +56,48 @@ class SignatureQueueTest {
     int tokenBytes = 15 * SignatureQueue.CHECK_BYTES;
     List<CompletableFuture<Integer>> waiting =
         IntStream.range(0, CHECKS_MAX)
-            .mapToObj(i -> queue.submit("10.0.0.1", tokenBytes, () -> i))
+            .mapToObj(i -> submit("10.0.0.1", tokenBytes, () -> i))
             .filter(check -> !check.isDone())
             .toList();
     assertThat(waiting).hasSize(CHECKS_MAX / 2 / 16);
     queue.start(1);
     waiting.forEach(CompletableFuture::join);
-    assertThat(queue.submit("10.0.0.1", tokenBytes, () -> 1).get()).isOne();
+    assertThat(submit("10.0.0.1", tokenBytes, () -> 1).get()).isOne();
   }
 
   @Test
   void shouldCheckTokensOfOneAddressInParallel() throws Exception {
     CompletableFuture<Integer> second = new CompletableFuture<>();
-    CompletableFuture<Integer> first = queue.submit("10.0.0.1", 0, second::join);
-    var unused = queue.submit("10.0.0.1", 0, () -> second.complete(2));
+    CompletableFuture<Integer> first = submit("10.0.0.1", 0, second::join);
+    var unused = submit("10.0.0.1", 0, () -> second.complete(2));
     queue.start(2);
     assertThat(first.get()).isEqualTo(2);
+  }
+
+  @Test
+  void shouldReportABacklogFromItsFirstCheckUntilItsLast() throws Exception {
+    assertThat(backlog.waitingNanos(System.nanoTime())).isZero();
+    var unused = submit("10.0.0.1", 0, () -> 1);
+    long betweenNanos = System.nanoTime();
+    CompletableFuture<Integer> last = submit("10.0.0.2", 0, () -> 2);
+    assertThat(backlog.waitingNanos(betweenNanos + 1_000)).isGreaterThanOrEqualTo(1_000);
+    queue.start(1);
+    assertThat(last.get()).isEqualTo(2);
+    assertThat(backlog.waitingNanos(System.nanoTime())).isZero();
+  }
+
+  @Test
+  void shouldReportNoBacklogForAnAddressThatSentAForgery() throws Exception {
+    CompletableFuture<Long> waited =
+        submit("10.0.0.1", 0, this::forgery)
+            .handle((none, failure) -> backlog.waitingNanos(System.nanoTime()));
+    var unused = submit("10.0.0.1", 0, this::forgery);
+    queue.start(1);
+    assertThat(waited.get()).isZero();
+  }
+
+  private <T> CompletableFuture<T> submit(String host, int tokenBytes, Supplier<T> work) {
+    return queue.submit(host, tokenBytes, () -> true, work);
   }
 
   /** Fails after a millisecond of work. */
