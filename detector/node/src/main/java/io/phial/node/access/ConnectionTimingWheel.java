@@ -78,15 +78,20 @@ public final class ConnectionTimingWheel<T extends ConnectionTimingWheel.Item> {
     return buckets.get(of & BUCKETS - 1);
   }
 
+  /** Sets the time of an empty wheel, which nobody has turned. Call before adding an item. */
+  public void resume(long nowNanos) {
+    if (held == 0) {
+      turnedNanos = nowNanos;
+    }
+  }
+
   /**
    * Advances the wheel to the given time. Items never fire early.
    *
    * @return false if the wheel is empty and needs no turning until the next item is added
    */
   public boolean turn(long nowNanos) {
-    if (held == 0) {
-      turnedNanos = nowNanos;
-    }
+    resume(nowNanos);
     while (nowNanos - turnedNanos >= TICK_NANOS) {
       turnedNanos += TICK_NANOS;
       tick++;

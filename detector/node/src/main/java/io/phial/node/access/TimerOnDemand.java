@@ -6,6 +6,9 @@ import java.util.function.BooleanSupplier;
 /**
  * A periodic timer that runs only while there is work, so that ports without connections use no
  * CPU. Confined to one event loop.
+ *
+ * <p>After a stall of the loop, the timer skips one turn. The loop thus reads what arrived during
+ * the stall before any client is found silent.
  */
 public final class TimerOnDemand {
   private static final long NONE = -1;
@@ -14,6 +17,8 @@ public final class TimerOnDemand {
   private final long millis;
   private final BooleanSupplier turn;
   private long timer = NONE;
+  private long firedNanos;
+  private boolean hasSkipped;
 
   /**
    * Creates a stopped timer.
@@ -29,14 +34,17 @@ public final class TimerOnDemand {
   /** Starts the timer unless it is already running. */
   public void begin() {
     if (timer == NONE) {
-      timer =
-          vertx.setPeriodic(
-              millis,
-              id -> {
-                if (!turn.getAsBoolean()) {
-                  end();
-                }
-              });
+      firedNanos = System.nanoTime();
+      timer = vertx.setPeriodic(millis, id -> fire());
+    }
+  }
+
+  private void fire() {
+    long nowNanos = System.nanoTime();
+    hasSkipped = !hasSkipped && nowNanos - firedNanos > 2 * millis * 1_000_000;
+    firedNanos = nowNanos;
+    if (!hasSkipped && !turn.getAsBoolean()) {
+      end();
     }
   }
 

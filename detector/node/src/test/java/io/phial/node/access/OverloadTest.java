@@ -51,6 +51,7 @@ class OverloadTest {
   private final List<Socket> sockets = new ArrayList<>();
   private final AtomicInteger open = new AtomicInteger();
   private final CompletableFuture<Boolean> stallEnds = new CompletableFuture<>();
+  private final TimerOnDemand timer = new TimerOnDemand(vertx, 10, () -> handled.add("turn"));
   private int port;
 
   private final class Endless implements Authenticator {
@@ -105,6 +106,7 @@ class OverloadTest {
       }
       case "token" -> guard.authenticate(channel, word, checked -> {});
       case "stall" -> stallEnds.join();
+      case "timer" -> timer.begin();
       default -> {}
     }
   }
@@ -191,5 +193,20 @@ class OverloadTest {
     Await.isTrue(() -> waitingNanos() > 50_000_000);
     stallEnds.complete(true);
     Await.until(this::waitingNanos, 0L);
+  }
+
+  @Test
+  void shouldReadWhatArrivedDuringAStallBeforeLookingForSilence() throws Exception {
+    Socket stalling = established();
+    Socket client = established();
+    sendAndAwait(stalling, "timer");
+    sendAndAwait(stalling, "stall");
+    handled.clear();
+    send(client, "beat");
+    Thread.sleep(50);
+    stallEnds.complete(true);
+
+    Await.isTrue(() -> handled.contains("turn"));
+    assertThat(handled).startsWith("beat", "turn");
   }
 }

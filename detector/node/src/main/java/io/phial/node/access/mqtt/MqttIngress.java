@@ -156,7 +156,7 @@ public final class MqttIngress {
     } else {
       connection.takeOver(new PasswordReader(shared));
     }
-    rounds.turn(nowNanos);
+    rounds.resume(nowNanos);
     rounds.add(connection);
     turns.begin();
   }

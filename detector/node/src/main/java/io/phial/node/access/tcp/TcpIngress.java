@@ -165,7 +165,7 @@ public final class TcpIngress {
     TcpConnection connection = new TcpConnection(channel, this, nowNanos);
     connections.add(connection);
     unauthenticated.put(connection, nowNanos);
-    rounds.turn(nowNanos);
+    rounds.resume(nowNanos);
     rounds.add(connection);
     turns.begin();
     connection.takeOver(new AuthLineReader(guard, connection));

@@ -205,7 +205,7 @@ public final class WebSocketIngress {
     }
     long nowNanos = System.nanoTime();
     UpgradeHandler stranger = new UpgradeHandler(channel, this, nowNanos);
-    rounds.turn(nowNanos);
+    rounds.resume(nowNanos);
     unauthenticated.add(stranger);
     turns.begin();
     stranger.start();
