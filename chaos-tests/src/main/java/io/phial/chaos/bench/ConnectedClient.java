@@ -4,6 +4,7 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -378,7 +379,8 @@ final class ConnectedClient extends Fleet.Client {
               .topicName("phial/beats/" + id.replace("/", "%2F"))
               .qos(MqttQoS.AT_LEAST_ONCE)
               .messageId((int) (beats % 65_535) + 1)
-              .payload(ascii(fleet.payload))
+              // The builder copies the payload and does not release it.
+              .payload(Unpooled.wrappedBuffer(fleet.payload.getBytes(StandardCharsets.US_ASCII)))
               .build();
     }
 
