@@ -39,6 +39,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,16 +85,40 @@ final class ConnectedClient extends Fleet.Client {
     InetSocketAddress to = fleet.addresses.address(attempt % options.nodes.size(), attempt);
     if (to.isUnresolved()) {
       onEnd(false);
-      return this;
+    } else if (options.caFile == null) {
+      open(to, null);
+    } else {
+      Endpoint node = node();
+      fleet.handshakes.start(() -> openWithTls(to, node));
+    }
+    return this;
+  }
+
+  /** Runs on the handshake thread, and computes the key shares before any timeout starts. */
+  private void openWithTls(InetSocketAddress to, Endpoint node) {
+    if (gone) {
+      return;
+    }
+    try {
+      SSLEngine engine = options.trust.tlsEngine(node.host(), node.port());
+      engine.beginHandshake();
+      fleet.loop.execute(() -> open(to, engine));
+    } catch (IOException e) {
+      fleet.loop.execute(() -> onEnd(false));
+    }
+  }
+
+  private void open(InetSocketAddress to, @Nullable SSLEngine tls) {
+    if (gone) {
+      return;
     }
     // A source address has about 28,000 ephemeral ports per destination, so use several.
     boolean crowded = node().host().startsWith("127.") && index >= SOURCE_CLIENTS;
     var from = crowded ? new InetSocketAddress("127.0.1." + (1 + index / SOURCE_CLIENTS), 0) : null;
     Bootstrap bootstrap = new Bootstrap().group(fleet.loop).channel(NioSocketChannel.class);
-    ChannelFuture opening = bootstrap.handler(new Setup()).connect(to, from);
+    ChannelFuture opening = bootstrap.handler(new Setup(tls)).connect(to, from);
     // If no socket can be created, the listener runs on another thread.
     var unused = opening.addListener(done -> fleet.loop.execute(() -> onConnected(opening)));
-    return this;
   }
 
   private void onConnected(ChannelFuture opening) {
@@ -218,14 +243,20 @@ final class ConnectedClient extends Fleet.Client {
 
   /** Builds the pipeline of a new connection, and limits the wait for its first answer. */
   private final class Setup extends ChannelInitializer<Channel> {
+    private final @Nullable SSLEngine tls;
+
+    Setup(@Nullable SSLEngine tls) {
+      this.tls = tls;
+    }
+
     @Override
-    protected void initChannel(Channel opening) throws IOException {
+    protected void initChannel(Channel opening) {
       channel = opening;
       fleet.wheel.schedule(
           ConnectedClient.this, System.nanoTime() + options.welcomeLimit.toNanos());
       ChannelPipeline pipeline = opening.pipeline();
-      if (options.caFile != null) {
-        pipeline.addLast(new SslHandler(options.trust.tlsEngine(node().host(), node().port())));
+      if (tls != null) {
+        pipeline.addLast(new SslHandler(tls, fleet.handshakes::proceed));
       }
       switch (options.protocol) {
         case HTTP -> pipeline.addLast(new HttpResponseDecoder(), new Http());

@@ -56,6 +56,7 @@ final class Fleet implements AutoCloseable {
   final ResolvedNodes addresses;
   final TokenFile tokens;
   final @Nullable SessionFetcher sessions;
+  final HandshakeThread handshakes = new HandshakeThread();
   final Statistics statistics = new Statistics();
   final long incarnation = System.currentTimeMillis();
   final String payload;
@@ -181,5 +182,6 @@ final class Fleet implements AutoCloseable {
     }
     abandon(0, options.clients);
     loop.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(5_000);
+    handshakes.close();
   }
 }
