@@ -39,6 +39,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
@@ -339,11 +340,24 @@ final class ConnectedClient extends Fleet.Client {
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, Object message) {
-      if (message instanceof HttpResponse answer && answer.status().code() == 200) {
+      if (!(message instanceof HttpResponse answer)) {
+        return;
+      }
+      if (answer.status().code() == 200) {
         onAnswer();
+      } else if (!welcome && answer.status().code() == 503) {
+        // A new connection would cost the busy node another handshake.
+        long seconds = answer.headers().getInt("retry-after", 1);
+        fleet.later(TimeUnit.SECONDS.toNanos(seconds), () -> askAgain(context.channel()));
       } else if (!welcome) {
         // Beats start only after a welcome, so a refused client must connect again.
         disconnect();
+      }
+    }
+
+    private void askAgain(Channel refused) {
+      if (refused.isActive()) {
+        send(beat());
       }
     }
   }

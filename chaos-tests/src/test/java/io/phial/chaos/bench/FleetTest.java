@@ -212,6 +212,25 @@ class FleetTest {
   }
 
   @Test
+  void shouldAskABusyNodeAgainOnTheSameConnection() throws Exception {
+    FleetOptions options = options(Protocol.HTTP, "patient-");
+    options.clients = 1;
+    options.welcomeLimit = Duration.ofMinutes(1);
+    try (ServerSocket busy = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      options.nodes = List.of(new Endpoint("localhost", busy.getLocalPort()));
+      try (Fleet fleet = new Fleet(options).start();
+          Socket only = busy.accept()) {
+        for (String status : List.of("503 Busy\r\nretry-after: 0", "200 OK")) {
+          assertThat(only.getInputStream().read(new byte[4_096])).isPositive();
+          String answer = "HTTP/1.1 " + status + "\r\ncontent-length: 0\r\n\r\n";
+          only.getOutputStream().write(answer.getBytes(StandardCharsets.US_ASCII));
+        }
+        until(() -> fleet.totals.registrations > 0);
+      }
+    }
+  }
+
+  @Test
   void shouldSayGoodbyeWhenTheCommandStops() throws Exception {
     List<String> args = List.of("--clients=1", "--id-prefix=stopped-");
     var command = new ArrayList<>(BenchLauncher.command(64, List.of(node.info().udp()), args));
