@@ -32,6 +32,7 @@ import io.phial.node.cluster.ClusterStore;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
+import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.DedicatedEventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -51,7 +52,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
-import java.util.function.LongUnaryOperator;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -90,7 +90,7 @@ public final class Routing implements ReportSink {
   private final StoreMergeWatch merges;
   private final InputAge inputAge = new InputAge();
   private final Map<Router.Outcome, Counter> outcomes = new EnumMap<>(Router.Outcome.class);
-  private volatile LongUnaryOperator admissionWait = nowNanos -> 0;
+  private final AdmissionBacklog admissions;
   private volatile long horizonNanos = System.nanoTime();
 
   // Copies for callers without the lock.
@@ -122,6 +122,7 @@ public final class Routing implements ReportSink {
       Supplier<Map<String, Takeover.LastEvent>> lastEvents,
       MeterRegistry meters) {
     this.vertx = vertx;
+    this.admissions = AdmissionBacklog.of(vertx);
     this.selfId = config.node().id();
     this.shards = shards;
     this.store = cluster.store();
@@ -188,11 +189,6 @@ public final class Routing implements ReportSink {
     }
   }
 
-  /** Sets the function that says for how long this node has kept connecting clients waiting. */
-  public void watchAdmission(LongUnaryOperator waitingNanos) {
-    admissionWait = waitingNanos;
-  }
-
   private void locked(LongConsumer task) {
     locked(REQUEST_GAP_NANOS, task);
   }
@@ -237,12 +233,16 @@ public final class Routing implements ReportSink {
         nowNanos
             + (router.isIdle() && takeover.isIdle() ? StallWatch.TICK_NANOS : Router.TICK_NANOS));
     inputAge.onTick(nowNanos);
-    long backlogNanos =
-        Math.max(inputAge.longestNanos(nowNanos), admissionWait.applyAsLong(nowNanos));
+    long backlogNanos = backlogNanos(nowNanos);
     router.flush(backlogNanos, nowNanos);
     takeover.onTick(nowNanos);
     horizonNanos = nowNanos - Math.max(backlogNanos, router.lagNanos(nowNanos));
     isRefusing = router.isRefusing(nowNanos);
+  }
+
+  /** Returns for how long clients may have waited for this node to read or admit them. */
+  private long backlogNanos(long nowNanos) {
+    return Math.max(inputAge.longestNanos(nowNanos), admissions.waitingNanos(nowNanos));
   }
 
   /** Returns the time up to which all reports for this node have been queued at its shards. */
@@ -271,8 +271,7 @@ public final class Routing implements ReportSink {
                   "reports to node " + stream.peer() + " take a detour through " + stream.relay());
             }
           }
-          if (Math.max(inputAge.longestNanos(nowNanos), admissionWait.applyAsLong(nowNanos))
-              > 3 * SECOND) {
+          if (backlogNanos(nowNanos) > 3 * SECOND) {
             problems.add(
                 "this node is behind with its clients' input, so verdicts wait up to 15 s");
           }
