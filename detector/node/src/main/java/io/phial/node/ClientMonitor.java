@@ -103,9 +103,11 @@ final class ClientMonitor {
   private List<String> problems() {
     List<String> problems = new ArrayList<>(gossip.problems());
     problems.addAll(routing.problems());
+    problems.addAll(warm.problems());
     if (shards.isStoreAway()) {
       problems.add(
-          "the store does not take writes, so this node confirms goodbyes and other statements without it; they are lost if this node dies");
+          (store.members() == 1 ? "node.data-dir" : "the store")
+              + " does not take writes, so this node confirms goodbyes and other statements without it; they are lost if this node dies");
     }
     return problems;
   }
@@ -244,8 +246,11 @@ final class ClientMonitor {
       } else {
         store.putRecords(List.of(record));
       }
-      Future<Void> onDisk =
-          isStatement || record.spec().isJob() ? warm.saveEarly(record) : Future.succeededFuture();
+      if (!isStatement && !record.spec().isJob()) {
+        warm.onChange(record);
+        return Future.succeededFuture();
+      }
+      Future<Void> onDisk = warm.saveEarly(record);
       // A store of one member is only this node's memory.
       return !isStatement || store.members() == 1 ? onDisk : store.whenWritten(record.spec().id());
     }

@@ -123,13 +123,13 @@ class ScheduledJobsTest {
 
   @Test
   void shouldKeepTheLastBeatThroughACrash() throws Exception {
-    Path file = directory.resolve("jobs.snapshot");
+    Path file = directory.resolve("clients.journal");
     put("a", "?interval=24h&grace=1h");
     long beatMillis = System.currentTimeMillis();
-    until("the beat is on the disk", () -> Files.exists(file));
     byte[] atCrash = Files.readAllBytes(file);
     stop();
     Files.write(file, atCrash);
+    Files.delete(directory.resolve("clients.snapshot"));
     start();
     assertDeadAfterHours("a", 25);
     long passedMillis = System.currentTimeMillis() - beatMillis;

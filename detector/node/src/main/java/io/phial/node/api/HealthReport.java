@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * The response of a health endpoint.
  *
  * @param checks maps each check's name to {@value #OK} or a short description of the failure
- * @param problems issues that an operator should fix although the node works, one sentence each
+ * @param problems what is wrong although the node works, one sentence each
  */
 @JsonPropertyOrder({"status", "checks", "problems"})
 public record HealthReport(

@@ -9,7 +9,7 @@ import java.util.List;
  * @param epoch the view's epoch; 0 before the first view
  * @param formatLevel the cluster's format level
  * @param usable false while the shared view cannot be reached
- * @param problems settings that differ between the answering node and others, one sentence each
+ * @param problems what is wrong with the answering node, one sentence each
  * @param nodes sorted by id, the answering one included
  */
 public record NodesAnswer(

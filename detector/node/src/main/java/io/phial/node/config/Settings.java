@@ -68,7 +68,7 @@ public final class Settings {
   static final Setting<String> NODE_DATA_DIR =
       option("node.data-dir", ValueTypes.path(), "")
           .help(
-              "Directory for this node's snapshots. Empty: restarting all nodes at once "
+              "Directory for this node's snapshots and journal. Empty: restarting all nodes at once "
                   + "forgets the clients.");
   static final Setting<String> NODE_RECORD =
       option("node.record", ValueTypes.path(), "")

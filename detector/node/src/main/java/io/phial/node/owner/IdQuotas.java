@@ -54,13 +54,17 @@ final class IdQuotas {
   private final Counter refused;
   private final Counter withoutCohort;
 
-  /** Keeps a reserve above {@code clientsMax}, so that two full nodes can take over a third. */
   IdQuotas(int clientsMax, long seed, MeterRegistry meters) {
     this.registeredMax = clientsMax;
-    this.totalMax = clientsMax + clientsMax / 2;
+    this.totalMax = withReserve(clientsMax);
     this.seed = seed;
     this.refused = meters.counter("phial.registrations.over.quota");
     this.withoutCohort = meters.counter("phial.registrations.sharing.cohort");
+  }
+
+  /** Adds a reserve to {@code clientsMax}, so that two full nodes can take over a third. */
+  static int withReserve(int clientsMax) {
+    return clientsMax + clientsMax / 2;
   }
 
   private static final class Quota {

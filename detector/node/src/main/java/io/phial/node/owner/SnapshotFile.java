@@ -1,5 +1,10 @@
 package io.phial.node.owner;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,7 +15,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -18,14 +22,15 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of byte strings that is replaced atomically: written to a temporary file, synced and
- * renamed. Damage costs only the entries that it touches. Methods block, so call them on a worker.
+ * A file of byte strings that is appended to, or replaced atomically: written to a temporary file,
+ * synced and renamed. Damage costs only the entries that it touches. Methods block, so call them on
+ * a worker.
  *
  * <p>The file is a sequence of SLIP frames (RFC 1055). Each frame starts and ends with a delimiter
  * that is escaped inside it, so a reader finds the next frame after any damage. A frame holds,
  * big-endian: its index (4 bytes), its body, and the CRC-32C of both (4, RFC 3720 appendix B.4).
  * Entries count from 0. The first frame has the index -1, and its body is the version (1), the
- * write time in epoch milliseconds (8) and the entry count (4).
+ * write time in epoch milliseconds (8) and the entry count at that time (4).
  *
  * @param path the file's location
  * @param entriesMax how many entries a read returns at most
@@ -78,25 +83,36 @@ record SnapshotFile(Path path, int entriesMax) {
    */
   void write(long atEpochMillis, List<byte[]> entries) throws IOException {
     Path beside = sibling(".new");
-    try (FileChannel channel =
-            FileChannel.open(
-                beside,
-                StandardOpenOption.CREATE,
-                StandardOpenOption.WRITE,
-                StandardOpenOption.TRUNCATE_EXISTING);
-        OutputStream out =
-            new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES)) {
-      ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-      header.put(VERSION).putLong(atEpochMillis).putInt(entries.size());
-      writeFrame(out, HEADER_INDEX, header.array());
-      int index = 0;
-      for (byte[] entry : entries) {
-        writeFrame(out, index++, entry);
+    ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+    header.put(VERSION).putLong(atEpochMillis).putInt(entries.size());
+    List<byte[]> bodies = new ArrayList<>(List.of(header.array()));
+    bodies.addAll(entries);
+    writeFrames(FileChannel.open(beside, CREATE, WRITE, TRUNCATE_EXISTING), HEADER_INDEX, bodies);
+    Files.move(beside, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    // The new name survives a power cut only once the directory is synced. Windows cannot do that.
+    if (path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      try (FileChannel directory = FileChannel.open(path.toAbsolutePath().resolveSibling("."))) {
+        directory.force(true);
+      }
+    }
+  }
+
+  /** Adds entries to a file that has {@code firstIndex} of them, and syncs it. */
+  void append(int firstIndex, List<byte[]> entries) throws IOException {
+    writeFrames(FileChannel.open(path, APPEND), firstIndex, entries);
+  }
+
+  private static void writeFrames(FileChannel channel, int firstIndex, List<byte[]> bodies)
+      throws IOException {
+    try (OutputStream out =
+        new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES)) {
+      int index = firstIndex;
+      for (byte[] body : bodies) {
+        writeFrame(out, index++, body);
       }
       out.flush();
       channel.force(true);
     }
-    Files.move(beside, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
   private static void writeFrame(OutputStream out, int index, byte[] body) throws IOException {

@@ -19,14 +19,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +51,9 @@ import org.slf4j.LoggerFactory;
  * If it matches, the other nodes have newer records and the saved clients are ignored. Records
  * older than {@value #AGE_DAYS_MAX} days are skipped.
  *
- * <p>The client file is rewritten every checkpoint period and at a graceful stop. Later changes are
- * lost if all nodes crash. Jobs have their own file, {@link JobSnapshots}, and no age limit.
+ * <p>The client file is rewritten every checkpoint period and at a graceful stop. Statements and
+ * changes of jobs go to a {@link RecordJournal} at once. Other changes are lost if all nodes crash
+ * before the next snapshot. Jobs have no age limit.
  */
 public final class WarmRestart {
   private static final Logger LOG = LoggerFactory.getLogger(WarmRestart.class);
@@ -56,10 +65,10 @@ public final class WarmRestart {
   private static final long WRITTEN_MILLIS_MAX = 10_000;
   private static final long RETRY_MILLIS = 500;
   private static final long ERA_MILLIS = 1_000;
+  private static final long LOSS_SHOWN_HOURS = 24;
   private static final String ERA_MARK = "era";
 
   private final Vertx vertx;
-
   private final Shards clients;
   private final ClusterStore store;
   private final Supplier<GossipLoop.Snapshot> gossip;
@@ -67,42 +76,22 @@ public final class WarmRestart {
   private final long startNanosMax;
   private final SnapshotFile nodesFile;
   private final SnapshotFile clientsFile;
-  private final JobSnapshots jobs;
-  private final AtomicBoolean writing = new AtomicBoolean();
+  private final SnapshotFile journalFile;
+  private final RecordJournal journal;
   private final Counter failed;
   private final Counter lost;
-  private final Set<Path> reported = ConcurrentHashMap.newKeySet();
+  private final Set<String> reported = ConcurrentHashMap.newKeySet();
+  private final Map<String, String> problems = new ConcurrentSkipListMap<>();
+  private final AtomicBoolean hasLoadedShards = new AtomicBoolean();
+  private final Object nodesFileLock = new Object();
   private volatile SavedNodeState memory = SavedNodeState.NONE;
   private volatile String era = "";
   private volatile int formatLevel;
-  private Round round = new Round();
-  private int slice;
   private volatile boolean started;
-
-  /**
-   * One pass over all clients. Only a complete pass is saved, because the next restart would lose
-   * any client missing from the file. Parts arrive from the shards' threads.
-   */
-  private static final class Round {
-    private final List<byte[]> records = new ArrayList<>();
-    private int left = SLICES;
-    private @Nullable Throwable failure;
-
-    /** Adds a part and returns whether it was the last. */
-    synchronized boolean take(AsyncResult<List<byte[]>> part) {
-      if (part.succeeded()) {
-        records.addAll(part.result());
-      } else {
-        failure = part.cause();
-      }
-      left--;
-      return left == 0;
-    }
-
-    synchronized Future<List<byte[]>> whole() {
-      return failure == null ? Future.succeededFuture(records) : Future.failedFuture(failure);
-    }
-  }
+  private List<Future<List<byte[]>>> round = new ArrayList<>();
+  private Future<Void> saving = Future.succeededFuture();
+  private int slice;
+  private boolean isStopped;
 
   /** Creates the files' owner without reading them. */
   public WarmRestart(
@@ -116,42 +105,47 @@ public final class WarmRestart {
     this.clients = clients;
     this.store = store;
     this.gossip = gossip;
-
     String dataDir = config.node().dataDir();
     this.startNanosMax = config.cluster().startTimeout().toNanos();
     this.enabled = !dataDir.isEmpty();
     Path directory = Path.of(enabled ? dataDir : ".");
     this.nodesFile = new SnapshotFile(directory.resolve("nodes.snapshot"), Placement.NODES_MAX + 1);
-    // After a takeover, a node holds up to half as many clients again. See IdQuotas.
-    int recordsMax = config.clients().max() + config.clients().max() / 2;
+    int recordsMax = IdQuotas.withReserve(config.clients().max());
     this.clientsFile = new SnapshotFile(directory.resolve("clients.snapshot"), recordsMax);
     this.failed = Counter.builder("phial.snapshots.failed").register(meters);
     this.lost = Counter.builder("phial.snapshots.records.lost").register(meters);
-    SnapshotFile jobsFile = new SnapshotFile(directory.resolve("jobs.snapshot"), recordsMax);
-    this.jobs = new JobSnapshots(vertx, clients, jobsFile, this::onFailure);
+    this.journalFile = new SnapshotFile(directory.resolve("clients.journal"), recordsMax);
+    this.journal = new RecordJournal(vertx, journalFile, result -> onWrite("journal", result));
   }
 
   /**
-   * Saves a job or a statement ahead of the next snapshot.
+   * Saves a job or a statement ahead of the next snapshot. Call after {@link #load}.
    *
    * @return a future that completes once the disk has it, or at once without a data directory
    */
   public Future<Void> saveEarly(ClientRecord record) {
-    if (started && record.spec().isJob()) {
-      jobs.onChange();
-    }
-    return Future.succeededFuture();
+    return enabled ? journal.append(record) : Future.succeededFuture();
+  }
+
+  /** Saves any other change if a restart would otherwise go back to an early save. */
+  public void onChange(ClientRecord record) {
+    journal.appendIfPresent(record);
+  }
+
+  /** Returns what cannot be written now or was lost at a recent start, one sentence each. */
+  public List<String> problems() {
+    return List.copyOf(problems.values());
   }
 
   /** Saves a higher format level at once, so that it survives a crash of all nodes. */
   public void onFormatLevel(int level) {
     if (started && level > formatLevel) {
       formatLevel = level;
-      vertx.executeBlocking(this::saveNodes).onFailure(this::onFailure);
+      saveNodes().onFailure(cause -> onWrite("snapshot", Future.failedFuture(cause)));
     }
   }
 
-  /** Reads the saved nodes. Fails if the directory is unusable. */
+  /** Reads the saved nodes and the journal. Fails if the directory is unusable. */
   public Future<SavedNodeState> load() {
     if (!enabled) {
       return Future.succeededFuture(SavedNodeState.NONE);
@@ -161,6 +155,12 @@ public final class WarmRestart {
           Files.createDirectories(nodesFile.path().toAbsolutePath().getParent());
           memory = readNodes();
           formatLevel = memory.formatLevel();
+          read(
+              journalFile,
+              (index, entry) -> {
+                journal.restore(SharedValueDecoder.decode(entry).spec().id(), entry);
+                return null;
+              });
           return memory;
         });
   }
@@ -199,6 +199,7 @@ public final class WarmRestart {
         .otherwise(
             e -> {
               LOG.warn("cannot restore the client snapshot: {}", e.toString());
+              onLoss("the store did not take its saved clients");
               return false;
             });
   }
@@ -295,21 +296,28 @@ public final class WarmRestart {
         .compose(waited -> written(waitedMillis + BUSY_MILLIS));
   }
 
-  private List<ClientRecord> readClients() {
+  private List<ClientRecord> readClients() throws IOException {
     long oldest = System.currentTimeMillis() - TimeUnit.DAYS.toMillis(AGE_DAYS_MAX);
-    SnapshotFile.Decoder<ClientRecord> unlessExpired =
+    Set<String> seen = new HashSet<>();
+    // The first record of a client is its newest.
+    SnapshotFile.Decoder<ClientRecord> ifCurrent =
         (index, entry) -> {
           ClientRecord record = SharedValueDecoder.decode(entry);
-          return record.lastSeenEpochMillis() >= oldest || record.spec().isJob() ? record : null;
+          boolean isRecent = record.lastSeenEpochMillis() >= oldest || record.spec().isJob();
+          return seen.add(record.spec().id()) && isRecent ? record : null;
         };
+    List<ClientRecord> records = new ArrayList<>();
+    for (RecordJournal.Entry entry : journal.entries().values()) {
+      Optional.ofNullable(ifCurrent.decode(0, entry.bytes)).ifPresent(records::add);
+    }
+    records.addAll(read(clientsFile, ifCurrent));
     // Jobs get the room first, because they may not beat again for a long time.
-    List<ClientRecord> savedJobs = read(jobs.file(), unlessExpired);
-    int room = clientsFile.entriesMax() - savedJobs.size();
-    List<ClientRecord> records =
-        new ArrayList<>(read(new SnapshotFile(clientsFile.path(), room), unlessExpired));
-    // Jobs come last, so that they replace older records with the same id.
-    records.addAll(savedJobs);
-    return records;
+    records.sort(Comparator.comparing(record -> !record.spec().isJob()));
+    int surplus = Math.max(0, records.size() - clientsFile.entriesMax());
+    if (surplus > 0) {
+      report(clientsFile, new SnapshotFile.Content<>(records, 0, surplus, null));
+    }
+    return records.subList(0, records.size() - surplus);
   }
 
   private <T> List<T> read(SnapshotFile file, SnapshotFile.Decoder<T> decoder) {
@@ -317,36 +325,42 @@ public final class WarmRestart {
       return List.of();
     }
     SnapshotFile.Content<T> content = file.read(decoder);
-    // A restore that waits for the store reads the same file again.
-    if (!content.isWhole() && reported.add(file.path())) {
+    if (!content.isWhole()) {
       report(file, content);
     }
     return content.entries();
   }
 
   private void report(SnapshotFile file, SnapshotFile.Content<?> content) {
-    lost.increment((double) content.unreadable() + content.surplus());
-    if (content.damage() != null) {
-      LOG.warn(
-          "the snapshot {} is damaged ({}): read {} records and lost at least {}",
-          file.path(),
-          content.damage(),
-          content.entries().size(),
-          content.unreadable());
+    String name = String.valueOf(file.path().getFileName());
+    int count = content.unreadable() + content.surplus();
+    String cause =
+        content.damage() != null
+            ? name + " is damaged"
+            : "clients.max and the heap leave room for " + file.entriesMax() + " records";
+    String loss = count == 0 ? cause : cause + " (records lost: at least " + count + ")";
+    // A restore that waits for the store reads the same file again.
+    if (!reported.add(loss)) {
+      return;
     }
-    if (content.surplus() > 0) {
-      LOG.warn(
-          "skipped {} records of the snapshot {}, because clients.max and the heap leave room for {}",
-          content.surplus(),
-          file.path(),
-          file.entriesMax());
-    }
+    lost.increment(count);
+    onLoss(loss);
+    LOG.warn(
+        "cannot restore all of {}: {}; first defect: {}",
+        file.path(),
+        loss,
+        Objects.requireNonNullElse(content.damage(), "none"));
     try {
-      LOG.warn("kept a copy of the snapshot as {}", file.keep());
+      LOG.warn("kept a copy of the file as {}", file.keep());
     } catch (IOException e) {
       failed.increment();
-      LOG.warn("cannot keep a copy of the snapshot {}: {}", file.path(), e.toString());
+      LOG.warn("cannot keep a copy of {}: {}", file.path(), e.toString());
     }
+  }
+
+  private void onLoss(String cause) {
+    problems.put(cause, "this node could not restore all its saved state at its start: " + cause);
+    vertx.setTimer(TimeUnit.HOURS.toMillis(LOSS_SHOWN_HOURS), timer -> problems.remove(cause));
   }
 
   /** Starts saving once per checkpoint period. */
@@ -357,89 +371,116 @@ public final class WarmRestart {
     }
   }
 
-  /** Gathers the next part, and writes the file after the last one. */
-  void step() {
+  /** Gathers the next slice of the rows, and writes the files after the last one. */
+  synchronized void step() {
+    if (isStopped) {
+      return;
+    } else if (!hasLoadedShards.get()) {
+      checkShards();
+      return;
+    }
     int number = slice;
     slice = (slice + 1) % SLICES;
-    if (number == 0) {
-      round = new Round();
+    round.addAll(gather(row -> row % SLICES == number));
+    if (slice == 0) {
+      saving = saving.isComplete() ? save(round) : saving;
+      round = new ArrayList<>();
     }
-    Round current = round;
-    gather(number)
-        .onComplete(
-            part -> {
-              if (current.take(part) && !writing.get()) {
-                current.whole().compose(this::save).onFailure(this::onFailure);
-              }
-            });
   }
 
-  private Future<List<byte[]>> gather(int number) {
-    List<Future<List<byte[]>>> parts =
-        clients.all().stream()
-            .map(shard -> shard.ask((asked, now) -> encoded(asked, number, now)))
-            .toList();
-    return Future.all(parts)
-        .map(
-            done -> {
-              List<byte[]> all = new ArrayList<>();
-              parts.forEach(part -> all.addAll(part.result()));
-              return all;
-            });
+  /** Saves a final snapshot before this node drops its clients and stops. Never fails. */
+  public synchronized Future<@Nullable Void> saveAll() {
+    if (enabled && !isStopped) {
+      isStopped = true;
+      saving = saving.transform(earlier -> checkShards()).transform(checked -> saveLast());
+    }
+    return saving.otherwiseEmpty();
   }
 
-  /** The records of a slice of the rows, or of all when the number is negative. */
-  private List<byte[]> encoded(ShardLoop shard, int number, long nowNanos) {
+  private Future<Void> saveLast() {
+    if (hasLoadedShards.get()) {
+      return save(gather(row -> true));
+    }
+    return started ? saveNodes() : Future.succeededFuture();
+  }
+
+  // Until the shards have their clients, a snapshot would replace the saved ones with nothing.
+  private Future<?> checkShards() {
+    return Future.all(askShards((shard, now) -> shard.owner().isLoading()))
+        .onSuccess(loading -> hasLoadedShards.compareAndSet(false, !loading.list().contains(true)));
+  }
+
+  private <T> List<Future<T>> askShards(BiFunction<ShardLoop, Long, T> question) {
+    return clients.all().stream().map(shard -> shard.ask(question)).toList();
+  }
+
+  private List<Future<List<byte[]>>> gather(IntPredicate rows) {
+    return askShards(
+        (shard, now) -> {
+          List<byte[]> records = new ArrayList<>();
+          shard
+              .shard()
+              .forEachRow(
+                  row -> {
+                    if (rows.test(row) && !shard.shard().jobs().contains(row)) {
+                      add(records, shard.record(row, now));
+                    }
+                  });
+          return records;
+        });
+  }
+
+  private List<byte[]> jobs(ShardLoop shard, long nowNanos) {
     List<byte[]> records = new ArrayList<>();
-    shard
-        .shard()
-        .forEachRow(
-            row -> {
-              if (number < 0 || row % SLICES == number) {
-                ClientRecord record = shard.record(row, nowNanos);
-                if (!record.spec().anonymous() && !record.spec().isJob()) {
-                  records.add(ClientRecordCodec.encode(record));
-                }
-              }
-            });
+    shard.shard().jobs().forEachRow(row -> add(records, shard.record(row, nowNanos)));
     return records;
   }
 
-  /** Saves a final snapshot before this node drops its clients and stops. */
-  public Future<@Nullable Void> saveAll() {
-    if (!enabled) {
-      return Future.succeededFuture();
+  private void add(List<byte[]> records, ClientRecord record) {
+    if (!record.spec().anonymous()) {
+      byte[] bytes = ClientRecordCodec.encode(record);
+      records.add(bytes);
+      journal.refresh(record.spec().id(), bytes);
     }
-    Future<Void> jobsSaved = started ? jobs.stop() : Future.succeededFuture();
-    return jobsSaved
-        .compose(saved -> gather(-1))
-        .compose(this::save)
-        .onFailure(this::onFailure)
-        .otherwiseEmpty();
   }
 
-  private Future<Void> save(List<byte[]> records) {
-    if (!writing.compareAndSet(false, true)) {
-      return vertx.timer(BUSY_MILLIS, TimeUnit.MILLISECONDS).compose(waited -> save(records));
-    }
-    return eraNow()
-        .compose(
-            current ->
-                vertx.<Void>executeBlocking(
-                    () -> {
-                      saveNodes();
-                      clientsFile.write(System.currentTimeMillis(), records);
-                      return null;
-                    }))
-        .onComplete(done -> writing.set(false));
+  /*
+   * A slice may be a period old, so the file has the jobs, then the journal's records, then the
+   * slices. The journal is copied before the next round begins, whose slices are thus newer than
+   * all that it forgets. If a part is missing, nothing is written.
+   */
+  private Future<Void> save(List<Future<List<byte[]>>> slices) {
+    Map<String, RecordJournal.Entry> early = journal.entries();
+    List<Future<List<byte[]>>> jobs = askShards(this::jobs);
+    Callable<Void> write =
+        () -> {
+          List<byte[]> records = new ArrayList<>();
+          jobs.forEach(part -> records.addAll(part.result()));
+          early.values().forEach(entry -> records.add(entry.bytes));
+          slices.forEach(part -> records.addAll(part.result()));
+          clientsFile.write(System.currentTimeMillis(), records);
+          return null;
+        };
+    return Future.all(Future.all(jobs), Future.all(slices))
+        .compose(gathered -> eraNow())
+        .compose(current -> saveNodes())
+        .compose(saved -> vertx.executeBlocking(write))
+        .andThen(result -> onWrite("snapshot", result))
+        .compose(saved -> journal.forget(early).timeout(WRITTEN_MILLIS_MAX, TimeUnit.MILLISECONDS));
   }
 
-  private synchronized SavedNodeState saveNodes() throws IOException {
-    GossipLoop.Snapshot now = gossip.get();
-    List<SavedNodeState.Row> nodes = now.members().stream().map(SavedNodeState.Row::of).toList();
-    SavedNodeState own = new SavedNodeState(now.incarnation(), era, formatLevel, nodes);
-    nodesFile.write(System.currentTimeMillis(), own.encode());
-    return own;
+  private Future<Void> saveNodes() {
+    return vertx.executeBlocking(
+        () -> {
+          synchronized (nodesFileLock) {
+            GossipLoop.Snapshot now = gossip.get();
+            List<SavedNodeState.Row> nodes =
+                now.members().stream().map(SavedNodeState.Row::of).toList();
+            SavedNodeState own = new SavedNodeState(now.incarnation(), era, formatLevel, nodes);
+            nodesFile.write(System.currentTimeMillis(), own.encode());
+            return null;
+          }
+        });
   }
 
   // Read the era again. After simultaneous starts or a merge, another node's value may have won.
@@ -455,9 +496,16 @@ public final class WarmRestart {
         .otherwise(away -> era);
   }
 
-  private void onFailure(Throwable cause) {
+  private void onWrite(String what, AsyncResult<?> result) {
+    if (result.succeeded()) {
+      problems.remove(what);
+      return;
+    }
     failed.increment();
-    LOG.warn("cannot write the snapshot: {}", cause.toString());
+    String problem = "this node cannot write its " + what + " to node.data-dir";
+    if (problems.put(what, problem + ", so a restart may lose recent changes") == null) {
+      LOG.warn("{}: {}", problem, result.cause().toString());
+    }
   }
 
   private static byte[] bytes(String text) {

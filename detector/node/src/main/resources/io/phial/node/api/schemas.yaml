@@ -254,8 +254,8 @@ NodeSummary:
       type: array
       items: {type: string}
       description: >-
-        Its misconfigurations. A node that finds none of the nodes in `join` says so after 15 to 20
-        s.
+        What is wrong with its settings, links, store or disk. A node that finds none of the nodes
+        in `join` says so after 15 to 20 s.
     peers:
       type: array
       items: {$ref: '#/Peer'}
@@ -293,7 +293,7 @@ NodeList:
     problems:
       type: array
       items: {type: string}
-      description: Misconfigurations, one sentence each.
+      description: What is wrong with the answering node, one sentence each.
     nodes:
       type: array
       items: {$ref: '#/Node'}
@@ -406,7 +406,7 @@ Health:
     problems:
       type: array
       items: {type: string}
-      description: What an operator should fix although the node works.
+      description: What is wrong although the node works. Problems do not change the status.
 
 Caller:
   description: What the caller may do.

@@ -31,7 +31,8 @@ export function findingsOf(summary) {
     else if (!answered)
       add(`Node ${id} did not report`, "Its clients are missing from the counts.");
     if (impaired) add(`Node ${id} is impaired`, impaired);
-    if (problems.length) add(`Node ${id} reports a misconfiguration`, problems.join("\n"));
+    const what = problems.length > 1 ? count(problems.length, "problem") : "a problem";
+    if (problems.length) add(`Node ${id} reports ${what}`, problems.join("\n"));
   }
   const alive = new Set(summary.nodes.filter(({ state }) => state === "ALIVE").map(({ id }) => id));
   for (const { observer, id, status } of linksOf(summary)) {
