@@ -109,11 +109,13 @@ class CorePurityTest {
   @TestFactory
   Stream<DynamicTest> shouldPointOneWay() {
     return Stream.of(
-        layer("wire", "phi", "placement", "registry", "member"),
-        layer("phi", "placement", "registry", "member"),
-        layer("placement", "phi", "registry", "member"),
-        layer("registry", "member"),
-        layer("member", "registry"));
+        layer("wire", "phi", "placement", "registry", "member", "report", "routing", "owner"),
+        layer("phi", "placement", "registry", "member", "report", "routing", "owner"),
+        layer("placement", "phi", "registry", "member", "report", "routing", "owner"),
+        layer("registry", "member", "report", "routing", "owner"),
+        layer("member", "registry", "report", "routing", "owner"),
+        layer("report", "member", "routing", "owner"),
+        layer("routing", "owner"));
   }
 
   private static DynamicTest layer(String from, String... banned) {
@@ -128,7 +130,8 @@ class CorePurityTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(packages)
-                .because("layers are wire <- phi <- registry and member; placement uses only wire")
+                .because(
+                    "layers are wire <- phi <- registry and member <- report <- routing <- owner")
                 .check(CORE));
   }
 

@@ -159,11 +159,6 @@ final class AesGcmSealTest {
             List.of());
     assertThat(encode(codec(OLD), beat)).hasSizeLessThanOrEqualTo(48);
     FrameCodec codec = codec(OLD);
-    int[] sessions = new int[ForwardedBeats.BEATS_MAX];
-    Frame beats =
-        new ForwardedBeats(
-            "x".repeat(64), sessions, new char[sessions.length], new boolean[sessions.length]);
-    assertThat(encode(codec, beats)).hasSizeLessThan(FrameCodec.DATAGRAM_BYTES_MAX);
     Frame.Speaker longest = new Frame.Speaker("x".repeat(64), Long.MAX_VALUE / 2, Long.MAX_VALUE);
     Frame widest =
         new Frame.Beat(
@@ -205,5 +200,18 @@ final class AesGcmSealTest {
     } catch (MalformedFrameException e) {
       return e.kind();
     }
+  }
+
+  @Test
+  void shouldFitTheLargestStreamPacketIntoItsBound() {
+    String id = "x".repeat(64);
+    long most = Long.MAX_VALUE;
+    ByteBuffer messages = ByteBuffer.allocate(StreamPacket.MESSAGES_BYTES_MAX);
+    var batch = new StreamPacket.Batch(most, most, most, true, messages);
+    Frame packet = new StreamPacket(id, id, id, most, most, most, most, most, batch);
+    assertThat(
+            codec(OLD).encode(packet, ByteBuffer.allocate(2 * StreamPacket.BYTES_MAX))
+                + COUNTER_GROWTH)
+        .isLessThanOrEqualTo(StreamPacket.BYTES_MAX);
   }
 }

@@ -91,17 +91,6 @@ final class FrameCodecTest {
     assertThat(encode(beat)).hasSizeLessThanOrEqualTo(30);
   }
 
-  @Test
-  void shouldFitForwardedBeatsIntoADatagram() {
-    int[] sessions = new int[ForwardedBeats.BEATS_MAX];
-    Frame frame =
-        new ForwardedBeats(
-            "x".repeat(64), sessions, new char[sessions.length], new boolean[sessions.length]);
-    assertThat(encode(frame)).hasSizeLessThanOrEqualTo(FrameCodec.DATAGRAM_BYTES_MAX);
-    Frame unknown = new UnknownSessions("x".repeat(64), new int[UnknownSessions.SESSIONS_MAX]);
-    assertThat(encode(unknown)).hasSizeLessThanOrEqualTo(FrameCodec.DATAGRAM_BYTES_MAX);
-  }
-
   @Property(tries = 300)
   void shouldBoundTheSizeOfRumours(@ForAll long seed) {
     Rumour rumour = new RandomFrames(seed).rumour();

@@ -151,12 +151,6 @@ final class GoldenFramesTest {
     frames.put("sync", new Frame.Sync(by, true, List.of(alive, dead)));
     frames.put("sync-answer", new Frame.Sync(by, false, List.of(alive)));
     frames.put("leave", new Frame.Leave(by));
-    frames.put(
-        "forwarded-beats",
-        new ForwardedBeats(
-            "n1", new int[] {0x12345678, -2}, new char[] {7, 65535}, new boolean[] {false, true}));
-    frames.put("unknown-sessions", new UnknownSessions("n1", new int[] {0x12345678}));
-    frames.put("keep-alive", new UnknownSessions("n1", new int[0]));
     frames.put("call", new Frame.Call(by, false));
     frames.put("call-answer", new Frame.Call(by, true));
     frames.put("digest", new Frame.Digest(by, 0x0102030405060708L));
@@ -175,25 +169,15 @@ final class GoldenFramesTest {
             List.of(
                 new Rumour.Lossy("n3", 9, "n4", 300, 0, 80),
                 new Rumour.Lossy("n3", 9, "n5", 410, 3, 0))));
-    frames.put(
-        "forwarded-word",
-        new ForwardedBeatWithPayload("n1", 0x12345678, (char) 7, new byte[] {1, 2}));
-    frames.put(
-        "new-intervals",
-        new NewIntervals("n1", new int[] {0x12345678}, new char[] {0xABCD}, new char[] {0x132}));
-    frames.put(
-        "forwarded-silence",
-        new ForwardedSilenceAnnouncement("n1", 0x12345678, (char) 7, 1_800_000));
     frames.put("inquiry", new Frame.Inquiry(by, node));
     frames.put("inquiry-reply", new Frame.InquiryReply(by, node, null));
     frames.put("inquiry-reply-taken", new Frame.InquiryReply(by, node, dead.node()));
-    BrokerReport.Item item = new BrokerReport.Item(BrokerReport.Kind.MESSAGE, "Küche", 10_000, 500);
-    frames.put("broker-report", new BrokerReport("n1", 5, 7, List.of(item)));
-    frames.put("broker-ack", new BrokerReport.Ack("n1", 5, 7));
-    frames.put("envelope", new Envelope("n2", 9, true, new BrokerReport.Ack("n1", 5, 7)));
-    frames.put("receipt", new Envelope.Receipt("n2", 9));
+    frames.put("hello", new Frame.Hello(false));
+    frames.put("hello-stream", new Frame.Hello(true));
+    frames.put("stream-ack", new StreamPacket("n1", "n2", null, 7, 0, 0, -2, 0, null));
+    var batch = new StreamPacket.Batch(300, 4_000, 12, true, ByteBuffer.wrap(new byte[] {1, 2}));
     frames.put(
-        "ticketed", new TicketedFrame((ClientFrame) frames.get("forwarded-word"), new long[] {-2}));
+        "stream-batch-relayed", new StreamPacket("n1", "n2", "n3", 7, 9, 5, 5_000, -1, batch));
     return frames;
   }
 }

@@ -20,7 +20,7 @@ final class GossipBandwidthLimitTest {
     assertThat(budget.take(Share.RUMOURS, 500, now)).isTrue();
     assertThat(budget.take(Share.RUMOURS, 1, now)).isFalse();
     assertThat(budget.take(Share.BEATS, 300, now)).isTrue();
-    assertThat(budget.take(Share.CLIENTS, 1400, now)).isTrue();
+
     now += SECOND / 2; // The clock wraps here.
     assertThat(budget.take(Share.RUMOURS, 201, now)).isFalse();
     assertThat(budget.take(Share.RUMOURS, 200, now)).isTrue();
@@ -53,12 +53,6 @@ final class GossipBandwidthLimitTest {
         .isEqualTo(Share.RUMOURS);
     assertThat(GossipBandwidthLimit.shareOf(new Frame.Sync(by, true, List.of())))
         .isEqualTo(Share.EXCHANGE);
-    assertThat(GossipBandwidthLimit.shareOf(new UnknownSessions("n1", new int[0])))
-        .isEqualTo(Share.CLIENTS);
-    assertThat(
-            GossipBandwidthLimit.shareOf(
-                new NewIntervals("n1", new int[0], new char[0], new char[0])))
-        .isEqualTo(Share.CLIENTS);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.phial.core.wire;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Supplier;
@@ -17,7 +18,7 @@ final class RandomFrames {
   }
 
   Frame next() {
-    return switch (random.nextInt(22)) {
+    return switch (random.nextInt(14)) {
       case 0 -> beat();
       case 1 ->
           new Frame.Echo(speaker(), number(), hold(), random.nextInt(16), list(4, this::rumour));
@@ -26,60 +27,21 @@ final class RandomFrames {
       case 4 -> new Frame.JoinReply(speaker(), list(20, this::state));
       case 5 -> new Frame.Sync(speaker(), random.nextBoolean(), list(300, this::state));
       case 6 -> new Frame.Leave(speaker());
-      case 7 -> forwarded();
+      case 7 -> packet();
       case 8 -> new Frame.Call(speaker(), random.nextBoolean());
       case 9 -> new Frame.Digest(speaker(), random.nextLong());
       case 10 -> shortBeat();
-      case 11 -> word();
-      case 12 -> intervals();
-      case 13 -> {
+      case 11 -> {
         Frame.Speaker from = speaker();
         yield new Frame.Inquiry(from, node(from.id()));
       }
-      case 14 -> {
+      case 12 -> {
         Frame.Speaker from = speaker();
         NodeInfo holder = random.nextBoolean() ? node(id()) : null;
         yield new Frame.InquiryReply(from, node(from.id()), holder);
       }
-      case 15 ->
-          new ForwardedSilenceAnnouncement(
-              id(),
-              random.nextInt(),
-              (char) random.nextInt(),
-              random.nextInt(BeatCodec.SILENCE_MILLIS_MAX + 1));
-      case 16 ->
-          new BrokerReport(
-              id(),
-              random.nextLong(),
-              number(),
-              list(
-                  9,
-                  () ->
-                      new BrokerReport.Item(
-                          BrokerReport.Kind.MESSAGE, id(), random.nextInt(99_999), 0)));
-      case 17 -> new BrokerReport.Ack(id(), random.nextLong(), number());
-      case 18 -> new Envelope(id(), random.nextInt(), random.nextBoolean(), intervals());
-      case 19 -> new Envelope.Receipt(id(), random.nextInt());
-      case 20 -> new TicketedFrame(word(), new long[] {random.nextLong()});
-      default -> new UnknownSessions(id(), random.ints(random.nextInt(301)).toArray());
+      default -> new Frame.Hello(random.nextBoolean());
     };
-  }
-
-  private NewIntervals intervals() {
-    int[] sessions = random.ints(random.nextInt(151)).toArray();
-    char[] sequences = new char[sessions.length];
-    char[] codes = new char[sessions.length];
-    for (int i = 0; i < codes.length; i++) {
-      sequences[i] = (char) random.nextInt(1 << 16);
-      codes[i] = (char) random.nextInt(1 << 10);
-    }
-    return new NewIntervals(id(), sessions, sequences, codes);
-  }
-
-  private ForwardedBeatWithPayload word() {
-    byte[] payload = new byte[1 + random.nextInt(BeatCodec.PAYLOAD_BYTES_MAX)];
-    random.nextBytes(payload);
-    return new ForwardedBeatWithPayload(id(), random.nextInt(), (char) random.nextInt(), payload);
   }
 
   Rumour rumour() {
@@ -137,15 +99,22 @@ final class RandomFrames {
     return new Frame.Join(from, node(from.id()));
   }
 
-  private Frame forwarded() {
-    int count = random.nextInt(ForwardedBeats.BEATS_MAX + 1);
-    char[] sequences = new char[count];
-    boolean[] goodbyes = new boolean[count];
-    for (int i = 0; i < count; i++) {
-      sequences[i] = (char) random.nextInt();
-      goodbyes[i] = random.nextBoolean();
-    }
-    return new ForwardedBeats(id(), random.ints(count).toArray(), sequences, goodbyes);
+  private Frame packet() {
+    byte[] messages = new byte[random.nextInt(500)];
+    random.nextBytes(messages);
+    var batch =
+        new StreamPacket.Batch(
+            number(), random.nextLong(), number(), random.nextBoolean(), ByteBuffer.wrap(messages));
+    return new StreamPacket(
+        id(),
+        id(),
+        random.nextBoolean() ? id() : null,
+        number(),
+        number(),
+        number(),
+        random.nextLong(),
+        random.nextLong(),
+        random.nextBoolean() ? batch : null);
   }
 
   private RosterSyncEntry state() {

@@ -84,8 +84,8 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
   private void assertAway() {
     assertReason(Reason.AWAY, cluster.readView());
     assertReason(Reason.AWAY, cluster.writeView(0, view(1)));
-    assertReason(Reason.AWAY, cluster.readRecord("a"));
-    assertReason(Reason.AWAY, cluster.readRecords(new BitSet(), List.of("n1")));
+
+    assertReason(Reason.AWAY, cluster.readRecords(new BitSet()));
     assertReason(Reason.AWAY, cluster.appendEvents(entries(0, 1)));
     assertReason(Reason.AWAY, cluster.readEvents(0, 1));
     assertReason(Reason.AWAY, cluster.readMark("here"));
@@ -142,12 +142,11 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
   @Test
   void shouldReadItsOwnRecords() throws Exception {
     cluster.putRecords(List.of(record("own", "n1", 1)));
-    assertThat(await(cluster.readRecord("own"))).map(ClientRecord::home).contains("n1");
+    assertThat(await(ClusterFixture.read(cluster, "own"))).map(ClientRecord::home).contains("n1");
     cluster.putRecords(List.of(record("own", "n2", 2)));
-    assertThat(await(cluster.readRecord("own"))).map(ClientRecord::home).contains("n2");
-    cluster.removeRecords(List.of("own"));
-    assertThat(await(cluster.readRecord("own"))).isEmpty();
-    assertThat(await(cluster.readRecord("nobody"))).isEmpty();
+    assertThat(await(ClusterFixture.read(cluster, "own"))).map(ClientRecord::home).contains("n2");
+
+    assertThat(await(ClusterFixture.read(cluster, "nobody"))).isEmpty();
   }
 
   @Test
@@ -157,36 +156,33 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
     cluster.putRecords(List.of(record("back", "n1", 2)));
     cluster.retireRecords(List.of(record("over", "n1", 1)));
     until("that is written", 20, () -> cluster.recordsWaiting() == 0);
-    until("it is forgotten", 20, () -> await(cluster.readRecord("over")).isEmpty());
-    assertThat(await(cluster.readRecord("back"))).isNotEmpty();
-    cluster.removeRecords(List.of("back"));
+    until("it is forgotten", 20, () -> await(ClusterFixture.read(cluster, "over")).isEmpty());
+    assertThat(await(ClusterFixture.read(cluster, "back"))).isNotEmpty();
   }
 
   @Test
-  void shouldReadRecordsBySlotAndByHome() throws Exception {
-    List<ClientRecord> records =
-        IntStream.range(0, 300).mapToObj(i -> record("s" + i, "home" + i % 3, i)).toList();
-    cluster.putRecords(records);
-    cluster.putRecords(List.of(record("udp", "home1", 1)));
+  void shouldReadRecordsBySlot() throws Exception {
+    cluster.putRecords(IntStream.range(0, 300).mapToObj(i -> record("s" + i, "n1", i)).toList());
     BitSet slots = new BitSet();
     IntStream.range(0, 50).forEach(i -> slots.set(slotOf("s" + i)));
-
-    assertThat(await(cluster.readRecords(slots, List.of())))
-        .filteredOn(r -> r.home().startsWith("home"))
-        .allMatch(r -> slots.get(slotOf(r.spec().id())))
+    assertThat(await(cluster.readRecords(slots)))
         .extracting(r -> r.spec().id())
+        .allMatch(id -> slots.get(slotOf(id)))
         .contains(IntStream.range(0, 50).mapToObj(i -> "s" + i).toArray(String[]::new));
-    assertThat(await(cluster.readRecords(new BitSet(), List.of("home1")))).hasSize(100);
-    assertThat(await(cluster.readRecords(new BitSet(), List.of("home0", "home2")))).hasSize(200);
-    assertThat(await(cluster.readRecords(new BitSet(), List.of()))).isEmpty();
-    slots.clear();
-    slots.set(slotOf("udp"));
-    assertThat(await(cluster.readRecords(slots, List.of())))
-        .extracting(r -> r.spec().id())
-        .contains("udp");
+    assertThat(await(cluster.readRecords(new BitSet()))).isEmpty();
+  }
 
-    cluster.removeRecords(records.stream().map(r -> r.spec().id()).toList());
-    assertThat(await(cluster.readRecords(new BitSet(), List.of("home1")))).isEmpty();
+  @Test
+  void shouldSayWhenAChangeIsWritten() throws Exception {
+    await(cluster.whenWritten("nobody"));
+    await(cluster.whenWritten(ClusterFixture.allSlots()));
+    assertThat(cluster.recordsWaiting()).isZero();
+    cluster.putRecords(List.of(record("stated", "n1", 1)));
+    await(cluster.whenWritten("stated"));
+    assertThat(cluster.recordsWaiting()).isZero();
+    cluster.putRecords(IntStream.range(0, 300).mapToObj(i -> record("w" + i, "n1", i)).toList());
+    await(cluster.whenWritten(ClusterFixture.allSlots()));
+    assertThat(cluster.recordsWaiting()).isZero();
   }
 
   private long end() throws Exception {
@@ -303,7 +299,7 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
             cluster
                 .readView()
                 .compose(read -> ask(SELF, "echo", Buffer.buffer()))
-                .compose(answer -> cluster.readRecords(new BitSet(), List.of("x")))
+                .compose(answer -> cluster.readRecords(new BitSet()))
                 .onComplete(done -> same.complete(Vertx.currentContext() == caller)));
     assertThat(await(same.future())).isTrue();
   }
@@ -313,9 +309,8 @@ abstract class ClusterContract<C extends ClusterStore & NodeBus> {
     await(cluster.rejoin());
     until("usable", 20, cluster::isUsable);
     cluster.putRecords(List.of(record("after", "n1", 1)));
-    assertThat(await(cluster.readRecord("after"))).isNotEqualTo(Optional.empty());
+    assertThat(await(ClusterFixture.read(cluster, "after"))).isNotEqualTo(Optional.empty());
     assertThat(await(ask(SELF, "echo", Buffer.buffer("again"))).toString()).isEqualTo("again");
-    cluster.removeRecords(List.of("after"));
   }
 
   private Future<Buffer> ask(String nodeId, String operation, Buffer body) {

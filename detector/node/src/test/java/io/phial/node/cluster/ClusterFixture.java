@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -174,5 +175,14 @@ final class ClusterFixture {
         Duration.ofSeconds(60),
         16_384,
         Duration.ofSeconds(1));
+  }
+
+  /** Reads one client's record through its slot. */
+  static Future<Optional<ClientRecord>> read(ClusterStore store, String id) {
+    BitSet slot = new BitSet();
+    slot.set(slotOf(id));
+    return store
+        .readRecords(slot)
+        .map(all -> all.stream().filter(record -> record.spec().id().equals(id)).findAny());
   }
 }

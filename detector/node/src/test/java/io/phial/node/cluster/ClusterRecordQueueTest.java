@@ -3,6 +3,8 @@ package io.phial.node.cluster;
 import static io.phial.node.cluster.ClusterFixture.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 final class ClusterRecordQueueTest {
@@ -45,24 +47,65 @@ final class ClusterRecordQueueTest {
   void shouldShowWhatIsUnderWayUntilItIsDone() {
     queue.offer("a", put("a", 1));
     queue.take(1);
-    assertThat(queue.pending("a")).isNotNull();
+    assertThat(queue.pending()).containsKey("a");
     queue.offer("a", RecordChange.REMOVE);
-    assertThat(queue.pending("a")).isEqualTo(RecordChange.REMOVE);
     assertThat(queue.pending()).containsEntry("a", RecordChange.REMOVE);
     queue.done();
-    assertThat(queue.pending("a")).isEqualTo(RecordChange.REMOVE);
+    assertThat(queue.pending()).containsEntry("a", RecordChange.REMOVE);
   }
 
   @Test
-  void shouldWriteNothingOfAnIdThatItForgot() {
+  void shouldWriteAnAwaitedChangeFirstAndNeverDropIt() {
     queue.offer("a", put("a", 1));
-    var batch = queue.take(2);
     queue.offer("b", put("b", 1));
-    queue.forget("a");
-    queue.forget("b");
-    assertThat(batch).as("the writer may be reading it").containsOnlyKeys("a");
-    queue.giveBack();
-    assertThat(queue.take(Integer.MAX_VALUE).keySet()).isEmpty();
+    queue.offer("c", put("c", 1));
+    var first = queue.whenWritten("a");
+    var third = queue.whenWritten("c");
+    assertThat(queue.offer("d", put("d", 1))).isEqualTo(1);
+    assertThat(queue.take(2)).containsOnlyKeys("a", "c");
+    assertThat(first).isNotDone();
+    queue.done();
+    assertThat(first).isCompleted();
+    assertThat(third).isCompleted();
+    assertThat(queue.whenWritten("a")).isCompleted();
+  }
+
+  @Test
+  void shouldNotTakeAnEarlierWriteForTheAwaitedOne() {
+    queue.offer("a", put("a", 1));
+    queue.take(1);
+    var earlier = queue.whenWritten("a");
+    queue.offer("a", put("a", 2));
+    var later = queue.whenWritten("a");
+    queue.done();
+    assertThat(earlier).isCompleted();
+    assertThat(later).isNotDone();
+  }
+
+  @Test
+  void shouldKeepAwaitingAcrossAFailedWrite() {
+    queue.offer("a", put("a", 1));
+    queue.offer("b", put("b", 1));
+    var replaced = queue.whenWritten("a");
+    var repeated = queue.whenWritten("b");
+    queue.take(2);
+    List.of("a", "c", "d").forEach(id -> queue.offer(id, put(id, 2)));
+    var later = queue.whenWritten("a");
+    assertThat(queue.giveBack()).isZero();
+    assertThat(List.of(replaced, repeated, later)).noneMatch(CompletableFuture::isDone);
+    assertThat(queue.take(2)).containsOnlyKeys("a", "b");
+    queue.done();
+    assertThat(List.of(replaced, repeated, later)).allMatch(CompletableFuture::isDone);
+  }
+
+  @Test
+  void shouldNotCallADiscardedChangeWritten() {
+    queue.offer("a", put("a", 1));
+    var written = queue.whenWritten("a");
+    queue.take(1);
+    queue.clear();
+    queue.done();
+    assertThat(written).isNotDone();
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.placement.Slots;
 import io.phial.core.wire.CurrentKeyRing;
 import io.phial.core.wire.ValueSeal;
 import io.phial.testkit.Fuzz;
@@ -87,13 +88,12 @@ final class ClusterValuesTest {
   }
 
   @Example
-  void shouldFilterRecordsByHomeWithoutDecryptingThem() {
-    ClusterMeters meters = new ClusterMeters(new SimpleMeterRegistry());
-    ClusterSeal seal = new ClusterSeal("test", ClusterFixture.KEYS, meters);
-    byte[] sealed = seal.pack(ClusterFixture.record("a", "n1", 5));
-    var versionOnly = Map.entry("a", Arrays.copyOf(sealed, Long.BYTES));
-    assertThat(new RecordFilter(new BitSet(), List.of("n1")).apply(versionOnly)).isTrue();
-    assertThat(new RecordFilter(new BitSet(), List.of("n2")).apply(versionOnly)).isFalse();
+  void shouldFilterRecordsBySlotWithoutReadingThem() {
+    var entry = Map.entry("a", new byte[0]);
+    BitSet slots = new BitSet();
+    assertThat(new RecordFilter(slots).apply(entry)).isFalse();
+    slots.set(Slots.slotOf("a"));
+    assertThat(new RecordFilter(slots).apply(entry)).isTrue();
   }
 
   @Property(tries = 20)

@@ -133,11 +133,11 @@ final class HazelcastClusterHangTest {
   }
 
   private static boolean readsAll(HazelcastCluster node) throws Exception {
-    return await(node.readRecords(allSlots(), List.of())).size() == RECORDS;
+    return await(node.readRecords(allSlots())).size() == RECORDS;
   }
 
   private static long newest(HazelcastCluster node) throws Exception {
-    return await(node.readRecords(allSlots(), List.of())).stream()
+    return await(node.readRecords(allSlots())).stream()
         .filter(record -> record.lastSeenEpochMillis() == 1)
         .count();
   }

@@ -25,7 +25,6 @@ import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -118,11 +117,11 @@ final class HazelcastClusterKeysTest {
     first.putRecords(List.of(record("ours", "n1", 1)));
     await(first.writeMark("mark", 1, new byte[] {1}));
     await(first.appendEvents(List.of("secret".getBytes(StandardCharsets.UTF_8))));
-    until("written", 20, () -> await(second.readRecord("ours")).isPresent());
+    until("written", 20, () -> await(ClusterFixture.read(second, "ours")).isPresent());
 
     // The member with the wrong key cannot read records or exchange messages.
-    assertThat(await(stranger.readRecord("ours"))).isEmpty();
-    assertThat(await(stranger.readRecords(allSlots(), List.of("n1")))).isEmpty();
+    assertThat(await(ClusterFixture.read(stranger, "ours"))).isEmpty();
+    assertThat(await(stranger.readRecords(allSlots()))).isEmpty();
     assertThat(await(stranger.readMark("mark"))).isEmpty();
     assertThat(await(stranger.readEvents(0, 10)).entries()).containsExactly(new byte[0]);
     assertThatThrownBy(() -> await(stranger.readView())).isInstanceOf(ClusterException.class);
@@ -136,15 +135,15 @@ final class HazelcastClusterKeysTest {
     // The other members ignore its writes and keep working.
     stranger.putRecords(List.of(record("theirs", "n1", 9), record("ours", "n3", 9)));
     until("written", 20, () -> stranger.recordsWaiting() == 0);
-    assertThat(await(first.readRecord("theirs"))).isEmpty();
-    assertThat(await(first.readRecords(allSlots(), List.of("n1", "n3")))).isEmpty();
+    assertThat(await(ClusterFixture.read(first, "theirs"))).isEmpty();
+    assertThat(await(first.readRecords(allSlots()))).isEmpty();
     assertThat(await(stranger.writeView(0, view(7)))).isFalse();
     assertThat(await(first.readView()).map(View::epoch)).contains(1L);
     first.putRecords(List.of(record("ours", "n1", 10)));
-    until("healed", 20, () -> await(second.readRecord("ours")).isPresent());
-    // Lookup by home node still finds records stored on the member with the wrong key.
+    until("healed", 20, () -> await(ClusterFixture.read(second, "ours")).isPresent());
+    // A scan still finds records stored on the member with the wrong key.
     first.putRecords(IntStream.range(0, 60).mapToObj(i -> record("c" + i, "n2", i)).toList());
-    until("all", 20, () -> await(first.readRecords(new BitSet(), List.of("n2"))).size() == 60);
+    until("all", 20, () -> await(first.readRecords(allSlots())).size() == 61);
   }
 
   private double dropped(int node) {
@@ -159,7 +158,7 @@ final class HazelcastClusterKeysTest {
     assertThatThrownBy(() -> await(first.request("n2", "none", Buffer.buffer(), LIMIT)))
         .hasMessageContaining("none is not served here");
     first.putRecords(List.of(record("ours", "n1", 1)));
-    until("written", 20, () -> await(second.readRecord("ours")).isPresent());
+    until("written", 20, () -> await(ClusterFixture.read(second, "ours")).isPresent());
     first.publish("news", Buffer.buffer("hello"));
     until("heard", 20, () -> heard.size() == 2);
   }
@@ -190,9 +189,9 @@ final class HazelcastClusterKeysTest {
     clients.set("b", changed);
     clients.set("c", clients.get("a"));
     clients.set("d", new byte[3]);
-    assertThat(await(node.readRecord("b"))).isEmpty();
-    assertThat(await(node.readRecord("c"))).isEmpty();
-    assertThat(await(node.readRecords(allSlots(), List.of("n1"))))
+    assertThat(await(ClusterFixture.read(node, "b"))).isEmpty();
+    assertThat(await(ClusterFixture.read(node, "c"))).isEmpty();
+    assertThat(await(node.readRecords(allSlots())))
         .singleElement()
         .extracting(record -> record.spec().id())
         .isEqualTo("a");
@@ -281,8 +280,8 @@ final class HazelcastClusterKeysTest {
     for (HazelcastCluster node : nodes) {
       assertThat(await(node.readView()).map(View::epoch)).contains(1L);
       assertThat(await(node.readMark("mark")).orElseThrow()).containsExactly(1, 2);
-      assertThat(await(node.readRecords(allSlots(), List.of()))).hasSize(RECORDS);
-      assertThat(await(node.readRecord("c1")).map(ClientRecord::home)).contains("n1");
+      assertThat(await(node.readRecords(allSlots()))).hasSize(RECORDS);
+      assertThat(await(ClusterFixture.read(node, "c1")).map(ClientRecord::home)).contains("n1");
       assertThat(log(node))
           .containsExactlyElementsOf(IntStream.range(0, EVENTS).mapToObj(i -> "e" + i).toList());
       assertThat(ask(node, "n2")).hasToString("hello");

@@ -56,7 +56,7 @@ final class HazelcastClusterLossTest {
       settled(first, 2);
       for (HazelcastCluster node : List.of(first, second)) {
         until("usable", 30, node::isUsable);
-        assertThat(await(node.readRecords(allSlots(), List.of()))).hasSize(RECORDS);
+        assertThat(await(node.readRecords(allSlots()))).hasSize(RECORDS);
         assertThat(await(node.readView()).map(View::epoch)).contains(1L);
       }
     } finally {

@@ -26,7 +26,6 @@ import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -166,14 +165,12 @@ final class HazelcastClusterMembersTest {
     nodes.get(0).putRecords(records);
     until("written", 60, () -> stored() == 10_000);
     long written = System.nanoTime();
-    assertThat(await(nodes.get(1).readRecords(allSlots(), List.of()))).hasSize(10_000);
+    assertThat(await(nodes.get(1).readRecords(allSlots()))).hasSize(10_000);
     long all = System.nanoTime();
-    assertThat(await(nodes.get(1).readRecords(new BitSet(), List.of("n3")))).hasSize(3_333);
     LOG.info(
-        "measured records=10000 writeMs={} readAllMs={} readHomeMs={}",
+        "measured records=10000 writeMs={} readAllMs={}",
         (written - begun) / 1_000_000,
-        (all - written) / 1_000_000,
-        (System.nanoTime() - all) / 1_000_000);
+        (all - written) / 1_000_000);
   }
 
   private int stored() {
@@ -232,7 +229,7 @@ final class HazelcastClusterMembersTest {
   void shouldTakeOverWhenAMemberLeaves() throws Exception {
     await(nodes.remove(2).stop());
     settled(2);
-    assertThat(await(nodes.get(0).readRecords(allSlots(), List.of()))).hasSize(10_000);
+    assertThat(await(nodes.get(0).readRecords(allSlots()))).hasSize(10_000);
     assertThatThrownBy(() -> await(nodes.get(0).request("n3", "whoami", Buffer.buffer(), PATIENCE)))
         .hasMessageContaining("n3 is not known");
     assertThat(await(nodes.get(0).request("n2", "whoami", Buffer.buffer(), PATIENCE)).toString())
@@ -247,7 +244,7 @@ final class HazelcastClusterMembersTest {
     gone.getLifecycleService().terminate();
     until("joined again", 60, () -> nodes.get(1).isUsable() && nodes.get(1).hazelcast() != gone);
     settled(2);
-    assertThat(await(nodes.get(1).readRecords(allSlots(), List.of()))).hasSize(10_000);
+    assertThat(await(nodes.get(1).readRecords(allSlots()))).hasSize(10_000);
     assertThat(await(nodes.get(0).request("n2", "whoami", Buffer.buffer(), PATIENCE)).toString())
         .isEqualTo("n2");
   }
@@ -332,7 +329,7 @@ final class HazelcastClusterMembersTest {
   }
 
   private static String home(HazelcastCluster node, String id) throws Exception {
-    return await(node.readRecord(id)).map(ClientRecord::home).orElse("");
+    return await(ClusterFixture.read(node, id)).map(ClientRecord::home).orElse("");
   }
 
   private static String whoami(HazelcastCluster asker, String nodeId) throws Exception {

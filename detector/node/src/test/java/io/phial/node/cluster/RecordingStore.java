@@ -19,13 +19,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory store that the test controls. Operations complete immediately, wait for {@link
- * #answer}, or fail while the store is away. Results reflect the state at request time, unless
- * {@link #readsLate} is set.
+ * #answer}, or fail while the store is away. Results reflect the state at request time.
  */
 public final class RecordingStore implements ClusterStore {
   public final Map<String, ClientRecord> records = new TreeMap<>();
-  public final List<String> removed = new ArrayList<>();
-  public final List<String> retired = new ArrayList<>();
   public final List<View> written = new ArrayList<>();
   public final List<byte[]> log = new ArrayList<>();
 
@@ -44,9 +41,6 @@ public final class RecordingStore implements ClusterStore {
   public boolean lasting;
   public boolean beaten;
 
-  /** Makes results reflect the state at response time. */
-  public boolean readsLate;
-
   public int viewReads;
 
   /** How many nodes share the store. */
@@ -57,16 +51,9 @@ public final class RecordingStore implements ClusterStore {
   /** The nodes that gossip declared dead, each with its last incarnation. */
   public final List<String> dead = new ArrayList<>();
 
-  /** The clients whose queued records were withdrawn. */
-  public final List<String> withdrawn = new ArrayList<>();
-
   /** The number of unwritten records. Each query decrements it. */
   public int waiting;
 
-  /** Calls of any kind. */
-  public int calls;
-
-  public Runnable beforeRead = () -> {};
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
 
   /** Completes all held operations in order. */
@@ -78,15 +65,11 @@ public final class RecordingStore implements ClusterStore {
   }
 
   private <T extends @Nullable Object> Future<T> operate(Supplier<? extends T> operation) {
-    calls++;
     Promise<T> promise = Promise.promise();
     boolean fails = away || failing;
-    boolean late = readsLate;
-    T value = fails || late ? null : operation.get();
-    Runnable end =
-        fails
-            ? () -> promise.fail("the store is away")
-            : () -> promise.complete(late ? operation.get() : value);
+
+    T value = fails ? null : operation.get();
+    Runnable end = fails ? () -> promise.fail("the store is away") : () -> promise.complete(value);
     if (holding) {
       held.add(end);
     } else {
@@ -130,26 +113,12 @@ public final class RecordingStore implements ClusterStore {
 
   @Override
   public void putRecords(Collection<ClientRecord> changed) {
-    calls++;
     changed.forEach(record -> records.put(record.spec().id(), record));
   }
 
   @Override
   public void retireRecords(Collection<ClientRecord> over) {
     putRecords(over);
-    over.forEach(record -> retired.add(record.spec().id()));
-  }
-
-  @Override
-  public void removeRecords(Collection<String> ids) {
-    calls++;
-    removed.addAll(ids);
-    ids.forEach(records::remove);
-  }
-
-  @Override
-  public void withdrawRecord(String id) {
-    withdrawn.add(id);
   }
 
   @Override
@@ -158,20 +127,21 @@ public final class RecordingStore implements ClusterStore {
   }
 
   @Override
-  public Future<Optional<ClientRecord>> readRecord(String id) {
-    beforeRead.run();
-    return operate(() -> Optional.ofNullable(records.get(id)));
+  public Future<Void> whenWritten(String id) {
+    return operate(() -> null);
   }
 
   @Override
-  public Future<List<ClientRecord>> readRecords(BitSet slots, Collection<String> homes) {
+  public Future<Void> whenWritten(BitSet slots) {
+    return operate(() -> null);
+  }
+
+  @Override
+  public Future<List<ClientRecord>> readRecords(BitSet slots) {
     return operate(
         () ->
             records.values().stream()
-                .filter(
-                    record ->
-                        slots.get(Slots.slotOf(record.spec().id()))
-                            || homes.contains(record.home()))
+                .filter(record -> slots.get(Slots.slotOf(record.spec().id())))
                 .toList());
   }
 

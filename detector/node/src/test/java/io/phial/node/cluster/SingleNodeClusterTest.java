@@ -27,9 +27,9 @@ final class SingleNodeClusterTest extends ClusterContract<SingleNodeCluster> {
     SingleNodeCluster cluster = new SingleNodeCluster(SELF, vertx, 2, 64, registry);
     await(cluster.start());
     cluster.putRecords(List.of(record("a", "n1", 1), record("b", "n1", 2), record("c", "n1", 3)));
-    boolean first = await(cluster.readRecord("a")).isPresent();
-    assertThat(await(cluster.readRecord("b")).isPresent()).isNotEqualTo(first);
-    assertThat(await(cluster.readRecord("c"))).isPresent();
+    boolean first = await(ClusterFixture.read(cluster, "a")).isPresent();
+    assertThat(await(ClusterFixture.read(cluster, "b")).isPresent()).isNotEqualTo(first);
+    assertThat(await(ClusterFixture.read(cluster, "c"))).isPresent();
     assertThat(registry.get("phial_cluster_records_dropped").counter().count()).isEqualTo(1);
     await(vertx.close());
   }

@@ -20,14 +20,10 @@ class EventBroadcastTest {
   @BeforeEach
   void listen() {
     first.listen(
-        (node, events) -> {
+        events -> {
           throw new IllegalStateException("it hears itself");
         });
-    second.listen(
-        (node, events) -> {
-          assertThat(node).isEqualTo("n1");
-          heard.addAll(events);
-        });
+    second.listen(heard::addAll);
   }
 
   private static VerdictEvent event(int number) {

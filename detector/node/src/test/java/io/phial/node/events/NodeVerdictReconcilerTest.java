@@ -1,6 +1,6 @@
 package io.phial.node.events;
 
-import static io.phial.node.clients.ShardsFixture.node;
+import static io.phial.node.owner.ShardsFixture.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.member.Member;

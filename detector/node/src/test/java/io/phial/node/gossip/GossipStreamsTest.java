@@ -5,10 +5,11 @@ import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.Channel;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.FrameCodec;
-import io.phial.core.wire.UnknownSessions;
+import io.phial.core.wire.MalformedFrameException;
 import io.phial.node.NodeFixture;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -37,6 +38,7 @@ class GossipStreamsTest {
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final List<Frame> frames = new CopyOnWriteArrayList<>();
   private final List<Socket> sockets = new ArrayList<>();
+  private final Promise<byte[]> handedOver = Promise.promise();
   private GossipStreams streams;
   private int port;
 
@@ -51,13 +53,12 @@ class GossipStreamsTest {
     streams =
         new GossipStreams(
             vertx,
-            "n1",
             CONNECTIONS_MAX,
             60_000,
             new FrameCodec("test"),
             new GossipMeters(meters),
             (from, frame) -> frames.add(frame),
-            (lost, closed) -> {});
+            new StreamListener());
     return streams.start(new Endpoint("127.0.0.1", NodeFixture.freePort()));
   }
 
@@ -80,7 +81,7 @@ class GossipStreamsTest {
   }
 
   private void shouldHearANode() throws Exception {
-    byte[] frame = streams.encode(new UnknownSessions("n2", new int[] {7})).getBytes();
+    byte[] frame = streams.encode(new Frame.Hello(false)).getBytes();
     connect().getOutputStream().write(frame);
     until("the frame of a node", () -> frames.size() == 1);
   }
@@ -129,5 +130,31 @@ class GossipStreamsTest {
     int kept = 8 * 1024 * 1024 / half.length;
     until("some to be closed", () -> refused() >= unauthenticated - kept);
     shouldHearANode();
+  }
+
+  @Test
+  void shouldHandOverAConnectionOfReportsWithItsUnreadBytes() throws Exception {
+    byte[] rest = {0, 0, 0, 9, 1};
+    connect()
+        .getOutputStream()
+        .write(streams.encode(new Frame.Hello(true)).appendBytes(rest).getBytes());
+    assertThat(await(handedOver.future())).isEqualTo(rest);
+    assertThat(frames).isEmpty();
+  }
+
+  private final class StreamListener implements GossipTransport.Listener {
+    @Override
+    public void onStream(Channel channel, byte[] unread) {
+      handedOver.complete(unread);
+    }
+
+    @Override
+    public void onFrame(Endpoint from, Frame frame) {}
+
+    @Override
+    public void onConnectionLost(String nodeId, boolean closed) {}
+
+    @Override
+    public void onRefused(Endpoint from, MalformedFrameException.Kind reason, boolean byOther) {}
   }
 }

@@ -6,7 +6,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
 import io.phial.core.wire.Endpoint;
-import io.phial.node.clients.ShardsFixture;
+import io.phial.node.owner.ShardsFixture;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.MalformedFrameException.Kind;
-import io.phial.node.clients.ShardsFixture;
+import io.phial.node.owner.ShardsFixture;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -8,7 +8,7 @@ import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
 import io.phial.core.wire.MalformedFrameException.Kind;
 import io.phial.core.wire.NodeInfo;
-import io.phial.node.clients.ShardsFixture;
+import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Promise;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.member.Member;
 import io.phial.core.member.MemberState;
-import io.phial.node.clients.ShardsFixture;
+import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Future;
 import java.util.List;
 import org.junit.jupiter.api.Test;

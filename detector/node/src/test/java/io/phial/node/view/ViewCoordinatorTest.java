@@ -1,6 +1,6 @@
 package io.phial.node.view;
 
-import static io.phial.node.clients.ShardsFixture.node;
+import static io.phial.node.owner.ShardsFixture.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.member.Member;
@@ -10,9 +10,9 @@ import io.phial.core.placement.View;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
-import io.phial.node.clients.ShardsFixture;
 import io.phial.node.cluster.RecordingStore;
 import io.phial.node.gossip.GossipLoop;
+import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
@@ -422,5 +422,57 @@ class ViewCoordinatorTest {
     Endpoint at = node(id).gossip();
     NodeInfo node = new NodeInfo(id, "", at, at, at, at, 1, new FormatLevels(lowest, highest));
     return new Member(node, 1, MemberState.ALIVE, 0, 0, 0, false, "");
+  }
+
+  @Test
+  void shouldContinueWithALocalViewWhileTheStoreIsAway() {
+    store.view = ShardsFixture.view("n1", "n2", "n3");
+    gossip =
+        sees(
+            member("n1", MemberState.ALIVE),
+            member("n2", MemberState.ALIVE),
+            member("n3", MemberState.ALIVE));
+    ViewCoordinator first = viewCoordinator("n1");
+    ViewCoordinator second = viewCoordinator("n2");
+    pass(first);
+    pass(second);
+    adopted.clear();
+    store.away = true;
+    gossip =
+        sees(
+            member("n1", MemberState.ALIVE),
+            member("n2", MemberState.ALIVE),
+            member("n3", MemberState.DEAD));
+    for (int i = 0; i < 10; i++) {
+      pass(first);
+      pass(second);
+    }
+    View local = ShardsFixture.after(store.view, "n1", "n2").withEpoch(1);
+    assertThat(adopted).containsExactly(local, local);
+    adopted.clear();
+    store.away = false;
+    for (int i = 0; i < 10; i++) {
+      pass(second);
+      pass(first);
+    }
+    assertThat(store.written).containsExactly(local.withEpoch(2));
+    assertThat(adopted).as("no slot moves again").containsExactly(store.view, store.view);
+  }
+
+  @Test
+  void shouldLeaveASilentNodeItsSlotsWhileTheStoreIsAway() {
+    store.view = ShardsFixture.view("n1", "n2", "n3");
+    gossip =
+        sees(
+            member("n1", MemberState.ALIVE),
+            member("n2", MemberState.ALIVE),
+            member("n3", MemberState.UNREACHABLE));
+    ViewCoordinator first = viewCoordinator("n1");
+    pass(first);
+    store.away = true;
+    for (int i = 0; i < 30; i++) {
+      pass(first);
+    }
+    assertThat(adopted).containsExactly(store.view);
   }
 }

@@ -1,4 +1,4 @@
-package io.phial.node.clients;
+package io.phial.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +14,8 @@ import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.RecordingStore;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.MembershipSource;
+import io.phial.node.owner.SavedNodeState;
+import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -39,7 +41,10 @@ class SummaryAndTracesTest {
   private final ClusterQueries queries = start(first);
   private final ClusterSummary summary =
       new ClusterSummary(
-          first.bus, "test", queries, () -> NodeReport.of("n1", first.clients, members(first)));
+          first.bus,
+          "test",
+          queries,
+          () -> NodeReport.of("n1", first.shards, members(first), List.of()));
 
   private static MembershipSource members(ShardsFixture node) {
     List<Member> all =
@@ -48,8 +53,7 @@ class SummaryAndTracesTest {
                 id ->
                     new Member(ShardsFixture.node(id), 1, MemberState.ALIVE, 0, 0, 0, true, "why"))
             .toList();
-    return ShardsFixture.members(
-        () -> new GossipLoop.Snapshot(all, node.id.equals("n3"), true, 1), "problem of " + node.id);
+    return ShardsFixture.members(() -> new GossipLoop.Snapshot(all, node.id.equals("n3"), true, 1));
   }
 
   private ClusterQueries start(ShardsFixture node) {
@@ -58,10 +62,11 @@ class SummaryAndTracesTest {
             vertx,
             "test",
             node.slotOwners,
-            node.clients,
+            node.shards,
             new ClusterBackend(store, node.bus, null),
             members(node),
-            () -> SavedNodeState.NONE);
+            () -> new SavedNodeState(0, "", List.of()),
+            () -> List.of("problem of " + node.id));
     started.serve();
     node.adopt(view);
     node.register(ShardsFixture.udp(ShardsFixture.idOf(view, node.id, 0)).withGrace(9 * SECOND));

@@ -1,4 +1,4 @@
-package io.phial.node.clients;
+package io.phial.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,6 +6,8 @@ import io.phial.node.NodeFixture;
 import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.cluster.RecordingStore;
 import io.phial.node.gossip.GossipLoop;
+import io.phial.node.owner.SavedNodeState;
+import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Vertx;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -22,10 +24,11 @@ class ReadinessTest {
           vertx,
           "test",
           parts.slotOwners,
-          parts.clients,
+          parts.shards,
           new ClusterBackend(store, parts.bus, null),
-          ShardsFixture.members(() -> gossip, "a problem"),
-          () -> SavedNodeState.NONE);
+          ShardsFixture.members(() -> gossip),
+          () -> new SavedNodeState(0, "", List.of()),
+          () -> List.of("a problem"));
 
   @AfterEach
   void close() throws Exception {

@@ -1,24 +1,28 @@
-package io.phial.node.clients;
+package io.phial.node.owner;
 
-import static io.phial.node.clients.ShardsFixture.tcp;
-import static io.phial.node.clients.ShardsFixture.udp;
+import static io.phial.node.owner.ShardsFixture.tcp;
+import static io.phial.node.owner.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.Shard;
+import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.Verdict;
-import io.phial.node.access.BeatSink.Registration;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
 import io.phial.node.cluster.RecordingStore;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class IdQuotasTest {
-  private final RecordingStore store = new RecordingStore();
-  private final ShardsFixture node = new ShardsFixture("n1", store, ShardsFixture.roomFor(100));
+  private final ShardsFixture node =
+      new ShardsFixture("n1", new RecordingStore(), Map.of("clients.max", "100"));
   private final IdQuotas.ShardQuotas quotas = new IdQuotas(100, 7, node.meters).forShard(0);
-  private final Shard shard = new Shard(ShardsFixture.roomFor(100), quotas, (row, change) -> {}, 0);
+  private final Shard shard = new Shard(ShardOptions.defaults(), quotas, (row, change) -> {}, 0);
 
   private String register(String id, String address, String subject) {
     var refused = quotas.register(shard, udp(id), Caller.of(address, subject), false, 0);
@@ -54,7 +58,8 @@ class IdQuotasTest {
   void shouldTakeOverAndAdmitOthersAfterAFlood() {
     assertThat(accepted(i -> register("evil/" + i, "", ""))).isEqualTo(89);
     for (int i = 0; i < 45; i++) {
-      shard.restore(ShardsFixture.record(tcp("evil/r" + i), "n2", Verdict.ALIVE), 0, 0, 0);
+      shard.restore(
+          new ClientRecord(tcp("evil/r" + i), "n2", Verdict.ALIVE, 1, new byte[0]), 0, 0, 0);
     }
     assertThat(shard.size()).isEqualTo(134);
     assertThat(register("evil/more", "", "")).contains("quota of this tenant");
@@ -62,34 +67,35 @@ class IdQuotasTest {
   }
 
   @Test
-  void shouldCountTheSubjectOfAForwardedRegistration() {
-    ShardsFixture other = new ShardsFixture("n2", store);
-    var view = ShardsFixture.view("n1", "n2");
-    node.adopt(view);
-    other.adopt(view);
-    other.bus.others.put("n1", node.bus);
-    assertThat(
-            accepted(
-                i -> {
-                  var answer =
-                      other.clientRouter.register(
-                          udp(ShardsFixture.idOf(view, "n1", i)), "", "evil");
-                  node.turn();
-                  return answer.result() instanceof Registration.Refused no ? no.reason() : "";
-                }))
-        .isEqualTo(80);
+  void shouldCountTheSubjectOfAReportAcrossShards() {
+    node.adopt(ShardsFixture.view("n1"));
+    assertThat(accepted(i -> report("c" + i, Caller.of("", "evil")))).isEqualTo(80);
   }
 
   @Test
-  void shouldLetAKnownClientReconnectBeyondTheQuota() {
+  void shouldFillTheNodeWhicheverShardItsClientsBelongTo() {
     node.adopt(ShardsFixture.view("n1"));
-    store.putRecords(List.of(ShardsFixture.record(tcp("shop/90"), "n2", Verdict.ALIVE)));
-    List<String> refused = new ArrayList<>();
-    for (int i = 0; i <= 90; i++) {
-      node.clientRouter.connect(tcp("shop/" + i), (client, no) -> refused.add(client.id()));
-      node.turn();
-    }
-    assertThat(refused).containsExactly("shop/89");
-    assertThat(node.clients.ofId("shop/90").connection("shop/90")).isNotNull();
+    ShardLoop one = node.shards.ofId("c0");
+    List<String> ids =
+        IntStream.range(0, 1_000)
+            .mapToObj(i -> "c" + i)
+            .filter(id -> node.shards.ofId(id) == one)
+            .toList();
+    assertThat(accepted(i -> report(ids.get(i), Caller.UNKNOWN))).isEqualTo(100);
+    assertThat(report(ids.get(100), Caller.UNKNOWN)).isEqualTo("node full");
+    one.shard().drop(one.shard().rowOf("c0"));
+    assertThat(report(ids.get(100), Caller.UNKNOWN)).isEmpty();
+  }
+
+  private String report(String id, Caller caller) {
+    return node.report(new Report.Register(udp(id), caller)) instanceof Reply.Refused no
+        ? no.reason()
+        : "";
+  }
+
+  @Test
+  void shouldLetAClientWhoseRecordIsUnreadReconnectBeyondTheQuota() {
+    assertThat(accepted(i -> register("shop/" + i, "", ""))).isEqualTo(89);
+    assertThat(quotas.register(shard, tcp("shop/known"), Caller.UNKNOWN, true, 0)).isNull();
   }
 }

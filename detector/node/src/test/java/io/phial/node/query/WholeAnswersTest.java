@@ -1,8 +1,7 @@
-package io.phial.node.clients;
+package io.phial.node.query;
 
-import static io.phial.node.clients.ShardsFixture.idOf;
-import static io.phial.node.clients.ShardsFixture.node;
-import static io.phial.node.clients.ShardsFixture.tcp;
+import static io.phial.node.owner.ShardsFixture.idOf;
+import static io.phial.node.owner.ShardsFixture.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.member.Member;
@@ -18,6 +17,8 @@ import io.phial.node.events.StatusFeed.Present;
 import io.phial.node.events.StatusFeed.Status;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.GossipLoop;
+import io.phial.node.owner.SavedNodeState;
+import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -46,10 +47,11 @@ class WholeAnswersTest {
         vertx,
         "test",
         parts.slotOwners,
-        parts.clients,
+        parts.shards,
         new ClusterBackend(store, parts.bus, null),
         ShardsFixture.members(this::gossip),
-        () -> SavedNodeState.NONE);
+        () -> new SavedNodeState(0, "", List.of()),
+        List::of);
   }
 
   private GossipLoop.Snapshot gossip() {
@@ -91,7 +93,7 @@ class WholeAnswersTest {
   void shouldBeWholeOnceAllNodesOfTheViewAnswer() {
     queries(second).serve();
     second.adopt(view);
-    second.clientRouter.connect(tcp(theirs), (client, refused) -> {});
+    second.register(ShardsFixture.udp(theirs));
     assertWhole(false);
     first.adopt(view);
     assertWhole(false);
@@ -107,9 +109,11 @@ class WholeAnswersTest {
     join();
     first.bus.others.put("n2", second.bus);
     queries(second).serve();
-    second.slotOwners.adopt(view);
     assertWhole(false);
-    second.takeover.onView(null, view);
+    store.holding = true;
+    second.adopt(view);
+    assertWhole(false);
+    store.answer();
     assertWhole(true);
   }
 

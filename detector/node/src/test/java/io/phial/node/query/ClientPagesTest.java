@@ -1,20 +1,27 @@
-package io.phial.node.clients;
+package io.phial.node.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Verdict;
-import io.phial.node.access.BeatSink.Connected;
+import io.phial.node.NodeFixture;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
 import io.phial.node.auth.Rights;
 import io.phial.node.cluster.RecordingStore;
+import io.phial.node.owner.ShardLoop;
+import io.phial.node.owner.ShardsFixture;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -22,17 +29,31 @@ class ClientPagesTest {
   private static final int CLIENTS = 9_000;
 
   private final ShardsFixture parts = new ShardsFixture("n1", new RecordingStore());
-  private final ClientPages pages = new ClientPages(parts.clients, "n1");
-  private final List<Connected> connections = new ArrayList<>();
+  private final ClientPages pages = new ClientPages(parts.shards, "n1");
+  private final Vertx vertx = Vertx.vertx();
 
   @BeforeEach
-  void start() {
+  void start() throws Exception {
     parts.adopt(ShardsFixture.view("n1"));
-    for (int i = 0; i < CLIENTS; i++) {
-      connections.add(
-          parts.clientRouter.connect(ShardsFixture.tcp(id(i)), (client, refused) -> {}));
-      parts.turn();
-    }
+    IntStream.range(0, CLIENTS).forEach(i -> parts.register(patient(id(i))));
+    NodeFixture.await(parts.start(vertx));
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    NodeFixture.await(vertx.close());
+  }
+
+  private static ClientSpec patient(String id) {
+    return ShardsFixture.udp(id).withSession(0, Duration.ofHours(1).toNanos());
+  }
+
+  private void add(String id) {
+    parts.shards.ofId(id).command((loop, now) -> loop.shard().register(patient(id), now));
+  }
+
+  private void drop(String id) {
+    parts.shards.ofId(id).command((loop, now) -> loop.shard().drop(loop.shard().rowOf(id)));
   }
 
   private static String id(int number) {
@@ -43,12 +64,8 @@ class ClientPagesTest {
     return new ClientsQuery(null, limit, after, true, "");
   }
 
-  /** Runs the shards until the page is complete. */
-  private ClientsAnswer answer(Future<ClientsAnswer> page) {
-    for (int i = 0; i < 1_000 && !page.isComplete(); i++) {
-      parts.pass(Duration.ofMillis(10));
-    }
-    return page.result();
+  private static <T> T answer(Future<T> page) {
+    return page.toCompletionStage().toCompletableFuture().orTimeout(1, TimeUnit.MINUTES).join();
   }
 
   private static List<String> ids(ClientsAnswer answer) {
@@ -69,18 +86,30 @@ class ClientPagesTest {
 
   @Test
   void shouldLetOtherTasksRunInBetween() {
-    Future<ClientsAnswer> page = pages.page(query(CLIENTS, ""));
-    parts.turn();
-    assertThat(page.isComplete()).isFalse();
-    assertThat(answer(page).clients()).hasSize(CLIENTS);
+    ShardLoop shard = parts.shards.all().get(0);
+    Future<Boolean> wasComplete =
+        shard
+            .ask(
+                (loop, now) -> {
+                  Future<ClientsAnswer> page = pages.page(query(CLIENTS, ""));
+                  return loop.ask((again, later) -> page.isComplete());
+                })
+            .compose(asked -> asked);
+    assertThat(answer(wasComplete)).isFalse();
+  }
+
+  @Test
+  void shouldShowPayloadsAsTextOrBase64() {
+    assertThat(PayloadText.of("{\"a\":1}".getBytes(StandardCharsets.UTF_8))).isEqualTo("{\"a\":1}");
+    assertThat(PayloadText.of(new byte[] {(byte) 0xff, 0})).isEqualTo("base64:/wA=");
   }
 
   @Test
   void shouldFillThePageThoughSomeOfItGoMeanwhile() {
     Future<ClientsAnswer> page = pages.page(query(1_000, ""));
-    while (connections.size() > CLIENTS - 100) {
-      parts.pass(Duration.ofMillis(10));
-      connections.remove(0).dropped();
+    for (int i = 0; i < 100; i++) {
+      String id = id(i);
+      parts.shards.ofId(id).later(1 + i / 20, (loop, now) -> drop(id));
     }
     assertThat(answer(page).clients()).hasSize(1_000);
   }
@@ -89,8 +118,7 @@ class ClientPagesTest {
   void shouldMissNobodyAndRepeatNobodyWhileRowsMove() {
     for (int i = 0; i < CLIENTS; i++) {
       if (i % 10 != 0) {
-        connections.get(i).dropped();
-        parts.turn();
+        drop(id(i));
       }
     }
     for (int i = 0; i < 20; i++) {
@@ -101,20 +129,23 @@ class ClientPagesTest {
 
   @Test
   void shouldTellTheTotalAloneWithoutLooking() {
-    connections.get(3).goodbye();
+    parts
+        .shards
+        .ofId(id(3))
+        .command((loop, now) -> loop.shard().onGoodbye(loop.shard().rowOf(id(3)), now));
     Future<ClientsAnswer> all = pages.page(query(0, ""));
     Future<ClientsAnswer> left = pages.page(new ClientsQuery(Verdict.LEFT, 0, "", true, ""));
     Future<ClientsAnswer> some = pages.page(new ClientsQuery(null, 0, "", true, "c0000*"));
-    parts.turn();
-    assertThat(all.result()).isEqualTo(new ClientsAnswer(CLIENTS, false, List.of()));
-    assertThat(left.result()).isEqualTo(new ClientsAnswer(1, false, List.of()));
+
+    assertThat(answer(all)).isEqualTo(new ClientsAnswer(CLIENTS, false, List.of()));
+    assertThat(answer(left)).isEqualTo(new ClientsAnswer(1, false, List.of()));
     assertThat(answer(some)).isEqualTo(new ClientsAnswer(10, false, List.of()));
   }
 
   @Test
   void shouldMatchWholeSegmentsUnlessThePrefixIsOpenEnded() {
     for (String id : List.of("eu/db", "eu/db/0", "eu/db-old/0", "eu/dbadmin/0")) {
-      parts.register(ShardsFixture.udp(id));
+      add(id);
     }
     assertThat(idsWith("eu/db")).containsExactly("eu/db", "eu/db/0");
     assertThat(idsWith("eu/db/")).containsExactly("eu/db/0");
@@ -125,7 +156,7 @@ class ClientPagesTest {
   @Test
   void shouldPageAndCountOnlyWhatTheCallerMayRead() {
     for (String id : List.of("eu/db/0", "eu/db/1", "eu/dbadmin/0", "us/0")) {
-      parts.register(ShardsFixture.udp(id));
+      add(id);
     }
     Rights rights = new Rights("a", List.of(), List.of("eu/db", "us/", "us/0"), false, 0);
     assertThat(answer(pages.page(query(0, "").within(rights))).total()).isEqualTo(3);

@@ -1,4 +1,4 @@
-package io.phial.node.clients;
+package io.phial.node.owner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -15,10 +15,7 @@ import io.phial.node.cluster.SharedValueDecoder;
 import io.phial.node.events.EventLine;
 import io.phial.node.events.EventOrigin;
 import io.phial.node.events.VerdictEvent;
-import io.phial.node.owner.SavedNodeState;
-import io.phial.node.owner.SnapshotFile;
 import io.phial.testkit.Fuzz;
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -99,47 +96,12 @@ class StoredBytesFuzzTest {
   }
 
   @Property(tries = 10_000)
-  void shouldReadShortAnswersOfNodesOrRefuseThem(@ForAll long seed) {
+  void shouldReadEndpointsOfNodesOrRefuseThem(@ForAll long seed) {
     ClientEndpoints reach = new ClientEndpoints("10.0.0.1", 1, 2, 3, 4, 5, 6);
-    List<byte[]> valid =
-        List.of(
-            reach.encode().getBytes(),
-            RegistrationReplyCodec.encode(new Registration.Accepted(77)).getBytes(),
-            RegistrationReplyCodec.encode(new Registration.Accepted(77, 4_000)).getBytes(),
-            RegistrationReplyCodec.encode(new Registration.Refused("busy", 500)).getBytes());
+    List<byte[]> valid = List.of(reach.encode().getBytes());
     byte[] bytes = new Fuzz(seed).bytes(valid);
     Fuzz.check(
         bytes, body -> ClientEndpoints.decode(Buffer.buffer(body)), IllegalArgumentException.class);
-    Fuzz.check(
-        bytes,
-        body -> RegistrationReplyCodec.decode(Buffer.buffer(body)),
-        IllegalArgumentException.class);
-  }
-
-  /** Covers batches of length-prefixed values. */
-  @Property(tries = 10_000)
-  void shouldReadRegistrationsOfNodesOrRefuseThem(@ForAll long seed) {
-    byte[] record = ClientRecordCodec.encode(RECORD);
-    byte[] accepted = RegistrationReplyCodec.encode(new Registration.Accepted(77)).getBytes();
-    List<byte[]> valid = List.of(twice(record), twice(accepted));
-    byte[] bytes = new Fuzz(seed).bytes(valid);
-    Fuzz.check(
-        bytes,
-        body ->
-            RemoteRegistrations.answer(
-                Buffer.buffer(body),
-                (spec, address) ->
-                    Future.succeededFuture(new Registration.Accepted(spec.session()))),
-        IllegalArgumentException.class);
-    Fuzz.check(
-        bytes,
-        body -> RemoteRegistrations.decodeAnswers(Buffer.buffer(body), 2),
-        IllegalArgumentException.class);
-  }
-
-  private static byte[] twice(byte[] part) {
-    Buffer one = Buffer.buffer().appendUnsignedShort(part.length).appendBytes(part);
-    return one.copy().appendBuffer(one).getBytes();
   }
 
   @Property(tries = 5_000)

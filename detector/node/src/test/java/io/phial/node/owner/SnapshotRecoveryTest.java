@@ -1,4 +1,4 @@
-package io.phial.node.clients;
+package io.phial.node.owner;
 
 import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
@@ -9,9 +9,6 @@ import io.phial.core.registry.ClientRecordCodec;
 import io.phial.node.cluster.RecordingStore;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.gossip.GossipLoop;
-import io.phial.node.owner.SavedNodeState;
-import io.phial.node.owner.SnapshotFile;
-import io.phial.node.owner.WarmRestart;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Files;
@@ -65,7 +62,7 @@ class SnapshotRecoveryTest {
                 Integer.toString(clientsMax)));
     WarmRestart warm =
         new WarmRestart(
-            vertx, config, parts.clients, store, () -> GossipLoop.Snapshot.NONE, parts.meters);
+            vertx, config, parts.shards, store, () -> GossipLoop.Snapshot.NONE, parts.meters);
     await(warm.load());
     return warm;
   }

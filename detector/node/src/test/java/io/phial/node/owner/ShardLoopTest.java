@@ -1,31 +1,31 @@
-package io.phial.node.clients;
+package io.phial.node.owner;
 
-import static io.phial.node.clients.ShardsFixture.idOf;
+import static io.phial.node.owner.ShardsFixture.idOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientSpec;
-import io.phial.core.registry.ShardOptions;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
 import io.phial.node.cluster.RecordingStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class ClientShardTest {
+class ShardLoopTest {
   private static final long TICK = 10_000_000L;
   private static final int TASKS = 64;
 
   private final ShardsFixture parts = new ShardsFixture("n1", new RecordingStore());
   private final View view = ShardsFixture.view("n1");
   private final String id = idOf(view, "n1", 0);
-  private final ClientShard shard = parts.clients.ofId(id);
+  private final ShardLoop shard = parts.shards.ofId(id);
   private int session;
   private int beats;
 
@@ -41,7 +41,6 @@ class ClientShardTest {
   private void beat() {
     parts.pass(Duration.ofMillis(200));
     parts.datagramBeat(session, ++beats);
-    parts.turn();
   }
 
   private void fallBehind() {
@@ -66,7 +65,7 @@ class ClientShardTest {
     fresh.adopt(own);
     for (long left = Duration.ofMinutes(1).toNanos(); left > 0; left -= restingTickNanos) {
       fresh.nowNanos += restingTickNanos;
-      fresh.clients.all().forEach(all -> all.tick(fresh.nowNanos));
+      fresh.shards.all().forEach(all -> all.tick(fresh.nowNanos));
     }
     // The last possible moment before the next tick.
     fresh.nowNanos += restingTickNanos - 1;
@@ -74,7 +73,6 @@ class ClientShardTest {
     for (int i = 1; i <= 3; i++) {
       fresh.pass(Duration.ofMillis(200));
       fresh.datagramBeat(given, i);
-      fresh.turn();
     }
     long beaten = fresh.nowNanos;
     while (fresh.verdict(first) == Verdict.ALIVE) {
@@ -92,15 +90,7 @@ class ClientShardTest {
   @Test
   void shouldTickRarelyWhileItHoldsNobody() throws Exception {
     Vertx vertx = Vertx.vertx();
-    ClientShard alone =
-        new ClientShard(
-            ShardOptions.defaults(),
-            new IdQuotas(1_000_000, 7, new SimpleMeterRegistry()).forShard(0),
-            1,
-            4_096,
-            1_024,
-            (clients, change, now) -> {},
-            new SimpleMeterRegistry());
+    ShardLoop alone = new ShardsFixture("n1", new RecordingStore()).shards.ofId(id);
     try {
       await(vertx.deployVerticle(alone));
       awaitResting(alone, true);
@@ -114,12 +104,12 @@ class ClientShardTest {
     }
   }
 
-  private boolean drop(ClientShard clients) {
+  private boolean drop(ShardLoop clients) {
     clients.shard().drop(clients.shard().rowOf(id));
     return true;
   }
 
-  private static void awaitResting(ClientShard asked, boolean wanted) throws Exception {
+  private static void awaitResting(ShardLoop asked, boolean wanted) throws Exception {
     long ends = System.nanoTime() + Duration.ofSeconds(60).toNanos();
     while (await(asked.ask((clients, now) -> clients.isResting())) != wanted) {
       assertThat(System.nanoTime() - ends).as("resting=%s in time", wanted).isNegative();
@@ -143,7 +133,7 @@ class ClientShardTest {
     tick(Duration.ofSeconds(4));
     parts.turn();
     beat();
-    assertThat(parts.told(id)).containsExactly("UNKNOWN ALIVE");
+    assertThat(parts.events(id)).containsExactly("UNKNOWN ALIVE");
   }
 
   @Test
@@ -174,5 +164,18 @@ class ClientShardTest {
       fallBehind();
     }
     assertThat(parts.verdict(id)).isNotEqualTo(Verdict.ALIVE);
+  }
+
+  @Test
+  void shouldRunCommandsInOrderThoughTheQueueIsFull() {
+    List<Integer> ran = new ArrayList<>();
+    while (shard.offer((loop, now) -> {})) {
+      // Fill to capacity.
+    }
+    shard.command((loop, now) -> ran.add(1));
+    shard.command((loop, now) -> ran.add(2));
+    parts.turn();
+    assertThat(ran).containsExactly(1, 2);
+    assertThat(parts.count("phial.shard.inbox.overflow")).isEqualTo(1);
   }
 }

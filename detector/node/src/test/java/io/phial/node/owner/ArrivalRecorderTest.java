@@ -1,4 +1,4 @@
-package io.phial.node.clients;
+package io.phial.node.owner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

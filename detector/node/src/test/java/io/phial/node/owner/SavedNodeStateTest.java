@@ -1,11 +1,10 @@
-package io.phial.node.clients;
+package io.phial.node.owner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.FormatLevels;
 import io.phial.core.wire.NodeInfo;
-import io.phial.node.owner.SavedNodeState;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.phial.node.clients;
+package io.phial.node.owner;
 
 import static io.phial.node.NodeFixture.await;
 import static io.phial.node.NodeFixture.until;
@@ -53,7 +53,7 @@ class SnapshotRoundsTest {
         ShardsFixture.config(Map.of("node.id", "n1", "node.data-dir", directory.toString()));
     WarmRestart next =
         new WarmRestart(
-            vertx, config, parts.clients, store, () -> GossipLoop.Snapshot.NONE, parts.meters);
+            vertx, config, parts.shards, store, () -> GossipLoop.Snapshot.NONE, parts.meters);
     await(next.load());
     return next;
   }
@@ -82,14 +82,14 @@ class SnapshotRoundsTest {
     until(
         "the failure is counted",
         () -> {
-          parts.clients.all().forEach(SnapshotRoundsTest::overload);
+          parts.shards.all().forEach(SnapshotRoundsTest::overload);
           round();
           return parts.count("phial.snapshots.failed") > 0;
         });
     assertThat(written()).isEqualTo(5);
   }
 
-  private static void overload(ClientShard shard) {
+  private static void overload(ShardLoop shard) {
     while (shard.offer((asked, now) -> {})) {
       // Fill to capacity.
     }

@@ -1,19 +1,17 @@
-package io.phial.node.clients;
+package io.phial.node.owner;
 
-import static io.phial.node.clients.ShardsFixture.record;
-import static io.phial.node.clients.ShardsFixture.tcp;
-import static io.phial.node.clients.ShardsFixture.udp;
+import static io.phial.node.owner.ShardsFixture.tcp;
+import static io.phial.node.owner.ShardsFixture.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.core.placement.View;
-import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
 import io.phial.node.cluster.RecordingStore;
 import io.vertx.core.Future;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +21,7 @@ class RecordCheckpointerTest {
 
   private final RecordingStore store = new RecordingStore();
   private final ShardsFixture parts = new ShardsFixture("n1", store);
-  private final RecordCheckpointer checkpoint = new RecordCheckpointer(parts.clients, store, "n1");
+  private final RecordCheckpointer checkpoint = new RecordCheckpointer(parts.shards, store);
 
   @BeforeEach
   void start() {
@@ -109,44 +107,15 @@ class RecordCheckpointerTest {
   @Test
   void shouldPassOverTheAnonymousAndThoseThatLeft() {
     ClientSpec anonymous = new ClientSpec("tcp:127.0.0.1:9", 0, 0, Transport.TCP, 0, true);
-    parts.clientRouter.connect(anonymous, (client, refused) -> {});
-    parts.clientRouter.connect(tcp("t"), (client, refused) -> {});
+    parts.connect(anonymous, "");
+    parts.connect(tcp("t"), "");
     int session = parts.register(udp("gone"));
-    parts.datagramGoodbye(session, 1);
+    parts.report(new Report.Goodbye(new Sender.Datagram(session, 0, 1), ""));
     parts.turn();
     store.records.clear();
     checkpoint.writeAll();
     parts.turn();
     assertThat(store.records).containsOnlyKeys("t");
-  }
-
-  @Test
-  void shouldNotClaimAClientThatWasTakenOverAndMayBeConnectedElsewhere() {
-    View view = ShardsFixture.view("n1", "n2", "n3");
-    String moving = ShardsFixture.idOf(ShardsFixture.after(view, "n1", "n3"), "n1", 0);
-    ShardsFixture late = new ShardsFixture("n1", store);
-    late.adopt(view);
-    store.records.put(moving, record(tcp(moving), "n2", Verdict.ALIVE));
-    late.adopt(ShardsFixture.after(view, "n1", "n3"));
-    assertThat(late.verdict(moving)).isEqualTo(Verdict.UNKNOWN);
-
-    // The client has since connected to n3.
-    store.records.put(moving, record(tcp(moving), "n3", Verdict.ALIVE));
-    RecordCheckpointer own = new RecordCheckpointer(late.clients, store, "n1");
-    for (int i = 0; i < SLICES; i++) {
-      own.step();
-      late.turn();
-    }
-    own.writeAll();
-    late.turn();
-    assertThat(List.of(store.records.get(moving).home())).containsExactly("n3");
-  }
-
-  private ClientSpec disconnectedJob(String id) {
-    ClientSpec job = tcp(id).withGrace(Duration.ofHours(1).toNanos());
-    parts.clientRouter.connect(job, (client, refused) -> {}).closed();
-    parts.turn();
-    return job;
   }
 
   private void round() {
@@ -157,29 +126,13 @@ class RecordCheckpointerTest {
 
   @Test
   void shouldRestoreLostRecordsOfDisconnectedJobsAndQuietClients() {
-    disconnectedJob("backup");
-    var sleeper = parts.clientRouter.connect(tcp("sleeper"), (client, refused) -> {});
-    sleeper.silent(60_000);
-    sleeper.closed();
-    parts.clientRouter.connect(tcp("moving"), (client, refused) -> {}).moving();
-    parts.turn();
+    Sender job = parts.connect(tcp("backup").withGrace(Duration.ofHours(1).toNanos()), "").from();
+    Sender sleeper = parts.connect(tcp("sleeper"), "").from();
+    parts.report(new Report.Quiet(sleeper, 60_000));
+    parts.report(new Report.Closed(job, Report.Closed.Cause.LOST));
+    parts.report(new Report.Closed(sleeper, Report.Closed.Cause.LOST));
     store.records.clear();
-    store.failing = true;
-    round();
-    assertThat(store.records).isEmpty();
-    store.failing = false;
     round();
     assertThat(store.records).containsOnlyKeys("backup", "sleeper");
-  }
-
-  @Test
-  void shouldReplaceOnlyAnOlderRecordOfADisconnectedJob() {
-    long later = System.currentTimeMillis() + 600_000;
-    store.records.put("stale", record(disconnectedJob("stale"), "n2", Verdict.ALIVE));
-    ClientSpec moved = disconnectedJob("moved");
-    store.records.put("moved", new ClientRecord(moved, "n2", Verdict.ALIVE, later, new byte[0]));
-    round();
-    assertThat(store.records.get("stale").home()).isEqualTo("n1");
-    assertThat(store.records.get("moved").home()).isEqualTo("n2");
   }
 }

@@ -1,4 +1,4 @@
-package io.phial.node.clients;
+package io.phial.node.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,15 +1,15 @@
-package io.phial.node.clients;
+package io.phial.node.owner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.View;
+import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Shard;
+import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
-import io.phial.node.access.BeatSink;
-import io.phial.node.api.ClientRow;
-import io.phial.node.api.HistoryRow;
+import io.phial.core.report.Report;
 import io.phial.node.cluster.RecordingStore;
 import io.phial.node.events.VerdictEvent;
 import java.time.Duration;
@@ -29,21 +29,11 @@ class VerdictHistoriesTest {
     first.adopt(view);
   }
 
-  private static BeatSink.Connected connect(ShardsFixture node) {
-    BeatSink.Connected connection =
-        node.clientRouter.connect(ShardsFixture.tcp(ID), (spec, refusal) -> {});
-    node.turn();
-    return connection;
-  }
-
-  private static ClientRow row(ShardsFixture node) {
-    ClientShard shard = node.clients.ofId(ID);
-    return new ClientPages(node.clients, node.id)
-        .rowOf(shard, shard.shard().rowOf(ID), node.nowNanos);
+  private static List<PastVerdict> history(ShardsFixture node) {
+    return node.shards.ofId(ID).histories().of(ID);
   }
 
   private void takeOver() {
-    second.adopt(view);
     second.adopt(ShardsFixture.after(view, "n2"));
   }
 
@@ -54,16 +44,17 @@ class VerdictHistoriesTest {
 
   @Test
   void shouldKeepTheTimeAndCauseOfADeathAcrossATakeover() {
-    connect(first).gone("signal 9");
+    first.report(new Report.Failure(first.connect(ShardsFixture.tcp(ID), "").from(), "signal 9"));
     first.pass(Duration.ofSeconds(3));
     takeOver();
     VerdictEvent death = first.events.get(1);
-    for (ShardsFixture node : List.of(first, second)) {
-      assertThat(row(node).inList().reason()).endsWith("signal 9");
-      assertThat(row(node).history())
-          .hasSize(2)
-          .endsWith(new HistoryRow(death.atEpochMillis(), "DEAD", "REPORTED", death.reason()));
-    }
+    assertThat(death.reason()).endsWith("signal 9");
+    assertThat(history(second))
+        .isEqualTo(history(first))
+        .hasSize(2)
+        .endsWith(
+            new PastVerdict(
+                death.atEpochMillis(), Verdict.DEAD, Evidence.REPORTED, death.reason()));
   }
 
   @Test
@@ -74,36 +65,32 @@ class VerdictHistoriesTest {
       first.datagramBeat(session, beat);
       first.turn();
     }
-    new RecordCheckpointer(first.clients, store, "n1").writeAll();
+    new RecordCheckpointer(first.shards, store).writeAll();
     first.turn();
     takeOver();
     second.datagramBeat(session, 3);
     second.turn();
-    assertThat(row(second).history())
-        .isEqualTo(row(first).history())
-        .extracting(HistoryRow::verdict)
+    assertThat(history(second))
+        .isEqualTo(history(first))
+        .extracting(past -> past.verdict().name())
         .containsExactly("DEAD", "ALIVE", "SUSPECT", "DEAD", "ALIVE");
   }
 
   @Test
   void shouldFollowAClientToAnotherNode() {
-    connect(first).goodbye();
-    first.turn();
-    second.adopt(view);
-    // Another interval tells the two registrations apart, even within one millisecond.
-    second.clientRouter.connect(ShardsFixture.tcp(ID).withSession(0, 0), (spec, refusal) -> {});
-    second.turn();
-    assertThat(row(second).history())
-        .extracting(HistoryRow::verdict)
+    first.report(new Report.Goodbye(first.connect(ShardsFixture.tcp(ID), "").from(), ""));
+    takeOver();
+    second.connect(new ClientSpec(ID, 0, 2, Transport.TCP, 0, false), "");
+    assertThat(history(second))
+        .extracting(past -> past.verdict().name())
         .containsExactly("ALIVE", "LEFT", "ALIVE");
-    assertThat(row(second).inList().protocol()).isNotNull();
   }
 
   @Test
   void shouldAcceptAReportedDeathRightAfterATakeover() {
-    connect(first);
+    first.connect(ShardsFixture.tcp(ID), "");
     takeOver();
-    Shard shard = second.clients.ofId(ID).shard();
+    Shard shard = second.shards.ofId(ID).shard();
     shard.onGone(shard.rowOf(ID), "", second.nowNanos);
     assertThat(shard.snapshot(shard.rowOf(ID), second.nowNanos).reason()).endsWith("is gone");
     assertThat(shard.isOutOfSight(shard.rowOf(ID))).isFalse();

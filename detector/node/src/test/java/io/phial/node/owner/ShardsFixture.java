@@ -1,0 +1,292 @@
+package io.phial.node.owner;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.Nanos;
+import io.phial.core.owner.Owner;
+import io.phial.core.owner.Takeover;
+import io.phial.core.placement.Placement;
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import io.phial.core.report.Caller;
+import io.phial.core.report.ConnectionDetails;
+import io.phial.core.report.Message;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.core.routing.Router;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.core.wire.StreamPacket;
+import io.phial.core.wire.Tickets;
+import io.phial.node.cluster.RecordingBus;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.config.ConfigException;
+import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.gossip.MembershipSource;
+import io.phial.node.view.SlotOwners;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A node's shards without threads or sockets. The test runs their tasks and advances time. */
+public final class ShardsFixture {
+  public final String id;
+  public final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+  public final RecordingBus bus = new RecordingBus();
+  public final SlotOwners slotOwners;
+  public final Shards shards;
+  final List<VerdictEvent> events = new ArrayList<>();
+  long nowNanos;
+
+  private final RecordingStore store;
+  private final Takeover takeover;
+  private final ArrayDeque<Runnable> reads = new ArrayDeque<>();
+  private final SessionMasterSecret secret = SessionMasterSecret.of(new byte[16]);
+  private @Nullable Reply lastReply;
+  private int lastConnection;
+  private volatile boolean isStarted;
+
+  public ShardsFixture(String id, RecordingStore store) {
+    this(id, store, Map.of());
+  }
+
+  ShardsFixture(String id, RecordingStore store, Map<String, String> settings) {
+    this.id = id;
+    this.store = store;
+    Map<String, String> all = new HashMap<>(Map.of("node.id", id, "node.event-loops", "2"));
+    all.putAll(settings);
+    slotOwners = new SlotOwners(id);
+    shards = new Shards(config(all), new Outputs(), meters);
+    nowNanos = System.nanoTime();
+    Wiring wiring = new Wiring();
+    takeover =
+        new Takeover(id, shards.all().size(), 0, new Router(id, 1, 1, 1, wiring, nowNanos), wiring);
+  }
+
+  private final class Outputs implements Shards.Outputs {
+    @Override
+    public void send(String node, Message message) {
+      if (message instanceof Message.Answer answer) {
+        lastReply = answer.reply();
+      }
+    }
+
+    @Override
+    public long horizonNanos() {
+      return isStarted ? System.nanoTime() : nowNanos;
+    }
+
+    @Override
+    public void publish(VerdictEvent event, boolean isPartial) {
+      events.add(event);
+    }
+
+    @Override
+    public Future<Void> save(ClientRecord record, boolean isStatement) {
+      store.putRecords(List.of(record));
+      return Future.succeededFuture();
+    }
+
+    @Override
+    public SessionMasterSecret secret() {
+      return secret;
+    }
+  }
+
+  /** Loads slots. The router has no peers and gets no reports; the core's tests cover it. */
+  private final class Wiring implements Takeover.Actions, Router.Actions {
+    @Override
+    public void run(int shard, ObjLongConsumer<Owner> task) {
+      shards.all().get(shard).command((loop, now) -> task.accept(loop.owner(), now));
+    }
+
+    @Override
+    public void read(long load, BitSet slots) {
+      reads.add(
+          () ->
+              store
+                  .readRecords(slots)
+                  .onSuccess(all -> takeover.onRecords(load, takeover.byShard(all), Map.of())));
+    }
+
+    @Override
+    public void handOver(Delivery request) {}
+
+    @Override
+    public boolean deliver(Delivery delivery) {
+      return false;
+    }
+
+    @Override
+    public void onAccessNodeLost(String node) {}
+
+    @Override
+    public void onNotice(Sender.Datagram to, Reply reply) {}
+
+    @Override
+    public void transmit(String node, StreamPacket packet) {}
+
+    @Override
+    public void reconnect(String node) {}
+
+    @Override
+    public void count(Router.Outcome outcome) {}
+  }
+
+  /** Moves the shards to event loops and real time. Afterwards, use only their queues. */
+  public Future<?> start(Vertx vertx) {
+    isStarted = true;
+    return Future.all(shards.all().stream().map(vertx::deployVerticle).toList());
+  }
+
+  /** Applies a view. */
+  public void adopt(View next) {
+    slotOwners.adopt(next);
+    takeover.onView(next, nowNanos);
+    turn();
+  }
+
+  /** Runs all queued tasks, including any that they add. */
+  public void turn() {
+    while (!reads.isEmpty()) {
+      reads.remove().run();
+    }
+    for (int i = 0; i < 4; i++) {
+      shards.all().forEach(shard -> shard.drain(nowNanos));
+    }
+  }
+
+  /** Advances time tick by tick. */
+  public void pass(Duration time) {
+    for (long ends = nowNanos + time.toNanos(); nowNanos - ends < 0; ) {
+      nowNanos += ShardOptions.defaults().tickNanos();
+      shards.all().forEach(shard -> shard.tick(nowNanos));
+      turn();
+    }
+  }
+
+  /** Applies a report for a slot of this node, and returns the reply. */
+  public Reply report(Report report) {
+    lastReply = null;
+    Delivery delivery = new Delivery(id, 1, report, nowNanos, 0);
+    shards.ofSlot(report.slot()).offer((loop, now) -> loop.owner().onDelivery(delivery, now));
+    turn();
+    return Objects.requireNonNull(lastReply);
+  }
+
+  /** Registers a datagram client and returns its session. */
+  public int register(ClientSpec spec) {
+    return ((Reply.Applied) report(new Report.Register(spec, Caller.UNKNOWN))).session();
+  }
+
+  void datagramBeat(int session, int sequence) {
+    report(new Report.Beat(new Sender.Datagram(session, Tickets.NONE, sequence), new byte[0]));
+  }
+
+  /** Opens a connection, and returns the report that describes it. */
+  Report.Open connect(ClientSpec spec, String address) {
+    var details = new ConnectionDetails.Remote(new Caller(address, 0), "tcp", false);
+    var open =
+        new Report.Open(new Sender.Connected(spec.id(), ++lastConnection), spec, details, 0, false);
+    report(open);
+    return open;
+  }
+
+  Verdict verdict(String client) {
+    Shard shard = shards.ofId(client).shard();
+    return shard.verdict(shard.rowOf(client));
+  }
+
+  /** Returns the events published about a client, as text. */
+  List<String> events(String client) {
+    return events.stream()
+        .filter(event -> event.id().equals(client))
+        .map(event -> event.from() + " " + event.to())
+        .toList();
+  }
+
+  double count(String counter) {
+    return meters.get(counter).counter().count();
+  }
+
+  public static NodeConfig config(Map<String, String> options) {
+    try {
+      return ConfigLoader.load(null, Map.of(), options).config();
+    } catch (ConfigException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  public static NodeInfo node(String id) {
+    Endpoint endpoint = new Endpoint("127.0.0.1", 1000 + Integer.parseInt(id.substring(1)));
+    return new NodeInfo(id, "", endpoint, endpoint, endpoint, endpoint, 100);
+  }
+
+  public static View view(String... nodes) {
+    return Placement.compute(Stream.of(nodes).map(ShardsFixture::node).toList(), null);
+  }
+
+  public static View after(View previous, String... nodes) {
+    return Placement.compute(Stream.of(nodes).map(ShardsFixture::node).toList(), previous);
+  }
+
+  /** Returns an id that the given node owns in the view. Each number gives a different id. */
+  public static String idOf(View view, String owner, int number) {
+    return IntStream.iterate(0, i -> i + 1)
+        .mapToObj(i -> "c" + i)
+        .filter(id -> view.owner(Slots.slotOf(id)).id().equals(owner))
+        .skip(number)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  public static ClientSpec udp(String id) {
+    return new ClientSpec(id, 0, 1, Transport.UDP, Nanos.SECOND, false);
+  }
+
+  public static ClientSpec tcp(String id) {
+    return new ClientSpec(id, 0, 1, Transport.TCP, Nanos.SECOND, false);
+  }
+
+  public static MembershipSource members(Supplier<GossipLoop.Snapshot> gossip) {
+    return new MembershipSource() {
+      @Override
+      public GossipLoop.Snapshot all() {
+        return gossip.get();
+      }
+
+      @Override
+      public GossipLoop.Snapshot sharing() {
+        return gossip.get();
+      }
+
+      @Override
+      public List<String> problems() {
+        return List.of();
+      }
+    };
+  }
+}
