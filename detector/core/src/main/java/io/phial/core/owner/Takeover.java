@@ -251,6 +251,7 @@ public final class Takeover {
       return;
     }
     Set<String> handedOver = Set.copyOf(load.handedOver);
+    Set<String> running = router.peers();
     // While a first load is pending, an earlier read could hide its newer records.
     loads.values().stream()
         .filter(other -> other.isFirst)
@@ -272,6 +273,7 @@ public final class Takeover {
                                     record,
                                     events.get(record.spec().id()),
                                     handedOver,
+                                    running,
                                     nowNanos)));
           }
         });
@@ -287,6 +289,7 @@ public final class Takeover {
       ClientRecord stored,
       @Nullable LastEvent event,
       Set<String> handedOver,
+      Set<String> running,
       long nowNanos) {
     Verdict verdict = stored.verdict();
     List<PastVerdict> history = new ArrayList<>(stored.history());
@@ -301,8 +304,12 @@ public final class Takeover {
       verdict = published;
       history.add(event.verdict);
     }
+    // A running owner has published it, even if this node is behind with the log.
     boolean isUnpublished =
-        !isEventNewer && published != verdict && (verdict == Verdict.ALIVE || verdict.isOver());
+        !running.contains(stored.home())
+            && !isEventNewer
+            && published != verdict
+            && (verdict == Verdict.ALIVE || verdict.isOver());
     // Without a handover, the record's silence may be from an earlier move.
     long silenceMillis = handedOver.contains(stored.home()) ? stored.silenceMillis() : 0;
     ClientRecord record = stored.with(verdict, history, stored.statedEpochMillis(), silenceMillis);

@@ -55,8 +55,8 @@ final class PeerStreams implements PeerStream.Host {
     router.onStreamLost(peer, nowNanos);
   }
 
-  boolean isPeer(String node) {
-    return peers.contains(node);
+  Set<String> peers() {
+    return peers;
   }
 
   private @Nullable PeerStream to(String peer, long nowNanos) {

@@ -206,9 +206,14 @@ public final class Router {
     streams.onPeers(running, reached, nowNanos);
   }
 
+  /** Returns the other nodes that may still be running. Do not modify the set. */
+  public Set<String> peers() {
+    return streams.peers();
+  }
+
   /** Returns whether a node is this one or may still be running. */
   public boolean isRunning(String node) {
-    return node.equals(selfId) || streams.isPeer(node);
+    return node.equals(selfId) || peers().contains(node);
   }
 
   /** Returns whether {@link #refusal} refuses any slot. */

@@ -78,7 +78,8 @@ final class ShardHost implements Owner.Actions {
 
   @Override
   public void publish(VerdictChange change, long incarnation, boolean isPartial, long nowNanos) {
-    long atEpochMillis = epochMillisAt(change.atNanos());
+    // Not the time of the batch, which may be before that of the report behind this verdict.
+    long atEpochMillis = System.currentTimeMillis();
     VerdictEvent event = VerdictEvent.of(change, atEpochMillis, incarnation);
     TransitionLogger.log(event);
     // The handovers of a dead node's clients would flood the event log.
