@@ -120,6 +120,25 @@ final class Network {
     }
   }
 
+  /** Returns the time until a TCP segment arrives, with retransmissions. Ignores cuts. */
+  long segmentNanos(Host from, Host to) {
+    long nanos = delayNanos(from, to);
+    for (int lost = 0; lost < RETRANSMITS_MAX && !isCut(from, to) && isLost(from, to); lost++) {
+      nanos += retransmitNanos(lost);
+    }
+    return nanos;
+  }
+
+  /** Returns the wait for TCP's next retransmission after this many. */
+  static long retransmitNanos(int retransmits) {
+    return RETRANSMIT_NANOS << Math.min(retransmits, 6);
+  }
+
+  /** Whether TCP stands still, which needs both directions. */
+  boolean isBlocked(Host one, Host other) {
+    return !rules.isEmpty() && (isCut(one, other) || isCut(other, one));
+  }
+
   /** Returns the time of a round trip, or {@link #LOST}. */
   long roundTripNanos(Host from, Host to) {
     boolean lost = isLost(from, to) || isLost(to, from);

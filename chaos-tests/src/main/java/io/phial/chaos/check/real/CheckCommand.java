@@ -6,6 +6,8 @@ import io.phial.chaos.check.History;
 import io.phial.chaos.check.NodeFault.Kind;
 import io.phial.chaos.check.Result;
 import io.phial.chaos.check.Run;
+import io.phial.chaos.sim.SimCheck;
+import io.phial.chaos.sim.SimChecks;
 import io.phial.demo.JavaCommand;
 import io.phial.harness.Cluster;
 import io.phial.harness.Isolation;
@@ -31,7 +33,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code phial-chaos check}: random stories and faults on real nodes. */
+/** {@code phial-chaos check}: random stories and faults on real or simulated nodes. */
 @Command(
     name = "check",
     mixinStandardHelpOptions = true,
@@ -102,6 +104,21 @@ public final class CheckCommand implements Callable<Integer> {
       description = "Where to create the run's directory (default: the temporary directory).")
   private Path logs = Path.of(System.getProperty("java.io.tmpdir"));
 
+  @Option(names = "--sim", description = "Play in the simulator, where a seed decides everything.")
+  private boolean isSimulated;
+
+  @Option(
+      names = "--seeds",
+      paramLabel = "N",
+      description = "With --sim: play this many seeds, from --seed on (default 1).")
+  private int seeds = 1;
+
+  @Option(
+      names = "--trace",
+      paramLabel = "ID",
+      description = "With --sim: print what the nodes do, and the way of this client's reports.")
+  private @Nullable String traced;
+
   @Option(names = "--in-own-network", hidden = true)
   private boolean isInOwnNetwork;
 
@@ -114,6 +131,10 @@ public final class CheckCommand implements Callable<Integer> {
     check(nodeJar == null || Files.isRegularFile(nodeJar), "--node-jar is no file: " + nodeJar);
     Set<Kind> kinds = kinds();
     PrintWriter out = new PrintWriter(spec().commandLine().getOut(), true);
+    if (isSimulated) {
+      return simulate(new Run.Plan(seed, duration.toMillis(), GAP_MILLIS, kinds), out);
+    }
+    check(seeds == 1 && traced == null, "--seeds and --trace need --sim");
     try {
       if (!isInOwnNetwork
           && (lossPercent > 0 || kinds.stream().anyMatch(NETWORK_FAULTS::contains))) {
@@ -132,6 +153,26 @@ public final class CheckCommand implements Callable<Integer> {
       out.println("not checked: " + e.getMessage());
       return INCOMPLETE;
     }
+  }
+
+  private int simulate(Run.Plan plan, PrintWriter out) {
+    check(nodeJar == null && settings.isEmpty(), "--node-jar and --set need real nodes");
+    check(seeds >= 1, "--seeds must be 1 or more, was " + seeds);
+    check(seeds == 1 || traced == null, "--trace needs a single seed");
+    if (seeds > 1) {
+      return SimChecks.play(plan, seeds, lossPercent / 1e2, out) ? 0 : 1;
+    }
+    SimCheck run = new SimCheck(plan, lossPercent / 1e2);
+    if (traced != null) {
+      run.trace(traced, out::println);
+    }
+    Result result = run.play();
+    out.println(result.details() + result.summary());
+    return exitCode(result);
+  }
+
+  private static int exitCode(Result result) {
+    return result.hasPassed() ? 0 : result.findings().isEmpty() ? INCOMPLETE : 1;
   }
 
   private Set<Kind> kinds() {
@@ -184,7 +225,7 @@ public final class CheckCommand implements Callable<Integer> {
         out.println("\n" + report);
         Files.writeString(directory.resolve("report.txt"), report + "\n");
         Files.writeString(directory.resolve("clients.txt"), result.traces());
-        return result.hasPassed() ? 0 : result.findings().isEmpty() ? INCOMPLETE : 1;
+        return exitCode(result);
       }
     }
   }

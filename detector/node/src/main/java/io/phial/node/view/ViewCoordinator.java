@@ -54,7 +54,7 @@ public final class ViewCoordinator extends VerticleBase {
 
   /** Receives each new view on the coordinator's event loop. */
   @FunctionalInterface
-  interface Listener {
+  public interface Listener {
     /** A view took effect. */
     void onView(@Nullable View previous, View next);
 
@@ -92,7 +92,8 @@ public final class ViewCoordinator extends VerticleBase {
   private int drainShare;
   private long drainSinceNanos;
 
-  ViewCoordinator(
+  /** Creates a coordinator. Deploy it, or call its steps from one thread as the simulator does. */
+  public ViewCoordinator(
       SlotOwners slotOwners,
       ClusterStore store,
       Supplier<GossipLoop.Snapshot> gossip,
@@ -103,12 +104,12 @@ public final class ViewCoordinator extends VerticleBase {
     this.gossip = gossip;
     this.listener = listener;
     this.clock = clock;
+    readNanos = clock.getAsLong() - READ_NANOS;
   }
 
   @Override
   public Future<?> start() {
     loop = context;
-    readNanos = clock.getAsLong() - READ_NANOS;
     store.onViewHint(() -> context.runOnContext(v -> read()));
     vertx.setPeriodic(STEP_MILLIS, id -> step());
     return Future.succeededFuture();
@@ -137,7 +138,7 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   /** Runs periodic work. Call only on the coordinator's event loop. */
-  void step() {
+  public void step() {
     if (isReadDue()) {
       read();
     } else {
@@ -228,7 +229,7 @@ public final class ViewCoordinator extends VerticleBase {
   }
 
   /** Starts draining on the coordinator's event loop, and completes the promise there. */
-  void drain(Promise<Void> end) {
+  public void drain(Promise<Void> end) {
     drained = end;
     drainSinceNanos = clock.getAsLong();
     drainShare = (owned() + DRAIN_STEPS - 1) / DRAIN_STEPS;
@@ -282,7 +283,8 @@ public final class ViewCoordinator extends VerticleBase {
     return heirs;
   }
 
-  private void read() {
+  /** Reads the stored view. Call only on the coordinator's event loop. */
+  public void read() {
     if (stopped || !store.isUsable()) {
       return;
     }

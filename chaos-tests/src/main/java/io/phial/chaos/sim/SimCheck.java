@@ -1,0 +1,264 @@
+package io.phial.chaos.sim;
+
+import static io.phial.chaos.sim.Scheduler.MILLI;
+import static io.phial.chaos.sim.Scheduler.SECOND;
+
+import io.phial.chaos.check.Backend;
+import io.phial.chaos.check.Checker;
+import io.phial.chaos.check.History;
+import io.phial.chaos.check.Link;
+import io.phial.chaos.check.NodeFault;
+import io.phial.chaos.check.Protocol;
+import io.phial.chaos.check.Result;
+import io.phial.chaos.check.Run;
+import io.phial.chaos.sim.Network.Rule;
+import io.phial.core.member.MemberOptions;
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** Plays a run of the {@link Checker} on simulated nodes. The same plan gives the same result. */
+public final class SimCheck implements Backend {
+  private static final long EPOCH_MILLIS_AT_START = 1_700_000_000_000L;
+  private static final long RECOVERY_NANOS = 120 * SECOND;
+  private static final long POLL_NANOS = 400 * MILLI;
+  private static final long CATCH_UP_MILLIS = 15_000;
+
+  /** Each seed has a fast, a busy or a slow store. */
+  private static final List<Long> STORE_LATENCIES = List.of(2 * MILLI, 30 * MILLI, 300 * MILLI);
+
+  final SimCluster cluster;
+  final History history;
+
+  private final Run.Plan plan;
+  private final double lossShare;
+  private final Scheduler time;
+  private final SimStore.Shared store;
+  private final Map<String, SimProcess> processes = new TreeMap<>();
+  private final Set<String> clients = new LinkedHashSet<>();
+  private @Nullable Consumer<String> out;
+  private int tracedSlot = -1;
+  private long originNanos;
+  private boolean isOver;
+
+  /**
+   * Creates a run.
+   *
+   * @param lossShare of the packets between nodes, throughout; 0 to below 1
+   */
+  public SimCheck(Run.Plan plan, double lossShare) {
+    this.plan = plan;
+    this.lossShare = lossShare;
+    cluster = new SimCluster(~plan.seed(), MemberOptions.defaults(), Network.Profile.LAN, 1);
+    time = cluster.time;
+    history = new History(lossShare > 0);
+    store =
+        new SimStore.Shared(STORE_LATENCIES.get(cluster.random.nextInt(STORE_LATENCIES.size())));
+  }
+
+  /** Prints what the nodes do, and the way of the reports of one client's slot. */
+  public void trace(String client, Consumer<String> lines) {
+    tracedSlot = Slots.slotOf(client);
+    out = lines;
+  }
+
+  /** Plays the run and checks it. Call it once. */
+  public Result play() {
+    cluster.add(NODES);
+    cluster.afterInput = node -> processOf(node).afterGossip();
+    cluster.listeners.add(
+        verdict -> {
+          log(verdict);
+          processOf(verdict.observer()).onMemberEvent(verdict.event());
+        });
+    cluster.nodes.subList(0, SPARE).forEach(this::start);
+    awaitWhole("the start", () -> time.later(10 * SECOND - time.now() % MILLI, this::begin));
+    while (!isOver) {
+      cluster.run(1);
+    }
+    return Checker.check(history);
+  }
+
+  private void begin() {
+    originNanos = time.now();
+    if (lossShare > 0) {
+      cluster.network.rules.add(Rule.loss(lossShare, (from, to) -> from.index != to.index));
+    }
+    new Run(plan, this, history, this::end).start();
+  }
+
+  private void end() {
+    if (lossShare > 0) {
+      cluster.network.rules.clear();
+      awaitWhole("the packet loss", () -> later(CATCH_UP_MILLIS, this::takeSnapshots));
+    } else {
+      takeSnapshots();
+    }
+  }
+
+  private void takeSnapshots() {
+    for (SimProcess process : processes()) {
+      Map<String, String> verdicts = new HashMap<>();
+      for (String client : clients) {
+        Verdict verdict = process.lookUp(client);
+        if (verdict != null) {
+          verdicts.put(client, verdict.name());
+        }
+      }
+      history.add(
+          new History.Snapshot(
+              process.node.index, nowMillis(), verdicts, process.events.journal()));
+    }
+    isOver = true;
+  }
+
+  private void start(SimNode node) {
+    log(node + " starts");
+    processes.put(node.id, new SimProcess(this, node, store));
+  }
+
+  private SimProcess processOf(SimNode node) {
+    return Objects.requireNonNull(processes.get(node.id));
+  }
+
+  /** Returns a node's process, which may be frozen, or null if it has none. */
+  @Nullable SimProcess process(String node) {
+    SimProcess process = processes.get(node);
+    return process == null || process.inbox.hasEnded() ? null : process;
+  }
+
+  List<SimProcess> processes() {
+    return processes.values().stream().filter(process -> !process.inbox.hasEnded()).toList();
+  }
+
+  private void awaitWhole(Object after, Runnable then) {
+    awaitWhole(after, time.now() + RECOVERY_NANOS, then);
+  }
+
+  private void awaitWhole(Object after, long endNanos, Runnable then) {
+    time.later(
+        POLL_NANOS,
+        () -> {
+          List<String> ids = processes().stream().map(process -> process.id).toList();
+          if (processes().stream().allMatch(process -> process.isWhole(ids))) {
+            then.run();
+          } else if (time.now() < endNanos) {
+            awaitWhole(after, endNanos, then);
+          } else {
+            history.clusterFailed("not whole again within 120 s after: " + after);
+            then.run();
+          }
+        });
+  }
+
+  @Override
+  public void inject(NodeFault fault, Runnable onRecovered) {
+    log("fault: " + fault);
+    SimNode node = cluster.nodes.get(fault.node());
+    SimNode peer = cluster.nodes.get(fault.peer());
+    Runnable recover = () -> awaitWhole(fault, onRecovered);
+    Consumer<Runnable> healLater =
+        heal ->
+            later(
+                fault.lastsMillis(),
+                () -> {
+                  log("healed: " + fault);
+                  heal.run();
+                  recover.run();
+                });
+    switch (fault.kind()) {
+      case KILL -> {
+        processOf(node).kill();
+        healLater.accept(() -> start(node));
+      }
+      case FREEZE -> {
+        processOf(node).freeze();
+        healLater.accept(processOf(node)::thaw);
+      }
+      case STOP -> processOf(node).stop().onSuccess(ended -> healLater.accept(() -> start(node)));
+      case JOIN -> {
+        start(node);
+        Runnable leave = () -> processOf(node).stop().onSuccess(ended -> recover.run());
+        awaitWhole(fault, () -> later(fault.lastsMillis(), leave));
+      }
+      case CUT ->
+          healLater.accept(apply(Rule.cut((from, to) -> from.equals(node) && to.equals(peer))));
+      case LOSS ->
+          healLater.accept(
+              apply(
+                  Rule.loss(
+                      NodeFault.LOSS_SHARE, (from, to) -> from.equals(node) != to.equals(node))));
+      case STORE_AWAY -> {
+        store.isAway = true;
+        // TCP has backed off, so the store needs a while to notice.
+        healLater.accept(() -> later(cluster.random.nextLong(3_000), () -> store.isAway = false));
+      }
+    }
+  }
+
+  /** Applies a rule, and returns how to end it. */
+  private Runnable apply(Rule rule) {
+    cluster.network.rules.add(rule);
+    return () -> cluster.network.rules.remove(rule);
+  }
+
+  @Override
+  public Link link(Protocol protocol, Link.Sender sender, IntConsumer onSentAway) {
+    clients.add(sender.id());
+    boolean isConnected = protocol != Protocol.UDP && protocol != Protocol.HTTP;
+    ClientSpec spec =
+        new ClientSpec(
+                sender.id(),
+                0,
+                protocol == Protocol.MQTT ? 0 : sender.incarnation(),
+                isConnected ? Transport.TCP : Transport.UDP,
+                sender.intervalMillis() * MILLI,
+                false)
+            .withGrace(sender.graceMillis() * MILLI);
+    return protocol == Protocol.UDP
+        ? new SimDatagramLink(this, spec, onSentAway)
+        : new SimStreamLink(this, protocol, spec, onSentAway);
+  }
+
+  @Override
+  public long nowMillis() {
+    return (time.now() - originNanos) / MILLI;
+  }
+
+  @Override
+  public void later(long millis, Runnable task) {
+    time.later(millis * MILLI, task);
+  }
+
+  /** Returns the time of day, on which all nodes agree. */
+  long epochMillis() {
+    return EPOCH_MILLIS_AT_START + time.now() / MILLI;
+  }
+
+  /** Converts a time of day to the time since the run began. */
+  long millisOf(long epochMillis) {
+    return epochMillis - EPOCH_MILLIS_AT_START - originNanos / MILLI;
+  }
+
+  boolean isTraced(int slot) {
+    return slot == tracedSlot;
+  }
+
+  void log(Object line) {
+    if (out != null && originNanos > 0) {
+      out.accept(String.format(Locale.ROOT, "%9.3f s  %s", nowMillis() / 1e3, line));
+    }
+  }
+}

@@ -1,0 +1,271 @@
+package io.phial.chaos.sim;
+
+import static io.phial.chaos.sim.Scheduler.MILLI;
+
+import io.phial.chaos.check.Link;
+import io.phial.chaos.check.Link.Kind;
+import io.phial.chaos.check.Protocol;
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Report.Closed.Cause;
+import io.phial.core.report.Sender;
+import io.phial.core.routing.ConnectionListener;
+import io.phial.core.routing.RoutedConnection;
+import java.util.Locale;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The node's end of a client's connection. It acknowledges as the table of statements in {@code
+ * docs/reference/protocol.md} says, and closes after a refusal.
+ */
+final class SimConnection implements ConnectionListener {
+  /** The way between a client and a node, which loses nothing. */
+  static final long WAY_NANOS = 200_000;
+
+  static final byte[] NO_PAYLOAD = {};
+
+  private static final long HTTP_REPEAT_NANOS = 250 * MILLI;
+
+  private final SimProcess process;
+  private final SimRouting routing;
+  private final Protocol protocol;
+  private final ClientSpec spec;
+  private final Inbox.Source socket;
+  private final Runnable toClientAck;
+  private final Runnable toClientEnd;
+  private @Nullable RoutedConnection routed;
+  private boolean hasEnded;
+  private boolean isQuiet;
+  private long packets;
+
+  SimConnection(
+      SimProcess process, Protocol protocol, ClientSpec spec, Runnable onAck, Runnable onEnd) {
+    this.process = process;
+    this.routing = process.routing;
+    this.protocol = protocol;
+    this.spec = spec;
+    this.socket = process.inbox.source();
+    this.toClientAck = onAck;
+    this.toClientEnd = onEnd;
+    process.connections.add(this);
+  }
+
+  /** The client names itself, and says nothing else. */
+  void greet() {
+    input(
+        () -> {
+          // Only MQTT can refuse in the answer to its greeting.
+          if (open(reply -> {}).number() != 0 || protocol != Protocol.MQTT) {
+            acknowledge();
+          }
+        });
+  }
+
+  /** The client sends a message. */
+  void send(Link.Message message) {
+    input(() -> onMessage(message));
+  }
+
+  /** The client closes its socket. */
+  void close() {
+    input(() -> end(Cause.LOST));
+  }
+
+  private void input(Runnable task) {
+    socket.later(
+        WAY_NANOS,
+        () -> {
+          if (!hasEnded) {
+            task.run();
+            watchKeepAlive(++packets);
+          }
+        });
+  }
+
+  private void watchKeepAlive(long packet) {
+    if (protocol == Protocol.MQTT) {
+      socket.later(
+          spec.intervalNanos() * 3 / 2,
+          () -> {
+            if (packet == packets && !isQuiet) {
+              end(Cause.LOST);
+            }
+          });
+    }
+  }
+
+  private void onMessage(Link.Message message) {
+    if (protocol == Protocol.HTTP) {
+      onRequest(message);
+      return;
+    }
+    boolean isFirst = routed == null;
+    boolean isJobBeat = spec.isJob() && message.kind() == Kind.BEAT;
+    RoutedConnection connection =
+        routed != null ? routed : open(isJobBeat ? this::confirm : reply -> {});
+    Sender.Connected from = connection.sender();
+    isQuiet = message.kind() == Kind.QUIET;
+    if (message.kind() == Kind.BEAT && !isJobBeat) {
+      if (!isFirst) {
+        beat(connection);
+      }
+      acknowledge();
+    } else if (from.number() != 0 && !(isFirst && isJobBeat)) {
+      state(from, message);
+    }
+  }
+
+  private RoutedConnection open(Consumer<Reply> handler) {
+    long waitedNanos = routing.waitedNanos();
+    RoutedConnection connection = new RoutedConnection(spec, this, process.clock() - waitedNanos);
+    routed = connection;
+    routing.router.open(
+        connection,
+        spec,
+        waitedNanos,
+        reply -> socket.post(() -> handler.accept(reply)),
+        process.clock());
+    return connection;
+  }
+
+  private void beat(RoutedConnection connection) {
+    int slot = Slots.slotOf(spec.id());
+    if (routing.isLocal(slot)) {
+      connection.onBeat(process.clock());
+      process
+          .shardOf(slot)
+          .run(
+              (owner, now) -> {
+                if (connection.number() != 0) {
+                  owner.onLocalBeat(spec.id(), connection.number(), now);
+                }
+              });
+    } else if (connection.number() != 0) {
+      routing.send(new Report.Beat(connection.sender(), NO_PAYLOAD));
+    }
+  }
+
+  private void state(Sender from, Link.Message message) {
+    Report report =
+        switch (message.kind()) {
+          case BEAT -> new Report.Beat(from, NO_PAYLOAD);
+          case QUIET -> new Report.Quiet(from, (int) message.quietMillis());
+          case GOODBYE -> new Report.Goodbye(from, "");
+          case FAILURE -> new Report.Failure(from, Link.FAILURE_REASON);
+        };
+    boolean isLast = message.kind() == Kind.GOODBYE || message.kind() == Kind.FAILURE;
+    routing.request(report, socket, isLast ? this::confirmEnd : this::confirm);
+    if (isLast && protocol == Protocol.MQTT) {
+      reset();
+    }
+  }
+
+  private void confirm(Reply reply) {
+    if (reply instanceof Reply.Applied) {
+      acknowledge();
+    } else {
+      end(Cause.LOST);
+    }
+  }
+
+  private void confirmEnd(Reply reply) {
+    if (reply instanceof Reply.Applied
+        || reply == Reply.Status.REPLACED
+        || reply == Reply.Status.UNKNOWN) {
+      acknowledge();
+    }
+    reset();
+  }
+
+  private void onRequest(Link.Message message) {
+    Report report =
+        message.kind() == Kind.GOODBYE
+            ? new Report.Goodbye(new Sender.Named(spec.id()), "")
+            : new Report.DeclaredBeat(
+                spec, caller(), protocol(), NO_PAYLOAD, (int) message.quietMillis());
+    routing.request(
+        report,
+        socket,
+        reply -> {
+          if (reply == Reply.Status.OUTDATED) {
+            socket.later(HTTP_REPEAT_NANOS, () -> repeat(message));
+            return;
+          }
+          if (reply instanceof Reply.Applied) {
+            acknowledge();
+          }
+          reset();
+        });
+  }
+
+  private void repeat(Link.Message message) {
+    if (!hasEnded) {
+      onRequest(message);
+    }
+  }
+
+  private void acknowledge() {
+    if (!hasEnded) {
+      process.cluster.time.later(WAY_NANOS, toClientAck);
+    }
+  }
+
+  /** The node is stopping. */
+  void release() {
+    if (protocol != Protocol.HTTP) {
+      end(Cause.RELEASED);
+    }
+  }
+
+  private void end(Cause cause) {
+    if (!hasEnded && routed != null && routed.number() != 0) {
+      routing.request(new Report.Closed(routed.sender(), cause), socket, reply -> {});
+    }
+    reset();
+  }
+
+  /** Closes the socket without a report. */
+  void reset() {
+    if (!hasEnded) {
+      hasEnded = true;
+      process.connections.remove(this);
+      process.cluster.time.later(WAY_NANOS, toClientEnd);
+    }
+  }
+
+  @Override
+  public void refused(Reply.Refused refusal) {
+    socket.post(this::reset);
+  }
+
+  @Override
+  public void replaced() {
+    if (protocol != Protocol.TCP) {
+      socket.post(() -> end(Cause.REDIRECTED));
+    }
+  }
+
+  @Override
+  public Caller caller() {
+    return Caller.UNKNOWN;
+  }
+
+  @Override
+  public String protocol() {
+    return protocol.name().toLowerCase(Locale.ROOT);
+  }
+
+  @Override
+  public boolean isKeepAlive() {
+    return protocol == Protocol.MQTT;
+  }
+
+  @Override
+  public String toString() {
+    return protocol();
+  }
+}

@@ -1,0 +1,183 @@
+package io.phial.chaos.sim;
+
+import static io.phial.chaos.sim.Scheduler.MILLI;
+import static io.phial.chaos.sim.Scheduler.SECOND;
+
+import io.phial.chaos.check.History;
+import io.phial.core.owner.Takeover;
+import io.phial.core.registry.Evidence;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Verdict;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * One node's events, as {@code EventLogService} handles them. They go to its own readers, to the
+ * other nodes and to the log. What is not yet sent is lost with the node.
+ */
+final class SimEvents {
+  private static final long GATHER_NANOS = 20 * MILLI;
+  private static final long READ_SOON_NANOS = 300 * MILLI;
+  private static final long STALL_NANOS = 3 * SECOND;
+  private static final long HOLD_NANOS = 2 * SECOND;
+
+  // As in StaleVerdictRepair.
+  private static final int SETTLE_TICKS = 5;
+  private static final int RETRY_TICKS = 10;
+
+  /** One event. */
+  record Entry(String key, String judge, String id, PastVerdict verdict, boolean isPartial) {}
+
+  private final SimProcess process;
+  private final Scheduler time;
+  private final List<Entry> log;
+  private final Inbox.Source loop;
+  private final Map<String, History.Event> journal = new LinkedHashMap<>();
+  private final Map<String, Takeover.LastEvent> lastEvents = new HashMap<>();
+  private final List<Entry> unsent = new ArrayList<>();
+
+  /** The clients whose last event may be stale, with the tick of their next lookup. */
+  private final Map<String, Long> unconfirmed = new LinkedHashMap<>();
+
+  private long number;
+  private long ticks;
+  private int wholeTicks;
+  private int position;
+  private long flushedNanos;
+  private long heldUntilNanos;
+  private boolean isHeld;
+
+  SimEvents(SimProcess process, List<Entry> log) {
+    this.process = process;
+    this.time = process.cluster.time;
+    this.log = log;
+    loop = process.inbox.source();
+    flushedNanos = time.now();
+    process.inbox.every(SECOND, this::tick);
+    process.inbox.every(10 * SECOND, this::read);
+  }
+
+  Map<String, Takeover.LastEvent> lastEvents() {
+    return new HashMap<>(lastEvents);
+  }
+
+  List<History.Event> journal() {
+    return List.copyOf(journal.values());
+  }
+
+  void publish(String id, PastVerdict verdict, boolean isOutOfSight) {
+    Entry entry = entry(id, verdict, isOutOfSight);
+    tell(entry);
+    unsent.add(entry);
+    loop.later(Math.max(0, flushedNanos + GATHER_NANOS - time.now()), this::flush);
+  }
+
+  private Entry entry(String id, PastVerdict verdict, boolean isOutOfSight) {
+    String key = process.id + "/" + process.birth + "/" + ++number;
+    return new Entry(key, process.id, id, verdict, process.isPartial(isOutOfSight));
+  }
+
+  void onOwnDeath() {
+    unsent.clear();
+  }
+
+  private void flush() {
+    if (time.now() - flushedNanos > STALL_NANOS) {
+      isHeld = true;
+      heldUntilNanos = time.now() + HOLD_NANOS;
+    }
+    flushedNanos = time.now();
+    isHeld &= time.now() < heldUntilNanos || process.gossip().impaired();
+    if (isHeld || unsent.isEmpty()) {
+      return;
+    }
+    List<Entry> batch = List.copyOf(unsent);
+    unsent.clear();
+    process.store.call(() -> log.addAll(batch)).onSuccess(done -> readSoon());
+    Network network = process.cluster.network;
+    for (SimProcess other : process.run.processes()) {
+      if (!other.equals(process) && !network.isBlocked(process.node, other.node)) {
+        other.events.loop.later(
+            network.segmentNanos(process.node, other.node), () -> other.events.hear(batch));
+      }
+    }
+  }
+
+  private void hear(List<Entry> batch) {
+    if (process.store.members() > 0) {
+      batch.forEach(this::tell);
+      readSoon();
+    }
+  }
+
+  private void readSoon() {
+    loop.later(READ_SOON_NANOS, this::read);
+  }
+
+  /** Reads the new part of the log. */
+  void read() {
+    process
+        .store
+        .call(log::size)
+        .onSuccess(
+            end -> {
+              while (position < end) {
+                tell(log.get(position++));
+              }
+            });
+  }
+
+  /** Passes an event to this node's readers, unless they have it. */
+  private void tell(Entry entry) {
+    if (journal.containsKey(entry.key)) {
+      return;
+    }
+    PastVerdict past = entry.verdict;
+    History.Event event =
+        new History.Event(
+            entry.key,
+            entry.id,
+            past.verdict().name(),
+            entry.isPartial,
+            past.reason(),
+            process.run.millisOf(past.atEpochMillis()),
+            process.run.nowMillis());
+    journal.put(entry.key, event);
+    process.run.history.add(event);
+    Takeover.LastEvent last = lastEvents.get(entry.id);
+    boolean isLate = last != null && last.verdict().atEpochMillis() > past.atEpochMillis();
+    if (!isLate) {
+      lastEvents.put(entry.id, new Takeover.LastEvent(entry.judge, past));
+    }
+    unconfirmed.remove(entry.id);
+    if ((isLate || entry.isPartial) && past.verdict() != Verdict.ALIVE) {
+      unconfirmed.put(entry.id, ticks);
+    }
+  }
+
+  private void tick() {
+    flush();
+    ticks++;
+    boolean isWhole =
+        process.store.isUsable() && !process.gossip().impaired() && !process.isPartial(false);
+    wholeTicks = isWhole ? wholeTicks + 1 : 0;
+    if (wholeTicks >= SETTLE_TICKS) {
+      List.copyOf(unconfirmed.keySet()).forEach(this::repair);
+    }
+  }
+
+  private void repair(String id) {
+    if (unconfirmed.getOrDefault(id, Long.MAX_VALUE) > ticks) {
+      return;
+    }
+    unconfirmed.put(id, ticks + RETRY_TICKS);
+    if (process.lookUp(id) == Verdict.ALIVE) {
+      String reason = "beats are arriving; the previous verdict came from a node that missed them";
+      long atMillis = process.run.epochMillis();
+      tell(entry(id, new PastVerdict(atMillis, Verdict.ALIVE, Evidence.BEAT, reason), false));
+    }
+  }
+}

@@ -1,0 +1,307 @@
+package io.phial.chaos.sim;
+
+import static io.phial.chaos.sim.Scheduler.MILLI;
+import static io.phial.chaos.sim.Scheduler.SECOND;
+
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberEvent;
+import io.phial.core.member.MemberState;
+import io.phial.core.member.Membership;
+import io.phial.core.member.PartitionTracker;
+import io.phial.core.owner.Owner;
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.Verdict;
+import io.phial.core.wire.NodeInfo;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.view.SlotOwners;
+import io.phial.node.view.ViewCoordinator;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One node from its start to its end. It connects the real membership, view coordinator, router and
+ * owners as {@code PhialNode} and {@code MembershipEventHandler} do.
+ */
+final class SimProcess {
+  static final int SHARDS = 2;
+
+  private static final long CHECKPOINT_NANOS = 10 * SECOND;
+  private static final int CHECKPOINT_SLICES = 8;
+  private static final long SETTLE_NANOS = 15 * SECOND;
+
+  final SimCheck run;
+  final SimCluster cluster;
+  final SimNode node;
+  final String id;
+  final long birth;
+  final SplittableRandom random;
+  final Inbox inbox;
+  final Inbox.Source datagrams;
+  final SimStore store;
+  final SimEvents events;
+  final SimRouting routing;
+  final List<SimShard> shards;
+  final Set<SimConnection> connections = new LinkedHashSet<>();
+
+  /** From the start of a graceful stop, datagram clients are sent elsewhere. */
+  boolean isDraining;
+
+  /** Only the HTTP port is still open. */
+  boolean hasClosedPorts;
+
+  private final long clockOffsetNanos;
+  private final SlotOwners slots;
+  private final ViewCoordinator views;
+  private final Inbox.Source viewLoop;
+  private final PartitionTracker partitions = new PartitionTracker();
+  private final List<MemberEvent> memberEvents = new ArrayList<>();
+  private GossipLoop.Snapshot gossip = GossipLoop.Snapshot.NONE;
+  private long gossipNanos;
+  private boolean isRejoining;
+  private boolean isPaused = true;
+  private int slice;
+
+  /** Starts a node. */
+  SimProcess(SimCheck run, SimNode node, SimStore.Shared shared) {
+    this.run = run;
+    this.cluster = run.cluster;
+    this.node = node;
+    id = node.id;
+    birth = cluster.wallSeconds();
+    random = cluster.random.split();
+    clockOffsetNanos = node.clockOffsetNanos;
+    inbox = new Inbox(cluster.time);
+    datagrams = inbox.source();
+    viewLoop = inbox.source();
+    store = new SimStore(this, shared);
+    events = new SimEvents(this, shared.log);
+    routing = new SimRouting(this);
+    shards = Stream.generate(() -> new SimShard(this)).limit(SHARDS).toList();
+    slots = new SlotOwners(id);
+    views = new ViewCoordinator(slots, store, this::gossip, this::onView, this::clock);
+    store.start().onSuccess(joined -> join());
+  }
+
+  private void join() {
+    node.start(birth);
+    events.read();
+    store.onViewHint(views::read);
+    inbox.every(250 * MILLI, views::step);
+    inbox.every(CHECKPOINT_NANOS / CHECKPOINT_SLICES, this::checkpoint);
+  }
+
+  /** Returns the monotonic time. It does not drift, because the checker times jobs exactly. */
+  long clock() {
+    return clockOffsetNanos + cluster.time.now();
+  }
+
+  GossipLoop.Snapshot gossip() {
+    return gossip;
+  }
+
+  void log(String line) {
+    run.log(id + " " + line);
+  }
+
+  SimShard shardOf(int slot) {
+    return shards.get(slot % SHARDS);
+  }
+
+  void eachOwner(ObjLongConsumer<Owner> task) {
+    shards.forEach(shard -> shard.run(task));
+  }
+
+  private void checkpoint() {
+    slice = (slice + 1) % CHECKPOINT_SLICES;
+    if (store.isUsable()) {
+      shards.forEach(shard -> shard.checkpoint(slice, CHECKPOINT_SLICES));
+    }
+  }
+
+  private void onView(@Nullable View previous, View next) {
+    log("adopts " + next + (slots.isOwnSide() ? " without the store" : ""));
+    routing.onView(next);
+  }
+
+  void onMemberEvent(MemberEvent event) {
+    memberEvents.add(event);
+  }
+
+  /** Passes on what gossip knows, after a change and once a second. */
+  void afterGossip() {
+    Membership members = node.membership;
+    if (memberEvents.isEmpty()
+        && members.isImpaired() == gossip.impaired()
+        && members.hasMajority() == gossip.majority()
+        && cluster.time.now() - gossipNanos < SECOND) {
+      return;
+    }
+    gossipNanos = cluster.time.now();
+    gossip =
+        new GossipLoop.Snapshot(
+            members.members(node.clock()),
+            members.isImpaired(),
+            members.hasMajority(),
+            members.incarnation());
+    memberEvents.forEach(this::handle);
+    memberEvents.clear();
+    pauseOrResume();
+    trackPartitions();
+    routing.router.onMembers(gossip.members(), clock());
+  }
+
+  private void handle(MemberEvent event) {
+    if (event.node().id().equals(id) && event.from() == MemberState.DEAD) {
+      onOwnDeath();
+      return;
+    }
+    if (event.to() == MemberState.DEAD) {
+      store.memberDead(event.node().id(), event.incarnation());
+    }
+    viewLoop.post(views::step);
+  }
+
+  private void onOwnDeath() {
+    isRejoining = true;
+    pauseOrResume();
+    slots.outdate();
+    routing.onOwnDeath();
+    events.onOwnDeath();
+    store
+        .rejoin()
+        .onSuccess(
+            joined -> {
+              isRejoining = false;
+              pauseOrResume();
+              events.read();
+              viewLoop.post(views::read);
+            });
+  }
+
+  private void pauseOrResume() {
+    boolean pause = gossip.impaired() || isRejoining;
+    if (pause != isPaused) {
+      isPaused = pause;
+      log(pause ? "pauses its verdicts" : "resumes its verdicts");
+      eachOwner((owner, now) -> owner.impaired(pause, now));
+    }
+  }
+
+  private void trackPartitions() {
+    Map<String, MemberState> others = new HashMap<>();
+    for (Member member : gossip.members()) {
+      others.put(member.node().id(), member.state());
+    }
+    others.remove(id);
+    PartitionTracker.Step step = partitions.onStates(others);
+    if (step.cleared()) {
+      long settleNanos = step.back() ? SETTLE_NANOS : 0;
+      eachOwner((owner, now) -> owner.shard().onMended(settleNanos, step.whole(), now));
+    }
+    if (step.cut()) {
+      eachOwner((owner, now) -> owner.shard().onCut(now));
+    }
+  }
+
+  boolean isPartial(boolean isOutOfSight) {
+    return slots.footing(gossip).isPartial(isOutOfSight);
+  }
+
+  /** Whether this node works with exactly these nodes, and has all its clients. */
+  boolean isWhole(List<String> nodes) {
+    View view = slots.view();
+    return view != null
+        && view.nodes().stream().map(NodeInfo::id).toList().equals(nodes)
+        && !isPaused
+        && !isPartial(false)
+        && store.isUsable()
+        && routing.takeover.isIdle();
+  }
+
+  /** Asks a client's owner, as the API does. Returns null if it does not list the client. */
+  @Nullable Verdict lookUp(String client) {
+    int slot = Slots.slotOf(client);
+    NodeInfo info = slots.ownerOf(slot);
+    SimProcess owner = info == null ? null : run.process(info.id());
+    if (owner == null || !owner.inbox.isRunning() || cluster.network.isBlocked(node, owner.node)) {
+      return null;
+    }
+    Shard shard = owner.shardOf(slot).owner.shard();
+    int row = shard.rowOf(client);
+    return row == Shard.NONE ? null : shard.verdict(row);
+  }
+
+  /** Like SIGSTOP. */
+  void freeze() {
+    inbox.freeze();
+    node.pause();
+  }
+
+  /** Like SIGCONT. Gossip, too, reads its sockets at some time among the others. */
+  void thaw() {
+    long withinNanos = (random.nextBoolean() ? 20 : 400) * MILLI;
+    inbox.thaw(random, withinNanos);
+    inbox.later(random.nextLong(withinNanos), node::resume);
+  }
+
+  /** Like SIGKILL. */
+  void kill() {
+    node.kill();
+    end();
+  }
+
+  private void end() {
+    inbox.end();
+    List.copyOf(connections).forEach(SimConnection::reset);
+  }
+
+  /** Like SIGTERM. Completes when the process has ended. */
+  Future<Void> stop() {
+    isDraining = true;
+    shards.forEach(shard -> shard.checkpoint(0, 1));
+    Promise<Void> drained = Promise.promise();
+    viewLoop.later(300 * MILLI, () -> views.drain(drained));
+    return drained
+        .future()
+        .compose(done -> timer(MILLI))
+        .compose(
+            done -> {
+              routing.takeover.releaseAll();
+              hasClosedPorts = true;
+              List.copyOf(connections).forEach(SimConnection::release);
+              return views.stop();
+            })
+        .compose(done -> whenAnswered(cluster.time.now() + 2 * SECOND))
+        .compose(
+            done -> {
+              node.leave();
+              return timer(100 * MILLI);
+            })
+        .compose(done -> store.stop())
+        .onSuccess(done -> end());
+  }
+
+  private Future<Void> whenAnswered(long endNanos) {
+    return routing.router.requestsWaiting() == 0 || cluster.time.now() >= endNanos
+        ? Future.succeededFuture()
+        : timer(20 * MILLI).compose(done -> whenAnswered(endNanos));
+  }
+
+  private Future<Void> timer(long nanos) {
+    Promise<Void> done = Promise.promise();
+    inbox.later(nanos, done::complete);
+    return done.future();
+  }
+}

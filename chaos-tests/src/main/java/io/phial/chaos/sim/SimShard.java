@@ -1,0 +1,172 @@
+package io.phial.chaos.sim;
+
+import static io.phial.chaos.sim.Scheduler.MILLI;
+
+import io.phial.core.owner.Owner;
+import io.phial.core.placement.Slots;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.SharedCapacity;
+import io.phial.core.registry.VerdictChange;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Message;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import io.phial.core.wire.SessionMasterSecret;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Runs one real {@link Owner}, as {@code ShardLoop} and {@code ShardHost} do. */
+final class SimShard implements Owner.Actions {
+  /** The defaults, but with a fifth of the ticks. */
+  private static final ShardOptions OPTIONS = withTick(ShardOptions.defaults(), 50 * MILLI);
+
+  private static final SessionMasterSecret SECRET =
+      SessionMasterSecret.of(new byte[SessionMasterSecret.BYTES]);
+
+  final Owner owner;
+
+  private final SimProcess process;
+  private final Inbox.Source queue;
+  private final Map<String, List<PastVerdict>> histories = new HashMap<>();
+  private long horizonNanos;
+
+  SimShard(SimProcess process) {
+    this.process = process;
+    queue = process.inbox.source();
+    horizonNanos = process.clock();
+    owner =
+        new Owner(
+            process.id, OPTIONS, SharedCapacity.OWN, process.random.split(), this, horizonNanos);
+    owner.impaired(true, horizonNanos);
+    process.inbox.every(OPTIONS.tickNanos(), this::tick);
+  }
+
+  private static ShardOptions withTick(ShardOptions options, long tickNanos) {
+    return new ShardOptions(
+        10_000,
+        tickNanos,
+        options.stallNanos(),
+        options.suspectPhi(),
+        options.deadPhi(),
+        options.graceIntervals(),
+        options.graceNanosMin(),
+        options.reconnectGraceNanos(),
+        options.learnIntervalNanosMax(),
+        // The checker expects every client in the final list, however long the run.
+        Long.MAX_VALUE / 8);
+  }
+
+  private void tick() {
+    queue.drain();
+    owner.onTick(process.clock() - horizonNanos, process.clock());
+    horizonNanos = process.routing.horizonNanos();
+  }
+
+  /** Queues a task for the owner's thread. */
+  void run(ObjLongConsumer<Owner> task) {
+    queue.post(() -> task.accept(owner, process.clock()));
+  }
+
+  void deliver(Delivery delivery) {
+    run(
+        (own, now) -> {
+          if (process.run.isTraced(delivery.report().slot())) {
+            long ageMillis = (now - delivery.readNanos()) / MILLI;
+            long waitedMillis = delivery.waitedNanos() / MILLI;
+            process.log(
+                ("gets #" + delivery.request() + " from " + delivery.origin())
+                    + (", read " + ageMillis + " ms ago after up to " + waitedMillis + " ms: ")
+                    + delivery.report());
+          }
+          own.onDelivery(delivery, now);
+        });
+  }
+
+  /** Saves the living clients in every nth row, as {@code RecordCheckpointer} does. */
+  void checkpoint(int slice, int slices) {
+    run(
+        (own, now) ->
+            own.shard()
+                .forEachRow(
+                    row -> {
+                      if (row % slices == slice && !own.shard().verdict(row).isOver()) {
+                        save(own.record(row, now), 0);
+                      }
+                    }));
+  }
+
+  @Override
+  public void send(String node, Message message) {
+    process.routing.reply(node, message);
+  }
+
+  @Override
+  public void publish(VerdictChange change, long incarnation, boolean isPartial, long nowNanos) {
+    if (process.run.isTraced(Slots.slotOf(change.id()))) {
+      process.log("decides " + change.id() + " " + change.to() + ": " + change.reason());
+    }
+    if (!change.isHandover()) {
+      long atMillis = epochMillisAt(change.atNanos());
+      PastVerdict verdict =
+          new PastVerdict(atMillis, change.to(), change.evidence(), change.reason());
+      remember(change.id(), List.of(), List.of(verdict));
+      process.events.publish(change.id(), verdict, isPartial);
+    }
+  }
+
+  private void remember(String id, List<PastVerdict> stored, List<PastVerdict> added) {
+    List<PastVerdict> all =
+        Stream.of(stored, histories.getOrDefault(id, List.of()), added)
+            .flatMap(List::stream)
+            .distinct()
+            .sorted(Comparator.comparingLong(PastVerdict::atEpochMillis))
+            .toList();
+    histories.put(id, all.subList(Math.max(0, all.size() - PastVerdict.HISTORY_MAX), all.size()));
+  }
+
+  @Override
+  public void onRestored(ClientRecord record) {
+    if (process.run.isTraced(Slots.slotOf(record.spec().id()))) {
+      process.log("restores " + record.withHistory(List.of()));
+    }
+    remember(record.spec().id(), record.history(), List.of());
+  }
+
+  @Override
+  public void save(ClientRecord record, long statement) {
+    String id = record.spec().id();
+    process.store.putRecords(List.of(record.withHistory(histories.getOrDefault(id, List.of()))));
+    if (statement != 0) {
+      process
+          .store
+          .whenWritten(id)
+          .onSuccess(done -> run((own, now) -> own.onSaved(statement, now)));
+    }
+  }
+
+  @Override
+  public Reply.@Nullable Refused register(
+      ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos) {
+    int row = owner.shard().register(spec, nowNanos);
+    return row == Shard.NONE ? new Reply.Refused("full", 1_000) : null;
+  }
+
+  @Override
+  public SessionMasterSecret secret() {
+    return SECRET;
+  }
+
+  @Override
+  public long epochMillisAt(long nowNanos) {
+    return process.run.epochMillis() - (process.clock() - nowNanos) / MILLI;
+  }
+}

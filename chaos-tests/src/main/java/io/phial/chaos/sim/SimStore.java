@@ -1,0 +1,370 @@
+package io.phial.chaos.sim;
+
+import static io.phial.chaos.sim.Scheduler.MILLI;
+import static io.phial.chaos.sim.Scheduler.SECOND;
+
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientRecordCodec;
+import io.phial.core.registry.MalformedRecordException;
+import io.phial.node.cluster.ClusterStore;
+import io.phial.node.cluster.LogPage;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One node's access to a model of Hazelcast. The store loses nothing and never splits. An operation
+ * needs all members, so it hangs while one of them is frozen, dead or cut off and not yet evicted.
+ */
+final class SimStore implements ClusterStore {
+  private static final long TIMEOUT_NANOS = 8 * SECOND;
+  private static final long RETRY_NANOS = 250 * MILLI;
+  private static final long PROBE_NANOS = 1_500 * MILLI;
+  private static final long USABLE_SILENCE_NANOS = 3 * SECOND;
+
+  /** What all nodes share. */
+  static final class Shared {
+    final List<SimEvents.Entry> log = new ArrayList<>();
+    boolean isAway;
+
+    private final long latencyNanos;
+    private final Map<String, byte[]> records = new TreeMap<>();
+    private final Map<String, SimStore> members = new TreeMap<>();
+    private @Nullable View view;
+
+    /** Creates a store whose operations take up to the given time on each way. */
+    Shared(long latencyNanos) {
+      this.latencyNanos = latencyNanos;
+    }
+  }
+
+  /** Records that go to the store together. */
+  private record Batch(Map<String, ClientRecord> records, Promise<Void> written) {
+    Batch() {
+      this(new LinkedHashMap<>(), Promise.promise());
+    }
+  }
+
+  private final SimProcess process;
+  private final Shared shared;
+  private final Scheduler time;
+  private Batch waiting = new Batch();
+  private Batch underWay = new Batch();
+  private Runnable viewHint = () -> {};
+  private boolean isJoined;
+  private boolean isProbing;
+  private int session;
+  private long incarnation;
+  private long answeredNanos;
+  private long probedEpoch = EPOCH_UNKNOWN;
+
+  SimStore(SimProcess process, Shared shared) {
+    this.process = process;
+    this.shared = shared;
+    this.time = process.cluster.time;
+    process.inbox.every(PROBE_NANOS, this::probe);
+  }
+
+  private boolean isMember() {
+    return equals(shared.members.get(process.id));
+  }
+
+  private boolean reachesAll() {
+    return !shared.isAway
+        && shared.members.values().stream()
+            .map(member -> member.process)
+            .allMatch(
+                other ->
+                    other.inbox.isRunning()
+                        && !process.cluster.network.isBlocked(process.node, other.node));
+  }
+
+  private long wayNanos() {
+    long nanos = 0;
+    for (SimStore member : shared.members.values()) {
+      nanos =
+          Math.max(nanos, process.cluster.network.segmentNanos(process.node, member.process.node));
+    }
+    return nanos + process.random.nextLong(shared.latencyNanos);
+  }
+
+  /** Runs an operation as soon as the store can. Never completes if this session ends first. */
+  <T> Future<T> call(Supplier<T> operation) {
+    Promise<T> result = Promise.promise();
+    int ofSession = session;
+    time.later(wayNanos(), () -> attempt(ofSession, operation, result));
+    return result.future();
+  }
+
+  private <T> void attempt(int ofSession, Supplier<T> operation, Promise<T> result) {
+    if (ofSession != session || !isMember()) {
+      return;
+    }
+    if (!reachesAll()) {
+      time.later(RETRY_NANOS, () -> attempt(ofSession, operation, result));
+      return;
+    }
+    T value = operation.get();
+    process.inbox.later(
+        wayNanos(),
+        () -> {
+          if (ofSession == session) {
+            answeredNanos = time.now();
+            result.complete(value);
+          }
+        });
+  }
+
+  /** As {@link #call}, but fails after the timeout. The operation may still take effect. */
+  private <T> Future<T> callInTime(Supplier<T> operation) {
+    if (!isJoined) {
+      return Future.failedFuture("not joined");
+    }
+    Promise<T> result = Promise.promise();
+    call(operation).onSuccess(result::tryComplete);
+    process.inbox.later(TIMEOUT_NANOS, () -> result.tryFail("timed out"));
+    return result.future();
+  }
+
+  private long epoch() {
+    return shared.view == null ? 0 : shared.view.epoch();
+  }
+
+  private void probe() {
+    if (!isProbing) {
+      isProbing = true;
+      callInTime(this::epoch)
+          .onComplete(
+              done -> {
+                probedEpoch = done.succeeded() ? done.result() : EPOCH_UNKNOWN;
+                isProbing = false;
+              });
+    }
+  }
+
+  @Override
+  public Future<Void> start() {
+    Promise<Void> joined = Promise.promise();
+    int ofSession = session;
+    process.inbox.later(process.random.nextLong(SECOND, 5 * SECOND), () -> join(ofSession, joined));
+    return joined.future();
+  }
+
+  private void join(int ofSession, Promise<Void> joined) {
+    if (ofSession != session) {
+      return;
+    }
+    shared.members.remove(process.id);
+    if (!reachesAll()) {
+      process.inbox.later(RETRY_NANOS, () -> join(ofSession, joined));
+      return;
+    }
+    shared.members.put(process.id, this);
+    isJoined = true;
+    incarnation = process.node.up ? process.node.membership.incarnation() : process.birth;
+    answeredNanos = time.now();
+    process.log("has joined the store");
+    write();
+    joined.complete();
+  }
+
+  @Override
+  public Future<Void> rejoin() {
+    waiting = new Batch();
+    underWay = new Batch();
+    leave();
+    return start();
+  }
+
+  private void leave() {
+    shared.members.remove(process.id, this);
+    isJoined = false;
+    session++;
+  }
+
+  @Override
+  public Future<Void> stop() {
+    Promise<Void> flushed = Promise.promise();
+    whenAllWritten(id -> true).onSuccess(flushed::tryComplete);
+    process.inbox.later(TIMEOUT_NANOS, flushed::tryComplete);
+    return flushed.future().onSuccess(done -> leave());
+  }
+
+  @Override
+  public void memberDead(String nodeId, long lastIncarnation) {
+    SimStore member = shared.members.get(nodeId);
+    if (member != null && member.incarnation <= lastIncarnation && process.gossip().majority()) {
+      int ofSession = member.session;
+      time.later(
+          process.random.nextLong(50 * MILLI, SECOND),
+          () -> {
+            if (member.session == ofSession && shared.members.remove(nodeId, member)) {
+              process.log("has evicted " + nodeId + " from the store");
+            }
+          });
+    }
+  }
+
+  @Override
+  public Future<Optional<View>> readView() {
+    return callInTime(() -> Optional.ofNullable(shared.view));
+  }
+
+  @Override
+  public long viewEpoch() {
+    return probedEpoch;
+  }
+
+  @Override
+  public Future<Boolean> writeView(long expectedEpoch, View next) {
+    return callInTime(
+        () -> {
+          if (epoch() != expectedEpoch) {
+            return false;
+          }
+          shared.view = next;
+          for (SimStore member : shared.members.values()) {
+            member.process.inbox.later(member.wayNanos(), member.viewHint);
+          }
+          return true;
+        });
+  }
+
+  @Override
+  public void onViewHint(Runnable hint) {
+    viewHint = hint;
+  }
+
+  @Override
+  public void putRecords(Collection<ClientRecord> records) {
+    records.forEach(record -> waiting.records.put(record.spec().id(), record));
+    write();
+  }
+
+  @Override
+  public void retireRecords(Collection<ClientRecord> records) {
+    putRecords(records);
+  }
+
+  private void write() {
+    if (!isJoined || !underWay.records.isEmpty() || waiting.records.isEmpty()) {
+      return;
+    }
+    Batch batch = waiting;
+    underWay = batch;
+    waiting = new Batch();
+    call(() -> store(batch))
+        .onSuccess(
+            done -> {
+              underWay = new Batch();
+              write();
+              batch.written.complete();
+            });
+  }
+
+  private boolean store(Batch batch) {
+    batch.records.forEach(
+        (id, record) -> {
+          shared.records.put(id, ClientRecordCodec.encode(record));
+          if (process.run.isTraced(Slots.slotOf(id))) {
+            process.log("has saved " + id + " as " + record.verdict());
+          }
+        });
+    return true;
+  }
+
+  @Override
+  public int recordsWaiting() {
+    return waiting.records.size() + underWay.records.size();
+  }
+
+  @Override
+  public Future<Void> whenWritten(String id) {
+    return whenAllWritten(id::equals);
+  }
+
+  @Override
+  public Future<Void> whenWritten(BitSet slots) {
+    return whenAllWritten(id -> slots.get(Slots.slotOf(id)));
+  }
+
+  private Future<Void> whenAllWritten(Predicate<String> ids) {
+    for (Batch batch : List.of(waiting, underWay)) {
+      if (batch.records.keySet().stream().anyMatch(ids)) {
+        return batch.written.future();
+      }
+    }
+    return Future.succeededFuture();
+  }
+
+  @Override
+  public Future<List<ClientRecord>> readRecords(BitSet slots) {
+    Map<String, ClientRecord> before = pending();
+    return callInTime(() -> new TreeMap<>(shared.records))
+        .map(
+            stored -> {
+              Map<String, ClientRecord> found = new TreeMap<>();
+              stored.forEach((id, bytes) -> found.put(id, decode(bytes)));
+              found.putAll(before);
+              found.putAll(pending());
+              found.keySet().removeIf(id -> !slots.get(Slots.slotOf(id)));
+              return List.copyOf(found.values());
+            });
+  }
+
+  private Map<String, ClientRecord> pending() {
+    Map<String, ClientRecord> all = new TreeMap<>(underWay.records);
+    all.putAll(waiting.records);
+    return all;
+  }
+
+  private static ClientRecord decode(byte[] bytes) {
+    try {
+      return ClientRecordCodec.decode(bytes);
+    } catch (MalformedRecordException e) {
+      throw new IllegalStateException("cannot decode a record that a node has saved", e);
+    }
+  }
+
+  @Override
+  public int members() {
+    return isJoined ? shared.members.size() : 0;
+  }
+
+  @Override
+  public boolean isUsable() {
+    return isJoined && time.now() - answeredNanos < USABLE_SILENCE_NANOS;
+  }
+
+  @Override
+  public Future<Void> appendEvents(List<byte[]> entries) {
+    throw new UnsupportedOperationException("SimEvents keeps the log");
+  }
+
+  @Override
+  public Future<LogPage> readEvents(long from, int max) {
+    throw new UnsupportedOperationException("SimEvents keeps the log");
+  }
+
+  @Override
+  public Future<Optional<byte[]>> readMark(String name) {
+    throw new UnsupportedOperationException("the simulator has no webhooks");
+  }
+
+  @Override
+  public Future<Void> writeMark(String name, long version, byte[] mark) {
+    throw new UnsupportedOperationException("the simulator has no webhooks");
+  }
+}
