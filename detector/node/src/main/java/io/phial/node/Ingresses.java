@@ -66,6 +66,7 @@ final class Ingresses {
   private final String bind;
   private final NodeBus bus;
   private final ServerSocketSetup sockets;
+
   private final TcpIngress tcp;
   private final UdpIngress udp;
   private final HttpIngress http;
