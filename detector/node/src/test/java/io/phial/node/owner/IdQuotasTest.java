@@ -1,0 +1,101 @@
+package io.phial.node.owner;
+
+import static io.phial.node.owner.ShardsFixture.tcp;
+import static io.phial.node.owner.ShardsFixture.udp;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.Verdict;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.node.cluster.RecordingStore;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class IdQuotasTest {
+  private final ShardsFixture node =
+      new ShardsFixture("n1", new RecordingStore(), Map.of("clients.max", "100"));
+  private final IdQuotas.ShardQuotas quotas = new IdQuotas(100, 7, node.meters).forShard(0);
+  private final Shard shard = new Shard(ShardOptions.defaults(), quotas, (row, change) -> {}, 0);
+
+  private String register(String id, String address, String subject) {
+    var refused = quotas.register(shard, udp(id), Caller.of(address, subject), false, 0);
+    return refused == null ? "" : refused.reason();
+  }
+
+  private static long accepted(IntFunction<String> attempt) {
+    return IntStream.range(0, 200).mapToObj(attempt).filter(String::isEmpty).count();
+  }
+
+  @Test
+  void shouldStopASubjectBeforeItHurtsItsNeighbours() {
+    register("shop/dead", "", "");
+    shard.onGone(shard.rowOf("shop/dead"), "", 0);
+    assertThat(accepted(i -> register("shop/" + i, "10.0.0.1:1", "evil"))).isEqualTo(80);
+    assertThat(register("x", "10.0.0.2:1", "evil")).contains("quota of this subject");
+    assertThat(register("shop/0", "10.0.0.1:1", "evil")).isEmpty();
+    assertThat(register("shop/web", "10.0.0.1:1", "good")).isEmpty();
+    assertThat(shard.verdict(shard.rowOf("shop/dead"))).isEqualTo(Verdict.DEAD);
+    shard.forEachRow(shard::drop);
+    assertThat(accepted(i -> register("shop/" + i, "10.0.0.1:1", "evil"))).isEqualTo(80);
+  }
+
+  @Test
+  void shouldCountAnIpv6NetworkAsOneAddress() {
+    assertThat(accepted(i -> register(i + "/a", "[fd00::" + i + "]:1 for 10.0.0." + i + ":1", "")))
+        .isEqualTo(95);
+    assertThat(register("b", "fd00:0:0:0:0:0:0:1:80", "")).contains("quota of this address");
+    assertThat(register("b", "[fd01::1]:1", "")).isEmpty();
+  }
+
+  @Test
+  void shouldTakeOverAndAdmitOthersAfterAFlood() {
+    assertThat(accepted(i -> register("evil/" + i, "", ""))).isEqualTo(89);
+    for (int i = 0; i < 45; i++) {
+      shard.restore(
+          new ClientRecord(tcp("evil/r" + i), "n2", Verdict.ALIVE, 1, new byte[0]), 0, 0, 0);
+    }
+    assertThat(shard.size()).isEqualTo(134);
+    assertThat(register("evil/more", "", "")).contains("quota of this tenant");
+    assertThat(register("shop/web", "10.0.0.1:1", "good")).isEmpty();
+  }
+
+  @Test
+  void shouldCountTheSubjectOfAReportAcrossShards() {
+    node.adopt(ShardsFixture.view("n1"));
+    assertThat(accepted(i -> report("c" + i, Caller.of("", "evil")))).isEqualTo(80);
+  }
+
+  @Test
+  void shouldFillTheNodeWhicheverShardItsClientsBelongTo() {
+    node.adopt(ShardsFixture.view("n1"));
+    ShardLoop one = node.shards.ofId("c0");
+    List<String> ids =
+        IntStream.range(0, 1_000)
+            .mapToObj(i -> "c" + i)
+            .filter(id -> node.shards.ofId(id) == one)
+            .toList();
+    assertThat(accepted(i -> report(ids.get(i), Caller.UNKNOWN))).isEqualTo(100);
+    assertThat(report(ids.get(100), Caller.UNKNOWN)).isEqualTo("node full");
+    one.shard().drop(one.shard().rowOf("c0"));
+    assertThat(report(ids.get(100), Caller.UNKNOWN)).isEmpty();
+  }
+
+  private String report(String id, Caller caller) {
+    return node.report(new Report.Register(udp(id), caller)) instanceof Reply.Refused no
+        ? no.reason()
+        : "";
+  }
+
+  @Test
+  void shouldLetAClientWhoseRecordIsUnreadReconnectBeyondTheQuota() {
+    assertThat(accepted(i -> register("shop/" + i, "", ""))).isEqualTo(89);
+    assertThat(quotas.register(shard, tcp("shop/known"), Caller.UNKNOWN, true, 0)).isNull();
+  }
+}

@@ -1,0 +1,138 @@
+package io.phial.node.owner;
+
+import static io.phial.node.owner.ShardsFixture.tcp;
+import static io.phial.node.owner.ShardsFixture.udp;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.node.cluster.RecordingStore;
+import io.vertx.core.Future;
+import java.time.Duration;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class RecordCheckpointerTest {
+  private static final int SLICES = 64;
+  private static final int CLIENTS = 300;
+
+  private final RecordingStore store = new RecordingStore();
+  private final ShardsFixture parts = new ShardsFixture("n1", store);
+  private final RecordCheckpointer checkpoint = new RecordCheckpointer(parts.shards, store);
+
+  @BeforeEach
+  void start() {
+    parts.adopt(ShardsFixture.view("n1"));
+  }
+
+  private void register() {
+    for (int i = 0; i < CLIENTS; i++) {
+      parts.register(udp("u" + i));
+    }
+    store.records.clear();
+  }
+
+  private void step() {
+    checkpoint.step();
+    parts.turn();
+  }
+
+  @Test
+  void shouldWriteEveryRecordOnceARoundInSmallSlices() {
+    register();
+    int before = 0;
+    for (int i = 0; i < SLICES; i++) {
+      step();
+      assertThat(store.records.size() - before).isLessThanOrEqualTo(CLIENTS / SLICES * 2);
+      before = store.records.size();
+    }
+    assertThat(store.records).hasSize(CLIENTS);
+    assertThat(store.records.values())
+        .allMatch(kept -> kept.home().equals("n1") && kept.verdict() == Verdict.ALIVE);
+  }
+
+  @Test
+  void shouldWriteNoMoreThanARecordAMillisecond() {
+    for (int i = 0; i < 10 * SLICES; i++) {
+      parts.register(udp("u" + i));
+    }
+    parts.pass(Duration.ofMillis(10));
+    store.records.clear();
+    for (int millis = 1; millis <= 1_000; millis++) {
+      checkpoint.pass(1);
+      parts.turn();
+      assertThat(store.records).hasSizeLessThanOrEqualTo(millis + 20);
+    }
+    assertThat(store.records).hasSize(10 * SLICES);
+  }
+
+  @Test
+  void shouldSlowDownWhileOtherRecordsWait() {
+    for (int i = 0; i < 10 * SLICES; i++) {
+      parts.register(udp("u" + i));
+    }
+    parts.pass(Duration.ofMillis(10));
+    store.records.clear();
+    store.waiting = Integer.MAX_VALUE;
+    for (int millis = 1; millis <= 1_000; millis++) {
+      checkpoint.pass(1);
+      parts.turn();
+    }
+    assertThat(store.records).hasSizeBetween(50, 150);
+  }
+
+  @Test
+  void shouldWriteNothingWhileTheStoreIsAway() {
+    register();
+    store.away = true;
+    for (int i = 0; i < SLICES; i++) {
+      step();
+    }
+    assertThat(store.records).isEmpty();
+  }
+
+  @Test
+  void shouldWriteAllForAGracefulStop() {
+    register();
+    Future<Void> written = checkpoint.writeAll();
+    assertThat(written.isComplete()).isFalse();
+    parts.turn();
+    assertThat(written.succeeded()).isTrue();
+    assertThat(store.records).hasSize(CLIENTS);
+  }
+
+  @Test
+  void shouldPassOverTheAnonymousAndThoseThatLeft() {
+    ClientSpec anonymous = new ClientSpec("tcp:127.0.0.1:9", 0, 0, Transport.TCP, 0, true);
+    parts.connect(anonymous, "");
+    parts.connect(tcp("t"), "");
+    int session = parts.register(udp("gone"));
+    parts.report(new Report.Goodbye(new Sender.Datagram(session, 0, 1), ""));
+    parts.turn();
+    store.records.clear();
+    checkpoint.writeAll();
+    parts.turn();
+    assertThat(store.records).containsOnlyKeys("t");
+  }
+
+  private void round() {
+    for (int i = 0; i < SLICES; i++) {
+      step();
+    }
+  }
+
+  @Test
+  void shouldRestoreLostRecordsOfDisconnectedJobsAndQuietClients() {
+    Sender job = parts.connect(tcp("backup").withGrace(Duration.ofHours(1).toNanos()), "").from();
+    Sender sleeper = parts.connect(tcp("sleeper"), "").from();
+    parts.report(new Report.Quiet(sleeper, 60_000));
+    parts.report(new Report.Closed(job, Report.Closed.Cause.LOST));
+    parts.report(new Report.Closed(sleeper, Report.Closed.Cause.LOST));
+    store.records.clear();
+    round();
+    assertThat(store.records).containsOnlyKeys("backup", "sleeper");
+  }
+}

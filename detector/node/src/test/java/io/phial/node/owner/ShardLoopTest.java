@@ -1,0 +1,181 @@
+package io.phial.node.owner;
+
+import static io.phial.node.owner.ShardsFixture.idOf;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import io.phial.node.cluster.RecordingStore;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ShardLoopTest {
+  private static final long TICK = 10_000_000L;
+  private static final int TASKS = 64;
+
+  private final ShardsFixture parts = new ShardsFixture("n1", new RecordingStore());
+  private final View view = ShardsFixture.view("n1");
+  private final String id = idOf(view, "n1", 0);
+  private final ShardLoop shard = parts.shards.ofId(id);
+  private int session;
+  private int beats;
+
+  @BeforeEach
+  void start() {
+    parts.adopt(view);
+    session = parts.register(new ClientSpec(id, 0, 1, Transport.UDP, 200_000_000L, false));
+    for (int i = 0; i < 20; i++) {
+      beat();
+    }
+  }
+
+  private void beat() {
+    parts.pass(Duration.ofMillis(200));
+    parts.datagramBeat(session, ++beats);
+  }
+
+  private void fallBehind() {
+    for (int i = 0; i < TASKS; i++) {
+      shard.offer((clients, now) -> {});
+    }
+    shard.drain(parts.nowNanos, -1);
+  }
+
+  private void tick(Duration time) {
+    for (long ends = parts.nowNanos + time.toNanos(); parts.nowNanos < ends; ) {
+      parts.nowNanos += TICK;
+      shard.tick(parts.nowNanos);
+    }
+  }
+
+  /** How long after its last beat the first client of a shard is suspected. */
+  private static long suspectedNanos(long restingTickNanos) {
+    ShardsFixture fresh = new ShardsFixture("n1", new RecordingStore());
+    View own = ShardsFixture.view("n1");
+    String first = idOf(own, "n1", 0);
+    fresh.adopt(own);
+    for (long left = Duration.ofMinutes(1).toNanos(); left > 0; left -= restingTickNanos) {
+      fresh.nowNanos += restingTickNanos;
+      fresh.shards.all().forEach(all -> all.tick(fresh.nowNanos));
+    }
+    // The last possible moment before the next tick.
+    fresh.nowNanos += restingTickNanos - 1;
+    int given = fresh.register(new ClientSpec(first, 0, 1, Transport.UDP, 200_000_000L, false));
+    for (int i = 1; i <= 3; i++) {
+      fresh.pass(Duration.ofMillis(200));
+      fresh.datagramBeat(given, i);
+    }
+    long beaten = fresh.nowNanos;
+    while (fresh.verdict(first) == Verdict.ALIVE) {
+      fresh.pass(Duration.ofMillis(10));
+    }
+    return fresh.nowNanos - beaten;
+  }
+
+  @Test
+  void shouldJudgeTheFirstClientAfterARestAsIfItHadTickedAllTheTime() {
+    assertThat(shard.restNanos()).isGreaterThan(10 * TICK);
+    assertThat(suspectedNanos(shard.restNanos())).isEqualTo(suspectedNanos(TICK));
+  }
+
+  @Test
+  void shouldTickRarelyWhileItHoldsNobody() throws Exception {
+    Vertx vertx = Vertx.vertx();
+    ShardLoop alone = new ShardsFixture("n1", new RecordingStore()).shards.ofId(id);
+    try {
+      await(vertx.deployVerticle(alone));
+      awaitResting(alone, true);
+      ClientSpec spec = new ClientSpec(id, 0, 1, Transport.UDP, 200_000_000L, false);
+      await(alone.ask((clients, now) -> clients.shard().register(spec, now)));
+      awaitResting(alone, false);
+      await(alone.ask((clients, now) -> drop(clients)));
+      awaitResting(alone, true);
+    } finally {
+      await(vertx.close());
+    }
+  }
+
+  private boolean drop(ShardLoop clients) {
+    clients.shard().drop(clients.shard().rowOf(id));
+    return true;
+  }
+
+  private static void awaitResting(ShardLoop asked, boolean wanted) throws Exception {
+    long ends = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+    while (await(asked.ask((clients, now) -> clients.isResting())) != wanted) {
+      assertThat(System.nanoTime() - ends).as("resting=%s in time", wanted).isNegative();
+      Thread.sleep(5);
+    }
+  }
+
+  private static <T> T await(Future<T> future) throws Exception {
+    return future.toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void shouldSuspectASilentClient() {
+    tick(Duration.ofSeconds(4));
+    assertThat(parts.verdict(id)).isNotEqualTo(Verdict.ALIVE);
+  }
+
+  @Test
+  void shouldNotJudgeWhileTasksWaitThatMayHoldBeats() {
+    fallBehind();
+    tick(Duration.ofSeconds(4));
+    parts.turn();
+    beat();
+    assertThat(parts.events(id)).containsExactly("UNKNOWN ALIVE");
+  }
+
+  @Test
+  void shouldNotHoldUpItsLoopWithAllThatCameWhileItStoodStill() {
+    parts.nowNanos += 3_000_000_000L;
+    int[] ran = {0};
+    for (int i = 0; i < TASKS; i++) {
+      shard.offer(
+          (clients, now) -> {
+            ran[0]++;
+            LockSupport.parkNanos(5_000_000L);
+          });
+    }
+    // The first tick detects the delay.
+    tick(Duration.ofMillis(20));
+    assertThat(ran[0]).isBetween(1, TASKS - 1);
+    parts.turn();
+    tick(Duration.ofMillis(100));
+    assertThat(ran[0]).isEqualTo(TASKS);
+    assertThat(parts.verdict(id)).isEqualTo(Verdict.ALIVE);
+  }
+
+  @Test
+  void shouldJudgeAfterSomeSecondsHoweverMuchWaits() {
+    fallBehind();
+    for (int i = 0; i < 10; i++) {
+      tick(Duration.ofSeconds(4));
+      fallBehind();
+    }
+    assertThat(parts.verdict(id)).isNotEqualTo(Verdict.ALIVE);
+  }
+
+  @Test
+  void shouldRunCommandsInOrderThoughTheQueueIsFull() {
+    List<Integer> ran = new ArrayList<>();
+    while (shard.offer((loop, now) -> {})) {
+      // Fill to capacity.
+    }
+    shard.command((loop, now) -> ran.add(1));
+    shard.command((loop, now) -> ran.add(2));
+    parts.turn();
+    assertThat(ran).containsExactly(1, 2);
+    assertThat(parts.count("phial.shard.inbox.overflow")).isEqualTo(1);
+  }
+}

@@ -1,0 +1,137 @@
+package io.phial.node.owner;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.phial.core.placement.ViewCodec;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientRecordCodec;
+import io.phial.core.registry.Verdict;
+import io.phial.node.ClientEndpoints;
+import io.phial.node.api.ClientRow;
+import io.phial.node.api.ClientsAnswer;
+import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.Json;
+import io.phial.node.cluster.SharedValueDecoder;
+import io.phial.node.events.EventLine;
+import io.phial.node.events.EventOrigin;
+import io.phial.node.events.VerdictEvent;
+import io.phial.testkit.Fuzz;
+import io.vertx.core.buffer.Buffer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+/**
+ * Checks that data from the store, files and other nodes is either parsed or rejected as
+ * documented. A corrupt value must not stop a node.
+ */
+class StoredBytesFuzzTest {
+  private static final ClientRecord RECORD =
+      new ClientRecord(ShardsFixture.udp("sensor-1"), "n1", Verdict.ALIVE, 5, new byte[25], 9);
+  private static final VerdictEvent EVENT =
+      new VerdictEvent(1, VerdictEvent.Kind.CLIENT, "a", "ALIVE", "DEAD", "silent", 8.5, 3);
+
+  @Property(tries = 10_000)
+  void shouldReadRecordsOfClientsOrRefuseThem(@ForAll long seed) {
+    List<byte[]> valid = List.of(ClientRecordCodec.encode(RECORD));
+    Fuzz.check(
+        new Fuzz(seed).bytes(valid), SharedValueDecoder::decode, IllegalArgumentException.class);
+  }
+
+  @Property(tries = 2_000)
+  void shouldReadViewsOrRefuseThem(@ForAll long seed) {
+    List<byte[]> valid = List.of(ViewCodec.encode(ShardsFixture.view("n1", "n2", "n3")));
+    Fuzz.check(
+        new Fuzz(seed).bytes(valid),
+        SharedValueDecoder::decodeView,
+        IllegalArgumentException.class);
+  }
+
+  @Property(tries = 10_000)
+  void shouldReadEventsOrRefuseThem(@ForAll long seed) {
+    EventOrigin origin = new EventOrigin("n1", 7, 8, 9, false);
+    List<byte[]> valid =
+        List.of(
+            EventLine.encode(EVENT).getBytes(UTF_8),
+            EventLine.encode(EVENT.withOrigin(origin)).getBytes(UTF_8));
+    Fuzz.check(
+        new Fuzz(seed).bytes(valid),
+        bytes -> {
+          VerdictEvent event = EventLine.decode(new String(bytes, UTF_8));
+          EventLine.encode(event);
+        },
+        IllegalArgumentException.class);
+  }
+
+  @Property(tries = 10_000)
+  void shouldReadQuestionsAndAnswersOfNodesOrRefuseThem(@ForAll long seed) {
+    List<byte[]> valid =
+        List.of(
+            Json.encode(new ClientsQuery(Verdict.DEAD, 10, "a", true)),
+            "{\"total\":2,\"partial\":true,\"clients\":[{\"id\":\"a\"}]}".getBytes(UTF_8),
+            "{\"id\":\"a\",\"verdict\":\"DEAD\",\"silenceMs\":5}".getBytes(UTF_8),
+            "null".getBytes(UTF_8));
+    byte[] bytes = new Fuzz(seed).bytes(valid);
+    Fuzz.check(
+        bytes,
+        json -> Json.decode(json, ClientsQuery.class).asLocal(),
+        IllegalArgumentException.class);
+    Fuzz.check(
+        bytes,
+        json -> {
+          String id = Json.decode(json, ClientRow.class).id();
+          Json.encode(id + id.length());
+        },
+        IllegalArgumentException.class);
+    Fuzz.check(
+        bytes,
+        json -> {
+          List<ClientRow> rows = Json.decode(json, ClientsAnswer.class).clients();
+          Json.encode(rows);
+        },
+        IllegalArgumentException.class);
+  }
+
+  @Property(tries = 10_000)
+  void shouldReadEndpointsOfNodesOrRefuseThem(@ForAll long seed) {
+    ClientEndpoints reach = new ClientEndpoints("10.0.0.1", 1, 2, 3, 4, 5, 6);
+    List<byte[]> valid = List.of(reach.encode().getBytes());
+    byte[] bytes = new Fuzz(seed).bytes(valid);
+    Fuzz.check(
+        bytes, body -> ClientEndpoints.decode(Buffer.buffer(body)), IllegalArgumentException.class);
+  }
+
+  @Property(tries = 5_000)
+  void shouldReadTheMemoryOfNodesOrRefuseIt(@ForAll long seed) {
+    SavedNodeState memory =
+        new SavedNodeState(
+            7, "era", 1, List.of(new SavedNodeState.Row(ShardsFixture.node("n1"), "ALIVE", 7)));
+    List<byte[]> valid = memory.encode();
+    Fuzz fuzz = new Fuzz(seed);
+    byte[] own = fuzz.bytes(valid);
+    Fuzz.check(
+        fuzz.bytes(valid), bytes -> SavedNodeState.decode(List.of(own, bytes)), IOException.class);
+  }
+
+  @Property(tries = 500)
+  void shouldReadAnyDamagedSnapshotFile(@ForAll long seed) throws IOException {
+    Path path = Files.createTempFile("phial-fuzz", ".snapshot");
+    try {
+      SnapshotFile file = new SnapshotFile(path, 1_000_000);
+      file.write(5, List.of(ClientRecordCodec.encode(RECORD), new byte[300]));
+      byte[] damaged = new Fuzz(seed).bytes(List.of(Files.readAllBytes(path)));
+      Fuzz.check(
+          damaged,
+          bytes -> {
+            Files.write(path, bytes);
+            file.read((index, entry) -> SharedValueDecoder.decode(entry));
+          },
+          IOException.class);
+    } finally {
+      Files.delete(path);
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package io.phial.node.query;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.node.NodeFixture;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.owner.SavedNodeState;
+import io.phial.node.owner.ShardsFixture;
+import io.vertx.core.Vertx;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A node that is not ready gets no new clients. If no node is ready, no beats arrive. */
+class ReadinessTest {
+  private final Vertx vertx = Vertx.vertx();
+  private final RecordingStore store = new RecordingStore();
+  private final ShardsFixture parts = new ShardsFixture("n1", store);
+  private GossipLoop.Snapshot gossip = gossip(false, true);
+  private final ClusterQueries queries =
+      new ClusterQueries(
+          vertx,
+          "test",
+          parts.slotOwners,
+          parts.shards,
+          new ClusterBackend(store, parts.bus, null),
+          ShardsFixture.members(() -> gossip),
+          () -> new SavedNodeState(0, "", List.of()),
+          () -> List.of("a problem"));
+
+  @AfterEach
+  void close() throws Exception {
+    NodeFixture.await(vertx.close());
+  }
+
+  private static GossipLoop.Snapshot gossip(boolean impaired, boolean majority) {
+    return new GossipLoop.Snapshot(List.of(), impaired, majority, 1);
+  }
+
+  private boolean isReady() {
+    return queries.ready().result().isOk();
+  }
+
+  @Test
+  void shouldNotBeReadyBeforeAViewNamesIt() {
+    assertThat(isReady()).isFalse();
+    parts.adopt(ShardsFixture.view("n2", "n3"));
+    assertThat(isReady()).isFalse();
+    parts.adopt(ShardsFixture.view("n1", "n2", "n3"));
+    assertThat(isReady()).isTrue();
+  }
+
+  @Test
+  void shouldStayReadyWhenTheStoreIsAwayFromAll() {
+    parts.adopt(ShardsFixture.view("n1", "n2", "n3"));
+    store.away = true;
+    assertThat(isReady()).isTrue();
+  }
+
+  @Test
+  void shouldLeaveClientsToTheOthersWhileItIsIllAndTheyAreThere() {
+    parts.adopt(ShardsFixture.view("n1", "n2", "n3"));
+    gossip = gossip(true, true);
+    assertThat(isReady()).isFalse();
+    gossip = gossip(true, false);
+    assertThat(isReady()).as("the last one of three").isTrue();
+  }
+}

@@ -1,0 +1,136 @@
+package io.phial.node.query;
+
+import static io.phial.node.owner.ShardsFixture.idOf;
+import static io.phial.node.owner.ShardsFixture.node;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.core.placement.View;
+import io.phial.node.NodeFixture;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.events.EventJournal;
+import io.phial.node.events.EventOrigin;
+import io.phial.node.events.StatusFeed;
+import io.phial.node.events.StatusFeed.Present;
+import io.phial.node.events.StatusFeed.Status;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.gossip.GossipLoop;
+import io.phial.node.owner.SavedNodeState;
+import io.phial.node.owner.ShardsFixture;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A cluster-wide result is complete only if every node that may have clients responded. */
+class WholeAnswersTest {
+  private static final Duration SOON = Duration.ofMillis(20);
+
+  private final Vertx vertx = Vertx.vertx();
+  private final RecordingStore store = new RecordingStore();
+  private final ShardsFixture first = new ShardsFixture("n1", store);
+  private final ShardsFixture second = new ShardsFixture("n2", store);
+  private final View view = ShardsFixture.view("n1", "n2");
+  private final String theirs = idOf(view, "n2", 0);
+  private List<Member> members = List.of();
+  private final ClusterQueries queries = queries(first);
+  private final EventJournal journal = new EventJournal(8);
+  private final ClusterStatusFeed status = new ClusterStatusFeed(journal, queries);
+
+  private ClusterQueries queries(ShardsFixture parts) {
+    return new ClusterQueries(
+        vertx,
+        "test",
+        parts.slotOwners,
+        parts.shards,
+        new ClusterBackend(store, parts.bus, null),
+        ShardsFixture.members(this::gossip),
+        () -> new SavedNodeState(0, "", List.of()),
+        List::of);
+  }
+
+  private GossipLoop.Snapshot gossip() {
+    return new GossipLoop.Snapshot(members, false, true, 1);
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    NodeFixture.await(vertx.close());
+  }
+
+  private void join() {
+    members =
+        Stream.of("n1", "n2")
+            .map(id -> new Member(node(id), 1, MemberState.ALIVE, 0, 0, 0, true, ""))
+            .toList();
+  }
+
+  private Present answer(Future<Present> question) {
+    for (int i = 0; i < 4; i++) {
+      first.pass(SOON);
+      second.pass(SOON);
+    }
+    assertThat(question.isComplete()).isTrue();
+    return question.result();
+  }
+
+  private void assertWhole(boolean isWhole, String... ids) {
+    Present one = answer(status.one(theirs));
+    Present all = answer(status.page("", 10));
+    for (Present present : List.of(one, all)) {
+      assertThat(present.statuses()).extracting(Status::id).containsExactly(ids);
+      assertThat(present.isWhole()).isEqualTo(isWhole);
+    }
+    assertThat(answer(status.page("", 0)).isWhole()).isEqualTo(isWhole);
+  }
+
+  @Test
+  void shouldBeWholeOnceAllNodesOfTheViewAnswer() {
+    queries(second).serve();
+    second.adopt(view);
+    second.register(ShardsFixture.udp(theirs));
+    assertWhole(false);
+    first.adopt(view);
+    assertWhole(false);
+    join();
+    assertWhole(false);
+    first.bus.others.put("n2", second.bus);
+    assertWhole(true, theirs);
+  }
+
+  @Test
+  void shouldNotBeWholeWhileClientsAreTakenOver() {
+    first.adopt(view);
+    join();
+    first.bus.others.put("n2", second.bus);
+    queries(second).serve();
+    assertWhole(false);
+    store.holding = true;
+    second.adopt(view);
+    assertWhole(false);
+    store.answer();
+    assertWhole(true);
+  }
+
+  @Test
+  void shouldNotTakeForAChangeWhatTheLogToldLate() {
+    journal.caughtUp(0);
+    long begin = status.position();
+    journal.tell(change(2, "ALIVE"));
+    journal.append(0, change(1, "DEAD"), true);
+    StatusFeed.Changes changes = status.read(begin, 9);
+    assertThat(changes.changes()).extracting(Status::verdict).containsExactly("ALIVE");
+    assertThat(changes.missed()).as("the present has to be asked for").isEqualTo(1);
+    assertThat(status.read(changes.next(), 9).next()).isEqualTo(changes.next());
+  }
+
+  private static VerdictEvent change(long number, String to) {
+    return new VerdictEvent(1, VerdictEvent.Kind.CLIENT, "c", "SUSPECT", to, "why", 0, 0)
+        .withOrigin(new EventOrigin("n2", 1, number, 1, false));
+  }
+}
