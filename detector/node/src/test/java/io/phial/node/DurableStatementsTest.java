@@ -183,18 +183,6 @@ class DurableStatementsTest {
   }
 
   @Test
-  void shouldKeepTheFilesWhenANodeStopsBeforeItHasRestoredThem() throws Exception {
-    start(directory, Map.of());
-    send("PUT", "job", JOB);
-    send("PUT", "plain", PLAIN);
-    stop();
-    await(new PhialNode(config("n1", Map.of("node.data-dir", directory.toString())), "t").stop());
-    start(directory, Map.of());
-    assertThat(verdict("plain")).isIn("UNKNOWN", "ALIVE");
-    assertThat(verdict("job")).isEqualTo("ALIVE");
-  }
-
-  @Test
   void shouldRestoreJobsFirstAndShowTheLoss() throws Exception {
     start(directory, Map.of());
     send("PUT", "job", JOB);

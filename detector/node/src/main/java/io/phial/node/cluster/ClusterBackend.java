@@ -40,9 +40,9 @@ public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentK
     CurrentKeyRing keys = ring == null ? null : new CurrentKeyRing(ring, () -> GossipSeal.salt(id));
 
     if (config.cluster().view() == ViewStoreKind.EMBEDDED) {
+      int recordsMax = NodeConfig.withReserve(config.clients().max());
       SingleNodeCluster embedded =
-          new SingleNodeCluster(
-              id, vertx, config.clients().max(), config.events().capacity(), meters);
+          new SingleNodeCluster(id, vertx, recordsMax, config.events().capacity(), meters);
       return new ClusterBackend(embedded, embedded, keys);
     }
     HazelcastCluster hazelcast =

@@ -322,4 +322,9 @@ public record NodeConfig(
    * @param librariesLevel minimum severity for libraries
    */
   public record Log(LogFormat format, LogLevel level, LogLevel librariesLevel) {}
+
+  /** Adds a reserve to {@code clients.max}, so that two full nodes can take over a third. */
+  public static int withReserve(int clientsMax) {
+    return clientsMax + clientsMax / 2;
+  }
 }

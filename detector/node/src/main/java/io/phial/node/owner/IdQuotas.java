@@ -10,6 +10,7 @@ import io.phial.core.report.Caller;
 import io.phial.core.report.Reply.Refused;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.Xxh64;
+import io.phial.node.config.NodeConfig;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.node.sockets.SourceAddress;
 import java.net.InetAddress;
@@ -56,15 +57,10 @@ final class IdQuotas {
 
   IdQuotas(int clientsMax, long seed, MeterRegistry meters) {
     this.registeredMax = clientsMax;
-    this.totalMax = withReserve(clientsMax);
+    this.totalMax = NodeConfig.withReserve(clientsMax);
     this.seed = seed;
     this.refused = meters.counter("phial.registrations.over.quota");
     this.withoutCohort = meters.counter("phial.registrations.sharing.cohort");
-  }
-
-  /** Adds a reserve to {@code clientsMax}, so that two full nodes can take over a third. */
-  static int withReserve(int clientsMax) {
-    return clientsMax + clientsMax / 2;
   }
 
   private static final class Quota {

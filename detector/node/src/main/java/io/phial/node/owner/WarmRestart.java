@@ -110,7 +110,7 @@ public final class WarmRestart {
     this.enabled = !dataDir.isEmpty();
     Path directory = Path.of(enabled ? dataDir : ".");
     this.nodesFile = new SnapshotFile(directory.resolve("nodes.snapshot"), Placement.NODES_MAX + 1);
-    int recordsMax = IdQuotas.withReserve(config.clients().max());
+    int recordsMax = NodeConfig.withReserve(config.clients().max());
     this.clientsFile = new SnapshotFile(directory.resolve("clients.snapshot"), recordsMax);
     this.failed = Counter.builder("phial.snapshots.failed").register(meters);
     this.lost = Counter.builder("phial.snapshots.records.lost").register(meters);

@@ -96,7 +96,8 @@ class SnapshotRecoveryTest {
     save(100);
     assertThat(parts.count("phial.snapshots.failed")).isZero();
     assertThat(restored(100)).isEqualTo(CLIENTS);
-    assertThat(directory.toFile().list()).containsOnly("nodes.snapshot", "clients.snapshot");
+    assertThat(directory.toFile().list())
+        .containsOnly("nodes.snapshot", "clients.snapshot", "clients.journal");
   }
 
   @Test
@@ -111,7 +112,12 @@ class SnapshotRecoveryTest {
   void shouldLoseOnlyTheDamagedRecord() throws Exception {
     save(CLIENTS);
     damage();
-    assertThat(restored(CLIENTS)).isEqualTo(CLIENTS - 1);
+    WarmRestart warm = started(CLIENTS);
+    store.records.clear();
+    store.marks.clear();
+    await(warm.revive());
+    assertThat(store.records).hasSize(CLIENTS - 1);
+    assertThat(warm.problems()).singleElement().asString().contains("clients.snapshot is damaged");
     assertThat(parts.count(LOST)).isEqualTo(1);
   }
 

@@ -8,6 +8,7 @@ import io.phial.core.placement.View;
 import io.phial.node.cluster.RecordingStore;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.gossip.GossipLoop;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -49,11 +50,15 @@ class SnapshotRoundsTest {
   }
 
   private WarmRestart restarted() throws Exception {
+    return restarted(parts);
+  }
+
+  private WarmRestart restarted(ShardsFixture node) throws Exception {
     NodeConfig config =
         ShardsFixture.config(Map.of("node.id", "n1", "node.data-dir", directory.toString()));
     WarmRestart next =
         new WarmRestart(
-            vertx, config, parts.shards, store, () -> GossipLoop.Snapshot.NONE, parts.meters);
+            vertx, config, node.shards, store, () -> GossipLoop.Snapshot.NONE, node.meters);
     await(next.load());
     return next;
   }
@@ -87,6 +92,25 @@ class SnapshotRoundsTest {
           return parts.count("phial.snapshots.failed") > 0;
         });
     assertThat(written()).isEqualTo(5);
+  }
+
+  @Test
+  void shouldKeepTheSnapshotWhileTheShardsHaveNotLoadedTheirClients() throws Exception {
+    written();
+    saveAll(warm, parts);
+    ShardsFixture loading = new ShardsFixture("n1", new RecordingStore());
+    saveAll(restarted(loading), loading);
+    assertThat(new SnapshotFile(file, 100).read((index, entry) -> entry).entries()).hasSize(5);
+  }
+
+  private static void saveAll(WarmRestart files, ShardsFixture node) throws Exception {
+    Future<?> saved = files.saveAll();
+    until(
+        "the last write",
+        () -> {
+          node.turn();
+          return saved.isComplete();
+        });
   }
 
   private static void overload(ShardLoop shard) {
