@@ -52,7 +52,6 @@ public final class Router {
   private static final long CONFIRMATION_NANOS = 8 * SECOND;
   private static final long RETRY_NANOS = 250 * MILLI;
   private static final int REPEATED_OPENS_PER_TICK = 2_000;
-  private static final Consumer<Reply> NOBODY = reply -> {};
 
   /** What the router asks its node to do. */
   public interface Actions {
@@ -117,7 +116,7 @@ public final class Router {
 
     void answer(Reply reply) {
       Consumer<Reply> waiting = handler;
-      handler = NOBODY;
+      handler = ignored -> {};
       waiting.accept(reply);
     }
   }
@@ -331,7 +330,7 @@ public final class Router {
       request(
           new Report.Closed(connection.sender(), Report.Closed.Cause.REDIRECTED),
           0,
-          NOBODY,
+          ignored -> {},
           nowNanos);
     }
     connection.listener.refused(refusal);

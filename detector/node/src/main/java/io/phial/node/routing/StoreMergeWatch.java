@@ -31,9 +31,9 @@ final class StoreMergeWatch {
   void onView(@Nullable View previous, View next) {
     nodes = next.nodes().size();
     boolean mayMerge =
-        previous == null || previous.nodes().size() == 1
+        (previous == null || previous.nodes().size() == 1)
             ? nodes > 1
-            : next.epoch() == previous.epoch() && nodes > previous.nodes().size();
+            : (next.epoch() == previous.epoch() && nodes > previous.nodes().size());
     if (mayMerge) {
       checkLater(round.incrementAndGet(), false);
     }
