@@ -46,30 +46,35 @@ class PartitionVisibilityTest {
   }
 
   @Test
-  void shouldGiveTheSilentAFullGraceAfterTheCutIsMended() {
-    int row = beating("a", 77);
-    f.shard.onCut(f.now + SECOND / 2);
-    f.pass(5 * SECOND);
-    assertThat(f.last().to()).isEqualTo(SUSPECT);
-    f.shard.onMended(SETTLE, true, f.now);
-    f.pass(SETTLE + 4 * SECOND);
-    assertThat(f.verdicts("a")).containsExactly(ALIVE, SUSPECT);
-    f.shard.onBeat(row, 90, f.now);
-    assertThat(f.last().to()).isEqualTo(ALIVE);
+  void shouldGiveTheSilentOneMoreIntervalAfterTheCutIsMended() {
+    long[] deadNanos = new long[2];
+    for (int mended = 0; mended < 2; mended++) {
+      ShardFixture own = new ShardFixture();
+      own.beat(own.register(ShardFixture.udp("a", 77)), 1, 30, SECOND);
+      long last = own.now;
+      own.shard.onCut(own.now + SECOND / 2);
+      own.pass(2 * SECOND);
+      if (mended == 1) {
+        own.shard.onMended(SETTLE, true, own.now);
+      }
+      own.pass(60 * SECOND);
+      assertThat(own.last().to()).isEqualTo(DEAD);
+      deadNanos[mended] = own.last().atNanos() - last;
+    }
+    assertThat(deadNanos[1] - deadNanos[0]).isBetween(SECOND * 9 / 10, SECOND * 11 / 10);
   }
 
   @Test
-  void shouldConvictWithoutADoubtWhoStaysSilentAfterTheCutIsMended() {
+  void shouldKeepADeathPartialUntilTheCutHasSettled() {
     int row = beating("a", 77);
     f.shard.onCut(f.now + SECOND / 2);
     f.pass(5 * SECOND);
-    long mended = f.now;
     f.shard.onMended(SETTLE, true, f.now);
-    f.pass(60 * SECOND);
+    f.pass(SETTLE - SECOND);
     assertThat(f.last().to()).isEqualTo(DEAD);
-    assertThat(f.last().atNanos() - mended).isBetween(SETTLE + 4 * SECOND, SETTLE + 15 * SECOND);
+    assertThat(f.shard.isOutOfSight(row)).isTrue();
+    f.pass(2 * SECOND);
     assertThat(f.shard.isOutOfSight(row)).isFalse();
-    assertThat(f.last().reason()).doesNotContain("no beat received since");
   }
 
   @Test
@@ -84,21 +89,20 @@ class PartitionVisibilityTest {
   }
 
   @Test
-  void shouldGiveTheTakenOverAFullGraceAfterTheCutIsMended() {
+  void shouldKeepTheDeathOfTheTakenOverPartialAfterTheCutIsMended() {
     ClientRecord record = new ClientRecord(ShardFixture.udp("a", 77), "n4", ALIVE, 0, new byte[0]);
     f.shard.onCut(f.now);
-    f.shard.restore(record, 0, f.now, 0);
+    int row = f.shard.restore(record, 0, f.now, 0);
     f.pass(9 * SECOND);
     assertThat(f.verdicts("a")).containsExactly(UNKNOWN, SUSPECT);
     f.shard.onMended(SETTLE, true, f.now);
     f.pass(SETTLE + 6 * SECOND);
-    assertThat(f.verdicts("a")).containsExactly(UNKNOWN, SUSPECT);
-    f.pass(30 * SECOND);
+    assertThat(f.shard.isOutOfSight(row)).isTrue();
     assertThat(f.last().to()).isEqualTo(DEAD);
   }
 
   @Test
-  void shouldNotConvictTheDisconnectedBeforeTheCutHasSettled() {
+  void shouldKeepTheDeathOfTheDisconnectedPartialUntilTheCutHasSettled() {
     int row = f.register(ShardFixture.tcp("b", false, SECOND));
     f.beat(row, -1, 30, SECOND);
     f.shard.onCut(f.now + SECOND / 2);
@@ -107,7 +111,8 @@ class PartitionVisibilityTest {
     assertThat(f.last().to()).isEqualTo(SUSPECT);
     f.shard.onMended(SETTLE, true, f.now);
     f.pass(SETTLE - SECOND);
-    assertThat(f.last().to()).isEqualTo(SUSPECT);
+    assertThat(f.last().to()).isEqualTo(DEAD);
+    assertThat(f.shard.isOutOfSight(row)).isTrue();
   }
 
   @Test

@@ -61,8 +61,8 @@ class ClientProfilesTest {
   @Example
   void shouldIgnoreALaxerOrReservedProfile() throws Exception {
     ClientProfiles profiles = withCeilings();
-    assertThat(declared(profiles, "a", 1, "iot").profile()).isZero();
-    assertThat(declared(profiles, "a", 1, "shop").profile()).isZero();
+    assertThat(declared(profiles, "a", 1, "iot").profile()).isEmpty();
+    assertThat(declared(profiles, "a", 1, "shop").profile()).isEmpty();
     assertThat(profiles.refuseDatagrams(declared(profiles, "shop/a", 6, "im")))
         .isEqualTo(new Reply.Refused("above profiles.shop.silence-max of 10s", 60_000));
   }

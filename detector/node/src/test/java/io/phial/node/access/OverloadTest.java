@@ -102,7 +102,7 @@ class OverloadTest {
     switch (word) {
       case "hello" -> {
         LockSupport.parkNanos(30_000_000);
-        guard.trust(channel);
+        guard.trust(channel, "");
       }
       case "token" -> guard.authenticate(channel, word, checked -> {});
       case "stall" -> stallEnds.join();

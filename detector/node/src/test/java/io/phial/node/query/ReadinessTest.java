@@ -27,7 +27,7 @@ class ReadinessTest {
           parts.shards,
           new ClusterBackend(store, parts.bus, null),
           ShardsFixture.members(() -> gossip),
-          () -> new SavedNodeState(0, "", List.of()),
+          () -> new SavedNodeState(0, "", 0, List.of()),
           () -> List.of("a problem"));
 
   @AfterEach

@@ -50,7 +50,7 @@ class WholeAnswersTest {
         parts.shards,
         new ClusterBackend(store, parts.bus, null),
         ShardsFixture.members(this::gossip),
-        () -> new SavedNodeState(0, "", List.of()),
+        () -> new SavedNodeState(0, "", 0, List.of()),
         List::of);
   }
 

@@ -19,7 +19,7 @@ class SessionParametersTest {
     "12, 10, 12, false"
   })
   void shouldTellByAPingWhichKeepAliveAClientKeeps(int asked, int told, int idle, boolean isTold) {
-    SessionParameters terms = new SessionParameters(true, told, asked, 0);
+    SessionParameters terms = new SessionParameters(true, told, asked, "");
     assertThat(terms.isTold(idle * 1_000_000_000L)).isEqualTo(isTold);
     assertThat(terms.patienceSeconds()).isEqualTo(asked);
   }
