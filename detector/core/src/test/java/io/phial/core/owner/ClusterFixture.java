@@ -1,0 +1,579 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
+import io.phial.core.placement.Placement;
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSnapshot;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Profile;
+import io.phial.core.registry.Shard;
+import io.phial.core.registry.ShardOptions;
+import io.phial.core.registry.SharedCapacity;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import io.phial.core.registry.VerdictChange;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Message;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.core.routing.ConnectionListener;
+import io.phial.core.routing.RoutedConnection;
+import io.phial.core.routing.Router;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.NodeInfo;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.core.wire.StreamPacket;
+import io.phial.core.wire.Tickets;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Three nodes with links and a store in memory. Time moves only when the test moves it. */
+final class ClusterFixture {
+  private static final View FIRST_VIEW = Placement.compute(infos("n1", "n2", "n3"), null);
+
+  /** A client that n1 owns at first, and n2 when n1 is gone. */
+  static final String ID = id(0);
+
+  static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);
+
+  private static final Profile ADAPTIVE =
+      new Profile(
+          "adaptive", SECOND / 2, 10 * SECOND, 6 * SECOND, 4, 8, 4, SECOND, 0, 64, 1, List.of());
+  private static final ShardOptions OPTIONS =
+      ShardOptions.defaults().withProfiles(List.of(ADAPTIVE));
+
+  /** While the store is slow or away, writes wait. Reads wait too, or fail if it is away. */
+  enum Store {
+    UP,
+    SLOW,
+    AWAY
+  }
+
+  /** A published verdict. */
+  record Event(String judge, VerdictChange change, boolean isPartial) {}
+
+  final Map<String, ClientRecord> records = new TreeMap<>();
+  final List<Event> events = new ArrayList<>();
+  final Map<String, Takeover.LastEvent> lastEvents = new HashMap<>();
+  Store store = Store.UP;
+  View view = FIRST_VIEW;
+
+  /** The clock wraps during most tests. */
+  long now = Long.MAX_VALUE - 9 * SECOND;
+
+  private final long startNanos = now;
+  private final Map<String, Node> nodes = new TreeMap<>();
+  private final Set<String> dead = new HashSet<>();
+  private final Set<List<String>> cuts = new HashSet<>();
+
+  final Node n1 = start("n1");
+  final Node n2 = start("n2");
+  final Node n3 = start("n3");
+
+  ClusterFixture() {
+    gossip();
+    adopt(view);
+    pass(1_000);
+  }
+
+  /** Returns another client that has the owners of {@link #ID}. */
+  static String id(int number) {
+    View second = Placement.compute(infos("n2", "n3"), FIRST_VIEW);
+    return IntStream.iterate(0, i -> i + 1)
+        .mapToObj(i -> "c" + i)
+        .filter(id -> FIRST_VIEW.owner(Slots.slotOf(id)).id().equals("n1"))
+        .filter(id -> second.owner(Slots.slotOf(id)).id().equals("n2"))
+        .skip(number)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static List<NodeInfo> infos(String... ids) {
+    Endpoint any = new Endpoint("10.0.0.1", 1);
+    return Stream.of(ids).map(id -> new NodeInfo(id, "", any, any, any, any, 100)).toList();
+  }
+
+  static ClientSpec udp(long incarnation) {
+    return udp(ID, incarnation);
+  }
+
+  static ClientSpec udp(String id, long incarnation) {
+    return new ClientSpec(id, 0, incarnation, Transport.UDP, SECOND, false);
+  }
+
+  static ClientSpec tcp(long incarnation) {
+    return new ClientSpec(ID, 0, incarnation, Transport.TCP, SECOND, false);
+  }
+
+  /** Makes a job that is DEAD 30 s after its last beat. */
+  static ClientSpec job(ClientSpec spec) {
+    return spec.withSession(0, 20 * SECOND).withGrace(10 * SECOND);
+  }
+
+  static Report http(ClientSpec spec) {
+    return http(spec, 0);
+  }
+
+  static Report http(ClientSpec spec, int quietMillis) {
+    return new Report.DeclaredBeat(spec, Caller.UNKNOWN, "http", new byte[0], quietMillis);
+  }
+
+  static Report goodbye() {
+    return new Report.Goodbye(new Sender.Named(ID), "");
+  }
+
+  /** Starts a node without a view, in place of any earlier one with this id. */
+  Node start(String id) {
+    Node node = new Node(id);
+    nodes.put(id, node);
+    dead.remove(id);
+    return node;
+  }
+
+  /** Tells all nodes who is DEAD. */
+  void gossip() {
+    List<Member> members =
+        infos(nodes.keySet().toArray(String[]::new)).stream()
+            .map(
+                node ->
+                    new Member(
+                        node,
+                        1,
+                        dead.contains(node.id()) ? MemberState.DEAD : MemberState.ALIVE,
+                        0,
+                        0,
+                        0,
+                        true,
+                        ""))
+            .toList();
+    running().forEach(node -> node.router.onMembers(members, now));
+  }
+
+  /** Returns the next view with these nodes, which nobody has yet. */
+  View next(String... ids) {
+    return Placement.compute(infos(ids), view);
+  }
+
+  /** Returns the next view, in which n1 gives its slots to n2 and keeps running. */
+  View drained() {
+    return Placement.giveUp(view, "n1", 0, Set.of("n2"));
+  }
+
+  /** Applies a view on all running nodes except the given ones. */
+  void adopt(View next, Node... late) {
+    view = next;
+    running().stream()
+        .filter(node -> !List.of(late).contains(node))
+        .forEach(node -> node.takeover.onView(next, now));
+    pass(10);
+  }
+
+  /** Stops a node, declares it DEAD and gives its slots to the others. */
+  void kill(Node node) {
+    node.isFrozen = true;
+    dead.add(node.id);
+    gossip();
+    adopt(
+        next(
+            view.nodes().stream()
+                .map(NodeInfo::id)
+                .filter(id -> !id.equals(node.id))
+                .toArray(String[]::new)));
+  }
+
+  /** Drops all packets in one direction. */
+  void cut(Node from, Node to) {
+    cuts.add(List.of(from.id, to.id));
+  }
+
+  void heal() {
+    cuts.clear();
+  }
+
+  private List<Node> running() {
+    return nodes.values().stream().filter(node -> !node.isFrozen).toList();
+  }
+
+  void pass(long millis) {
+    List<Node> running = running();
+    for (long left = millis; left > 0; left -= 10) {
+      now += 10 * MILLI;
+      running.forEach(node -> node.owner.onTick(node.router.lagNanos(now), now));
+      do {
+        running.forEach(Node::turn);
+      } while (running.stream().anyMatch(node -> !node.tasks.isEmpty()));
+    }
+  }
+
+  /** Runs an action once a second. */
+  void everySecond(int times, Runnable action) {
+    for (int i = 0; i < times; i++) {
+      pass(990);
+      action.run();
+    }
+  }
+
+  /** Returns the node that should judge {@link #ID}. */
+  Node owner() {
+    return nodes.get(view.owner(Slots.slotOf(ID)).id());
+  }
+
+  @Nullable Verdict verdict() {
+    return owner().verdict(ID);
+  }
+
+  List<Verdict> verdicts() {
+    return verdicts(ID);
+  }
+
+  /** Returns the published verdicts about a client. */
+  List<Verdict> verdicts(String id) {
+    return events.stream()
+        .map(Event::change)
+        .filter(change -> change.id().equals(id))
+        .map(VerdictChange::to)
+        .toList();
+  }
+
+  Event lastEvent() {
+    return events.get(events.size() - 1);
+  }
+
+  /** One node with one shard. */
+  final class Node implements Router.Actions, Takeover.Actions, Owner.Actions {
+    final String id;
+    final Router router;
+    final Owner owner;
+    final Takeover takeover;
+    final List<Router.Outcome> outcomes = new ArrayList<>();
+
+    /** What the owners asked this node to tell its datagram clients. */
+    final List<Reply> notices = new ArrayList<>();
+
+    final Map<String, ClientRecord> unwritten = new HashMap<>();
+    boolean isFrozen;
+    boolean isQueueFull;
+    Reply.@Nullable Refused admission;
+    String payload = "";
+    int saves;
+
+    private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+    private final ArrayDeque<Runnable> storeCalls = new ArrayDeque<>();
+    private final Map<String, List<PastVerdict>> histories = new HashMap<>();
+
+    private Node(String id) {
+      this.id = id;
+      router = new Router(id, epochMillisAt(now) * 1_000, 100, 1 << 20, this, now);
+      owner = new Owner(id, OPTIONS, SharedCapacity.OWN, new SplittableRandom(now), this, now);
+      takeover = new Takeover(id, 1, 0, router, this);
+    }
+
+    private void turn() {
+      while (!tasks.isEmpty()) {
+        tasks.remove().run();
+      }
+      if (store == Store.UP) {
+        records.putAll(unwritten);
+        unwritten.clear();
+        while (!storeCalls.isEmpty()) {
+          storeCalls.remove().run();
+        }
+      }
+      router.flush(0, now);
+      takeover.onTick(now);
+    }
+
+    @Nullable Verdict verdict(String client) {
+      int row = owner.shard().rowOf(client);
+      return row == Shard.NONE ? null : owner.shard().verdict(row);
+    }
+
+    ClientSnapshot snapshot() {
+      return owner.shard().snapshot(owner.shard().rowOf(ID), now);
+    }
+
+    /** Saves the record of {@link #ID}, as a node does from time to time. */
+    void checkpoint() {
+      save(owner.record(owner.shard().rowOf(ID), now), 0);
+      pass(10);
+    }
+
+    /** Sends a request. The list gets its reply, now or later. */
+    List<Reply> request(Report report) {
+      return request(report, 0);
+    }
+
+    List<Reply> request(Report report, long waitedNanos) {
+      List<Reply> replies = new ArrayList<>();
+      router.request(report, waitedNanos, replies::add, now);
+      pass(10);
+      return replies;
+    }
+
+    void send(Report report) {
+      router.send(report, 0, now);
+      pass(10);
+    }
+
+    int register(ClientSpec spec) {
+      return ((Reply.Applied) request(new Report.Register(spec, Caller.UNKNOWN)).get(0)).session();
+    }
+
+    void beat(int session, int sequence) {
+      beat(new Sender.Datagram(session, Tickets.NONE, sequence));
+    }
+
+    void beat(Sender.Datagram from) {
+      if (view.owner(from.slot()).id().equals(id)) {
+        owner.onLocalBeats(
+            new int[] {from.session()},
+            new long[] {from.ticket()},
+            new int[] {from.sequence()},
+            1,
+            now);
+        pass(10);
+      } else {
+        send(new Report.Beat(from, new byte[0]));
+      }
+    }
+
+    List<Reply> goodbye(int session, int sequence) {
+      return request(new Report.Goodbye(new Sender.Datagram(session, Tickets.NONE, sequence), ""));
+    }
+
+    List<Reply> quiet(int session, int sequence, int millis) {
+      return request(
+          new Report.Quiet(new Sender.Datagram(session, Tickets.NONE, sequence), millis));
+    }
+
+    Connection connect(ClientSpec spec) {
+      return connect(spec, 0);
+    }
+
+    Connection connect(ClientSpec spec, long waitedNanos) {
+      Connection connection = new Connection(this, spec, now - waitedNanos);
+      router.open(connection.routed, spec, waitedNanos, reply -> {}, now);
+      pass(10);
+      return connection;
+    }
+
+    @Override
+    public boolean deliver(Delivery delivery) {
+      if (delivery.report() instanceof Report.Handover) {
+        takeover.onHandoverRequest(delivery);
+        return true;
+      }
+      return !isQueueFull && tasks.add(() -> owner.onDelivery(delivery, now));
+    }
+
+    @Override
+    public void onAccessNodeLost(String node) {
+      tasks.add(() -> owner.onAccessNodeLost(node, now));
+    }
+
+    @Override
+    public void onNotice(Sender.Datagram to, Reply reply) {
+      notices.add(reply);
+    }
+
+    @Override
+    public void transmit(String node, StreamPacket packet) {
+      Node to = nodes.get(node);
+      if (!cuts.contains(List.of(id, node))) {
+        to.tasks.add(() -> to.router.onPacket(packet, now));
+      }
+    }
+
+    @Override
+    public void reconnect(String node) {}
+
+    @Override
+    public void count(Router.Outcome outcome) {
+      outcomes.add(outcome);
+    }
+
+    @Override
+    public void run(int shard, ObjLongConsumer<Owner> task) {
+      tasks.add(() -> task.accept(owner, now));
+    }
+
+    @Override
+    public void read(long load, BitSet slots) {
+      if (store == Store.AWAY) {
+        tasks.add(() -> takeover.onReadFailed(load, now));
+        return;
+      }
+      storeCalls.add(
+          () ->
+              takeover.onRecords(
+                  load, takeover.byShard(List.copyOf(records.values())), Map.copyOf(lastEvents)));
+    }
+
+    @Override
+    public void handOver(Delivery request) {
+      tasks.add(() -> storeCalls.add(() -> takeover.onHandedOver(request, now)));
+    }
+
+    @Override
+    public void send(String node, Message message) {
+      tasks.add(() -> router.reply(node, message, now));
+    }
+
+    @Override
+    public void publish(VerdictChange change, long incarnation, boolean isPartial, long nowNanos) {
+      if (!change.isHandover()) {
+        var past =
+            new PastVerdict(
+                epochMillisAt(nowNanos), change.to(), change.evidence(), change.reason());
+        events.add(new Event(id, change, isPartial));
+        lastEvents.put(change.id(), new Takeover.LastEvent(id, past));
+        histories.put(change.id(), List.of(past));
+      }
+    }
+
+    @Override
+    public void save(ClientRecord record, long statement) {
+      saves++;
+      String client = record.spec().id();
+      unwritten.put(client, record.withHistory(histories.getOrDefault(client, List.of())));
+      if (statement != 0) {
+        storeCalls.add(() -> owner.onSaved(statement, now));
+      }
+    }
+
+    @Override
+    public void onRestored(ClientRecord record) {
+      histories.put(record.spec().id(), record.history());
+    }
+
+    @Override
+    public Reply.@Nullable Refused register(
+        ClientSpec spec, Caller caller, boolean mayBeKnown, long nowNanos) {
+      owner.shard().register(spec, nowNanos);
+      return null;
+    }
+
+    @Override
+    public Reply.@Nullable Refused admit(String client) {
+      return admission;
+    }
+
+    @Override
+    public void onPayload(String client, String protocol, byte[] bytes, long nowNanos) {
+      payload = new String(bytes, StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public SessionMasterSecret secret() {
+      return SECRET;
+    }
+
+    @Override
+    public long epochMillisAt(long nowNanos) {
+      return 1_800_000_000_000L + (nowNanos - startNanos) / MILLI;
+    }
+  }
+
+  /** A client's connection. */
+  final class Connection implements ConnectionListener {
+    final RoutedConnection routed;
+
+    /** What the node asked the connection to do. */
+    final List<String> calls = new ArrayList<>();
+
+    boolean isKeepAlive;
+    private final Node node;
+
+    private Connection(Node node, ClientSpec spec, long openedNanos) {
+      this.node = node;
+      this.routed = new RoutedConnection(spec, this, openedNanos);
+    }
+
+    void beat() {
+      if (view.owner(routed.sender().slot()).id().equals(node.id)) {
+        routed.onBeat(now);
+        node.owner.onLocalBeat(routed.spec().id(), routed.number(), now);
+        pass(10);
+      } else {
+        node.send(new Report.Beat(routed.sender(), new byte[0]));
+      }
+    }
+
+    List<Reply> goodbye() {
+      return node.request(new Report.Goodbye(routed.sender(), ""));
+    }
+
+    List<Reply> fail() {
+      return node.request(new Report.Failure(routed.sender(), ""));
+    }
+
+    List<Reply> quiet(int millis) {
+      return node.request(new Report.Quiet(routed.sender(), millis));
+    }
+
+    void close() {
+      close(Report.Closed.Cause.LOST);
+    }
+
+    void close(Report.Closed.Cause cause) {
+      node.request(new Report.Closed(routed.sender(), cause));
+    }
+
+    @Override
+    public void refused(Reply.Refused refusal) {
+      calls.add(refusal.reason());
+    }
+
+    @Override
+    public void replaced() {
+      calls.add("replaced");
+    }
+
+    @Override
+    public void recovered() {
+      calls.add("recovered");
+    }
+
+    @Override
+    public void interval(ClientSpec client, int millis) {
+      calls.add("interval " + millis);
+    }
+
+    @Override
+    public Caller caller() {
+      return Caller.UNKNOWN;
+    }
+
+    @Override
+    public String protocol() {
+      return "tcp";
+    }
+
+    @Override
+    public boolean isKeepAlive() {
+      return isKeepAlive;
+    }
+  }
+}

@@ -1,0 +1,123 @@
+package io.phial.core.owner;
+
+import static io.phial.core.owner.ClusterFixture.ID;
+import static io.phial.core.owner.ClusterFixture.goodbye;
+import static io.phial.core.owner.ClusterFixture.tcp;
+import static io.phial.core.owner.ClusterFixture.udp;
+import static io.phial.core.registry.Verdict.ALIVE;
+import static io.phial.core.registry.Verdict.DEAD;
+import static io.phial.core.registry.Verdict.SUSPECT;
+import static io.phial.core.report.Reply.APPLIED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.owner.ClusterFixture.Connection;
+import io.phial.core.routing.RoutedConnection;
+import io.phial.core.routing.Router;
+import java.lang.management.ManagementFactory;
+import com.sun.management.ThreadMXBean;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests verdicts while the reports of another node are overdue. */
+class HeldVerdictsTest {
+  private final ClusterFixture f = new ClusterFixture();
+
+  @Test
+  void shouldHoldVerdictsAndLearnNothingFromLateBeats() {
+    Connection client = f.n3.connect(tcp(1));
+    f.everySecond(30, client::beat);
+    f.cut(f.n3, f.n1);
+    f.cut(f.n3, f.n2);
+    f.everySecond(10, client::beat);
+    f.heal();
+    f.everySecond(3, client::beat);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    assertThat(f.n1.snapshot().beats()).isEqualTo(43);
+    f.pass(5_500);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldHoldNoLongerThanFifteenSeconds() {
+    Connection client = f.n3.connect(tcp(1));
+    f.everySecond(30, client::beat);
+    f.n3.isFrozen = true;
+    f.pass(15_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    f.pass(6_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+    assertThat(f.lastEvent().isPartial()).isTrue();
+  }
+
+  @Test
+  void shouldNotHoldVerdictsForAnIdleStream() {
+    f.n3.request(goodbye());
+    f.pass(11_000);
+    assertThat(List.of(f.n1, f.n2, f.n3)).allMatch(node -> node.router.isIdle());
+    f.n3.isFrozen = true;
+    f.n1.register(udp(1));
+    f.pass(10_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldTakeADetourAroundALinkThatIsCutInEitherDirection() {
+    Connection client = f.n3.connect(tcp(1));
+    for (Runnable cut : List.<Runnable>of(() -> f.cut(f.n3, f.n1), () -> f.cut(f.n1, f.n3))) {
+      cut.run();
+      f.everySecond(30, client::beat);
+      assertThat(client.quiet(1_000)).containsExactly(APPLIED);
+      f.heal();
+      f.everySecond(10, client::beat);
+      assertThat(f.n3.router.streams(f.now)).allMatch(stream -> stream.relay() == null);
+    }
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    assertThat(f.n2.outcomes).contains(Router.Outcome.RELAYED);
+  }
+
+  @Test
+  void shouldOpenAStreamThroughTheThirdNode() {
+    f.cut(f.n3, f.n1);
+    f.cut(f.n1, f.n3);
+    Connection client = f.n3.connect(tcp(1));
+    f.everySecond(20, client::beat);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldSendClientsToTheOwnerWhenThereIsNoThirdNode() {
+    f.kill(f.n2);
+    Connection client = f.n3.connect(tcp(1));
+    f.cut(f.n3, f.n1);
+    f.everySecond(3, client::beat);
+    assertThat(client.calls).containsExactly("owner not reached");
+    assertThat(f.n3.router.isRefusing(f.now)).isTrue();
+    Connection next = f.n1.connect(tcp(1));
+    f.heal();
+    f.everySecond(10, next::beat);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    assertThat(f.n3.router.isRefusing(f.now)).isFalse();
+  }
+
+  @Test
+  void shouldAllocateNothingForLocalBeats() {
+    RoutedConnection connection = f.n1.connect(tcp(1)).routed;
+    int[] sessions = {f.n1.register(udp(ClusterFixture.id(1), 1))};
+    long[] tickets = {ClusterFixture.SECRET.ticket(ClusterFixture.id(1), sessions[0])};
+    int[] sequences = {0};
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long bytes = 0;
+    for (int i = 1; i <= 600; i++) {
+      f.pass(1_000);
+      sequences[0] = i;
+      long before = threads.getCurrentThreadAllocatedBytes();
+      connection.onBeat(f.now);
+      f.n1.owner.onLocalBeat(ID, connection.number(), f.now);
+      f.n1.owner.onLocalBeats(sessions, tickets, sequences, 1, f.now);
+      bytes += i > 300 ? threads.getCurrentThreadAllocatedBytes() - before : 0;
+    }
+    // One object for each beat would be 4,800 bytes or more.
+    assertThat(bytes).isLessThan(2_000);
+    assertThat(f.n1.saves).isEqualTo(2);
+  }
+}

@@ -1,0 +1,312 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.SECOND;
+import static io.phial.core.owner.ClusterFixture.ID;
+import static io.phial.core.owner.ClusterFixture.goodbye;
+import static io.phial.core.owner.ClusterFixture.http;
+import static io.phial.core.owner.ClusterFixture.job;
+import static io.phial.core.owner.ClusterFixture.tcp;
+import static io.phial.core.owner.ClusterFixture.udp;
+import static io.phial.core.registry.Verdict.ALIVE;
+import static io.phial.core.registry.Verdict.DEAD;
+import static io.phial.core.registry.Verdict.LEFT;
+import static io.phial.core.registry.Verdict.SUSPECT;
+import static io.phial.core.report.Reply.APPLIED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.owner.ClusterFixture.Connection;
+import io.phial.core.owner.ClusterFixture.Store;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Reply.Status;
+import io.phial.core.report.Report;
+import io.phial.core.routing.Router;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests that a statement is confirmed only when it is safe, and that old news undoes none. */
+class StatementsTest {
+  private final ClusterFixture f = new ClusterFixture();
+
+  @Test
+  void shouldConfirmOnlyWhatTheStoreHas() {
+    f.n3.request(http(udp(1)));
+    f.store = Store.SLOW;
+    List<Reply> replies = f.n3.request(goodbye());
+    f.pass(2_000);
+    assertThat(f.verdict()).isEqualTo(LEFT);
+    assertThat(replies).isEmpty();
+    f.store = Store.UP;
+    f.pass(10);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.records.get(ID).verdict()).isEqualTo(LEFT);
+  }
+
+  @Test
+  void shouldAnswerAPlainBeatWithoutTheStore() {
+    f.store = Store.SLOW;
+    assertThat(f.n3.request(http(udp(1)))).containsExactly(APPLIED);
+  }
+
+  @Test
+  void shouldLetTheOwnerSufficeWhileTheStoreIsAway() {
+    f.n3.request(http(job(udp(1))));
+    f.store = Store.AWAY;
+    List<Reply> replies = f.n3.request(http(job(udp(1))));
+    f.pass(3_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.n1.owner.isStoreAway()).isTrue();
+    assertThat(f.n3.request(goodbye())).containsExactly(APPLIED);
+    f.store = Store.UP;
+    f.pass(10);
+    assertThat(f.n1.owner.isStoreAway()).isFalse();
+  }
+
+  @Test
+  void shouldTakeAGoodbyeToTheNextOwner() {
+    int session = f.n3.register(udp(1));
+    f.n1.isFrozen = true;
+    f.pass(2_000);
+    List<Reply> replies = f.n3.goodbye(session, 1);
+    f.pass(3_000);
+    assertThat(replies).isEmpty();
+    f.kill(f.n1);
+    assertThat(replies).containsExactly(APPLIED);
+    f.pass(30_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldTakeAnAnnouncedSilenceToTheNextOwnerWithItsEnd() {
+    int session = f.n3.register(udp(1));
+    f.n1.isFrozen = true;
+    List<Reply> replies = f.n3.quiet(session, 1, 30_000);
+    f.pass(5_000);
+    f.store = Store.SLOW;
+    f.kill(f.n1);
+    f.pass(1_000);
+    f.store = Store.UP;
+    f.pass(24_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    f.pass(7_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldKeepAStatementAfterItsSenderHasStoppedWaiting() {
+    Connection client = f.n3.connect(tcp(1));
+    f.n1.isFrozen = true;
+    List<Reply> replies = client.goodbye();
+    f.pass(20_000);
+    f.kill(f.n1);
+    assertThat(replies).containsExactly(Router.NOT_REACHED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldGiveUpAndCountAfterAMinute() {
+    f.n1.isFrozen = true;
+    List<Reply> beat = f.n3.request(http(udp(1)));
+    f.n3.request(goodbye());
+    f.pass(2_300);
+    assertThat(beat).containsExactly(Router.NOT_REACHED);
+    assertThat(f.n3.router.requestsWaiting()).isOne();
+    f.pass(58_000);
+    assertThat(f.n3.router.requestsWaiting()).isZero();
+    assertThat(f.n3.outcomes).containsOnlyOnce(Router.Outcome.ABANDONED);
+  }
+
+  @Test
+  void shouldBoundTheRequestsThatWait() {
+    f.n1.isFrozen = true;
+    IntStream.range(0, 100).forEach(i -> f.n3.request(goodbye()));
+    assertThat(f.n3.request(goodbye())).containsExactly(new Reply.Refused("busy", 1_000));
+    assertThat(f.n3.connect(tcp(1)).calls).containsExactly("busy");
+    assertThat(f.n3.router.requestsWaiting()).isEqualTo(100);
+  }
+
+  @Test
+  void shouldPublishOnceWhenTheOwnerDiesBeforeItConfirms() {
+    int session = f.n3.register(udp(1));
+    f.store = Store.SLOW;
+    List<Reply> replies = f.n3.goodbye(session, 1);
+    f.kill(f.n1);
+    f.store = Store.UP;
+    f.pass(30_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldNotCallAClientUnknownBeforeItsRecordIsRead() {
+    f.n3.request(http(udp(1)));
+    f.store = Store.AWAY;
+    f.kill(f.n1);
+    List<Reply> replies = f.n3.request(goodbye());
+    f.pass(6_000);
+    assertThat(replies).isEmpty();
+    f.store = Store.UP;
+    f.pass(30_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldCallAClientUnknownThatNobodyHas() {
+    assertThat(f.n3.request(goodbye())).containsExactly(Status.UNKNOWN);
+  }
+
+  @Test
+  void shouldRepeatAStatementThatFoundTheOwnersQueueFull() {
+    Connection client = f.n3.connect(tcp(1));
+    f.n1.isQueueFull = true;
+    List<Reply> replies = client.goodbye();
+    f.pass(500);
+    f.n1.isQueueFull = false;
+    f.pass(300);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldNotLoseAGoodbyeThatOvertakesTheOpeningOfItsConnection() {
+    f.adopt(f.drained(), f.n2);
+    Connection client = f.n3.connect(tcp(1));
+    f.adopt(f.view);
+    List<Reply> replies = client.goodbye();
+    f.pass(30_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+    assertThat(replies).containsExactly(APPLIED);
+  }
+
+  @Test
+  void shouldConfirmNothingRightAfterAStall() {
+    f.n3.request(http(udp(1)));
+    f.n1.isFrozen = true;
+    List<Reply> replies = f.n3.request(goodbye());
+    f.pass(3_000);
+    f.n1.isFrozen = false;
+    f.pass(1_500);
+    assertThat(replies).as("it may have been declared dead").isEmpty();
+    f.pass(1_000);
+    assertThat(replies).containsExactly(APPLIED);
+  }
+
+  @Test
+  void shouldConfirmNothingWhileGossipDistrustsIt() {
+    f.n1.request(http(udp(1)));
+    f.n1.owner.impaired(true, f.now);
+    List<Reply> replies = f.n1.request(goodbye());
+    f.pass(5_000);
+    assertThat(replies).isEmpty();
+    f.n1.owner.impaired(false, f.now);
+    f.pass(10);
+    assertThat(replies).containsExactly(APPLIED);
+  }
+
+  @Test
+  void shouldConfirmNothingThatTheNextOwnerWillNotRead() {
+    f.n1.request(http(udp(1)));
+    f.adopt(f.drained(), f.n1);
+    f.pass(3_500);
+    List<Reply> replies = f.n1.request(goodbye());
+    f.adopt(f.view);
+    f.pass(30_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdict()).isEqualTo(LEFT);
+  }
+
+  @Test
+  void shouldNotLoseAJobsBeatInAPlannedMove() {
+    f.n3.request(http(job(udp(1))));
+    f.pass(20_000);
+    f.store = Store.SLOW;
+    List<Reply> replies = f.n3.request(http(job(udp(1))));
+    f.adopt(f.drained());
+    f.pass(1_000);
+    f.store = Store.UP;
+    f.pass(18_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    f.pass(11_100);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldNotUndoAGoodbyeWithInputFromAStall() {
+    f.n3.request(http(udp(1)));
+    f.pass(500);
+    f.n3.request(goodbye());
+    f.pass(5_000);
+    assertThat(f.n2.request(http(udp(1)), 10 * SECOND)).containsExactly(Status.OUTDATED);
+    assertThat(f.n2.request(new Report.Register(udp(0), Caller.UNKNOWN), 10 * SECOND))
+        .singleElement()
+        .isInstanceOf(Reply.Refused.class);
+    f.n2.connect(tcp(0), 10 * SECOND);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+    f.n2.request(http(udp(1)), 4 * SECOND);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT, ALIVE);
+  }
+
+  @Test
+  void shouldNotEndASilenceWithAnOldBeatAtTheNextOwner() {
+    f.n3.request(http(udp(1), 60_000));
+    f.kill(f.n1);
+    f.pass(5_000);
+    assertThat(f.n3.request(http(udp(1)), 10 * SECOND)).containsExactly(Status.OUTDATED);
+    f.pass(50_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldNotReviveTheDeadWithAnOldBeat() {
+    f.n3.request(http(udp(1)));
+    f.pass(15_000);
+    f.n2.request(http(udp(1)), 14 * SECOND);
+    f.kill(f.n1);
+    f.n3.request(http(udp(1)), 14 * SECOND);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldNotEndANewLifeWithAnOldGoodbye() {
+    f.n3.request(http(udp(2)));
+    assertThat(f.n2.request(goodbye(), 10 * SECOND)).containsExactly(Status.OUTDATED);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldReportACrashDespiteTheLateGoodbyeOfAnEarlierLife() {
+    Connection old = f.n3.connect(tcp(900));
+    f.cut(f.n3, f.n1);
+    f.cut(f.n3, f.n2);
+    old.goodbye();
+    f.pass(500);
+    f.n2.connect(tcp(5)).close();
+    f.heal();
+    f.pass(20_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldRetireADisconnectedJobWithAGoodbye() {
+    f.n3.connect(job(tcp(900))).close();
+    f.pass(10_000);
+    assertThat(f.n2.request(goodbye())).containsExactly(APPLIED);
+    f.pass(40_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldTakeAJobsFirstBeatToTheNextOwner() {
+    f.n1.isFrozen = true;
+    f.n3.request(http(job(udp(1))));
+    f.pass(5_000);
+    f.kill(f.n1);
+    assertThat(f.verdict()).isEqualTo(ALIVE);
+    f.pass(31_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+}

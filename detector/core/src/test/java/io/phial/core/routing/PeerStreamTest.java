@@ -1,0 +1,258 @@
+package io.phial.core.routing;
+
+import static io.phial.core.Nanos.MILLI;
+import static io.phial.core.Nanos.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.report.Message;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.core.wire.StreamPacket;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class PeerStreamTest {
+  private static final int QUEUE_BYTES = 1 << 18;
+
+  private record Flight(long dueNanos, End to, StreamPacket packet) {}
+
+  private final List<Flight> flights = new ArrayList<>();
+  private final List<StreamPacket> recorded = new ArrayList<>();
+  private final SplittableRandom random = new SplittableRandom(1);
+  private long now;
+  private double lossRate;
+  private double duplicateRate;
+  private int delayMillisMax;
+  private boolean isCut;
+  private End a = new End("a", 1, 0);
+  private End b = new End("b", 1, Long.MAX_VALUE - SECOND);
+
+  private final class End implements PeerStream.Host {
+    final long clockNanos;
+    final PeerStream stream;
+    final List<Delivery> received = new ArrayList<>();
+    @Nullable String relay;
+    int restarts;
+    long epoch = 1;
+
+    End(String id, long run, long clockNanos) {
+      this.clockNanos = clockNanos;
+      stream = new PeerStream(id, id.equals("a") ? "b" : "a", run, QUEUE_BYTES, this, now());
+    }
+
+    long now() {
+      return now + clockNanos;
+    }
+
+    boolean offer(long number) {
+      return stream.offer(
+          new Delivery("", number, new Report.Beat(new Sender.Named("c"), new byte[200]), now(), 0),
+          now());
+    }
+
+    List<Long> numbers() {
+      return received.stream().map(Delivery::request).toList();
+    }
+
+    @Override
+    public void transmit(String node, StreamPacket packet) {
+      recorded.add(packet);
+      boolean isDirect = node.equals(packet.to());
+      if ((isCut && isDirect) || random.nextDouble() < lossRate) {
+        return;
+      }
+      do {
+        flights.add(
+            new Flight(
+                now + random.nextInt(delayMillisMax + 1) * MILLI,
+                packet.to().equals("a") ? a : b,
+                isDirect ? packet : packet.relayedBy(node)));
+      } while (random.nextDouble() < duplicateRate);
+    }
+
+    @Override
+    public @Nullable String onStalled(String peer) {
+      return relay;
+    }
+
+    @Override
+    public void onRestarted(String peer, long nowNanos) {
+      restarts++;
+    }
+
+    @Override
+    public void onMessage(String peer, Message message, long nowNanos) {
+      received.add((Delivery) message);
+    }
+
+    @Override
+    public void onMalformed() {
+      throw new AssertionError("malformed message");
+    }
+  }
+
+  private void pass(long millis) {
+    for (long left = millis; left > 0; left -= 10) {
+      now += 10 * MILLI;
+      List.of(a, b).forEach(end -> end.stream.flush(end.now(), end.epoch, end.now()));
+      List<Flight> due = flights.stream().filter(flight -> flight.dueNanos <= now).toList();
+      flights.removeIf(flight -> flight.dueNanos <= now);
+      due.forEach(flight -> flight.to.stream.onPacket(flight.packet, flight.to.now()));
+    }
+  }
+
+  private static List<Long> upTo(long end) {
+    return LongStream.range(0, end).boxed().toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 0, 0", "0.3, 0, 0", "0, 0.5, 0", "0.1, 0.2, 50"})
+  void shouldDeliverOnceAndInOrder(double loss, double duplicates, int delayMillis) {
+    lossRate = loss;
+    duplicateRate = duplicates;
+    delayMillisMax = delayMillis;
+    for (int i = 0; i < 100; i++) {
+      a.offer(i);
+      b.offer(i);
+      pass(30);
+    }
+    pass(120_000);
+    assertThat(a.numbers()).isEqualTo(b.numbers()).isEqualTo(upTo(100));
+    assertThat(a.restarts + b.restarts).isZero();
+  }
+
+  @Test
+  void shouldTakeADetourAndReturnFromIt() {
+    a.offer(0);
+    pass(100);
+    isCut = true;
+    a.relay = "c";
+    a.offer(1);
+    pass(1_100);
+    assertThat(b.numbers()).isEqualTo(upTo(2));
+    pass(3_000);
+    assertThat(a.stream.stalledNanos(a.now())).isLessThan(SECOND / 2);
+    assertThat(b.stream.relay()).isEqualTo("c");
+    isCut = false;
+    a.offer(2);
+    pass(6_000);
+    assertThat(a.stream.relay()).isNull();
+    assertThat(b.stream.relay()).isNull();
+  }
+
+  @Test
+  void shouldStartAgainWhenTheOtherEndDoes() {
+    a.offer(0);
+    b.offer(0);
+    pass(100);
+    b = new End("b", 2, -5);
+    a.offer(1);
+    pass(100);
+    assertThat(a.restarts).isOne();
+    a.offer(2);
+    b.offer(3);
+    pass(100);
+    assertThat(b.numbers()).containsExactly(2L);
+    assertThat(a.numbers()).containsExactly(0L, 3L);
+    assertThat(a.now() - a.received.get(1).readNanos()).isBetween(0L, 150 * MILLI);
+  }
+
+  @Test
+  void shouldIgnoreARecordingBeforeAndAfterARestartOfEitherEnd() {
+    a.offer(0);
+    pass(1_000);
+    List<StreamPacket> recording =
+        recorded.stream().filter(packet -> packet.to().equals("b")).toList();
+    Runnable replay =
+        () -> {
+          recording.forEach(packet -> b.stream.onPacket(packet, b.now()));
+          pass(1_000);
+        };
+    replay.run();
+    a = new End("a", 2, 77);
+    pass(1_000);
+    replay.run();
+    assertThat(b.numbers()).containsExactly(0L);
+    b = new End("b", 2, 5);
+    replay.run();
+    a.offer(1);
+    pass(100);
+    assertThat(b.numbers()).containsExactly(1L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      longs = {0, Long.MAX_VALUE, Long.MIN_VALUE, Long.MAX_VALUE - 3_000_000_000L, -3_000_000_000L})
+  void shouldBracketTheTimeOfAReportOnAnyClock(long clockNanos) {
+    b = new End("b", 1, clockNanos);
+    delayMillisMax = 20;
+    pass(1_000);
+    isCut = true;
+    long readNanos = b.now();
+    a.offer(0);
+    pass(5_000);
+    isCut = false;
+    pass(1_200);
+    Delivery report = b.received.get(0);
+    assertThat(report.readNanos() - readNanos).isBetween(0L, 50 * MILLI);
+    assertThat(readNanos - report.earliestNanos()).isBetween(0L, 50 * MILLI);
+  }
+
+  @Test
+  void shouldBoundItsQueueAndDeliverWhatItTook() {
+    pass(100);
+    isCut = true;
+    int taken = 0;
+    while (!a.stream.isCongested()) {
+      a.offer(taken++);
+    }
+    while (a.offer(taken)) {
+      taken++;
+    }
+    assertThat(taken * 200)
+        .isBetween(QUEUE_BYTES / 2, QUEUE_BYTES + StreamPacket.MESSAGES_BYTES_MAX);
+    pass(30_000);
+    isCut = false;
+    pass(1_500);
+    assertThat(b.numbers()).isEqualTo(upTo(taken));
+    assertThat(a.stream.isCongested()).isFalse();
+  }
+
+  @Test
+  void shouldLagWhileTicksAreMissingOrFromAnOlderView() {
+    a.offer(0);
+    pass(2_000);
+    assertThat(b.stream.lagNanos(b.now())).isLessThan(300 * MILLI);
+    isCut = true;
+    pass(2_000);
+    assertThat(b.stream.lagNanos(b.now())).isBetween(2 * SECOND, 2_300 * MILLI);
+    isCut = false;
+    pass(1_100);
+    assertThat(b.stream.lagNanos(b.now())).isLessThan(300 * MILLI);
+    b.epoch++;
+    pass(2_000);
+    assertThat(b.stream.lagNanos(b.now())).isGreaterThan(SECOND);
+  }
+
+  @Test
+  void shouldSendNothingOnceItIsIdle() {
+    a.offer(0);
+    pass(11_000);
+    recorded.clear();
+    pass(60_000);
+    assertThat(recorded).isEmpty();
+    assertThat(List.of(a, b))
+        .allMatch(end -> end.stream.isIdle() && end.stream.lagNanos(end.now()) == 0);
+    a.offer(1);
+    pass(10);
+    assertThat(b.numbers()).isEqualTo(upTo(2));
+  }
+}
