@@ -10,6 +10,7 @@ import io.phial.core.report.Caller;
 import io.phial.core.report.Reply.Refused;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.Xxh64;
+import io.phial.node.config.NodeConfig;
 import io.phial.node.logging.RateLimitedLog;
 import io.phial.node.sockets.SourceAddress;
 import java.net.InetAddress;
@@ -54,10 +55,9 @@ final class IdQuotas {
   private final Counter refused;
   private final Counter withoutCohort;
 
-  /** Keeps a reserve above {@code clientsMax}, so that two full nodes can take over a third. */
   IdQuotas(int clientsMax, long seed, MeterRegistry meters) {
     this.registeredMax = clientsMax;
-    this.totalMax = clientsMax + clientsMax / 2;
+    this.totalMax = NodeConfig.withReserve(clientsMax);
     this.seed = seed;
     this.refused = meters.counter("phial.registrations.over.quota");
     this.withoutCohort = meters.counter("phial.registrations.sharing.cohort");
