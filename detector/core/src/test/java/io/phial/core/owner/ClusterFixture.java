@@ -220,7 +220,7 @@ final class ClusterFixture {
     List<Node> running = running();
     for (long left = millis; left > 0; left -= 10) {
       now += 10 * MILLI;
-      running.forEach(node -> node.owner.onTick(node.router.lagNanos(now), now));
+      running.forEach(Node::tick);
       do {
         running.forEach(Node::turn);
       } while (running.stream().anyMatch(node -> !node.tasks.isEmpty()));
@@ -283,11 +283,18 @@ final class ClusterFixture {
     private final ArrayDeque<Runnable> storeCalls = new ArrayDeque<>();
     private final Map<String, List<PastVerdict>> histories = new HashMap<>();
 
+    private long horizonNanos = now;
+
     private Node(String id) {
       this.id = id;
       router = new Router(id, epochMillisAt(now) * 1_000, 100, 1 << 20, this, now);
       owner = new Owner(id, OPTIONS, SharedCapacity.OWN, new SplittableRandom(now), this, now);
       takeover = new Takeover(id, 1, 0, router, this);
+    }
+
+    private void tick() {
+      owner.onTick(now - horizonNanos, now);
+      horizonNanos = now - router.lagNanos(now);
     }
 
     private void turn() {

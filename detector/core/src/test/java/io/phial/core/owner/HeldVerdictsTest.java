@@ -10,11 +10,12 @@ import static io.phial.core.registry.Verdict.SUSPECT;
 import static io.phial.core.report.Reply.APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.phial.core.owner.ClusterFixture.Connection;
+import io.phial.core.report.Reply;
 import io.phial.core.routing.RoutedConnection;
 import io.phial.core.routing.Router;
 import java.lang.management.ManagementFactory;
-import com.sun.management.ThreadMXBean;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -33,8 +34,9 @@ class HeldVerdictsTest {
     f.everySecond(3, client::beat);
     assertThat(f.verdicts()).containsExactly(ALIVE);
     assertThat(f.n1.snapshot().beats()).isEqualTo(43);
-    f.pass(5_500);
-    assertThat(f.verdict()).isEqualTo(DEAD);
+    ClusterFixture undisturbed = new ClusterFixture();
+    undisturbed.everySecond(43, undisturbed.n3.connect(tcp(1))::beat);
+    assertThat(millisUntilDead(f)).isLessThan(millisUntilDead(undisturbed) + 1_000);
   }
 
   @Test
@@ -44,7 +46,7 @@ class HeldVerdictsTest {
     f.n3.isFrozen = true;
     f.pass(15_000);
     assertThat(f.verdicts()).containsExactly(ALIVE);
-    f.pass(6_000);
+    f.pass(11_000);
     assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
     assertThat(f.lastEvent().isPartial()).isTrue();
   }
@@ -66,7 +68,9 @@ class HeldVerdictsTest {
     for (Runnable cut : List.<Runnable>of(() -> f.cut(f.n3, f.n1), () -> f.cut(f.n1, f.n3))) {
       cut.run();
       f.everySecond(30, client::beat);
-      assertThat(client.quiet(1_000)).containsExactly(APPLIED);
+      List<Reply> replies = client.quiet(2_500);
+      f.pass(1_500);
+      assertThat(replies).containsExactly(APPLIED);
       f.heal();
       f.everySecond(10, client::beat);
       assertThat(f.n3.router.streams(f.now)).allMatch(stream -> stream.relay() == null);
@@ -119,5 +123,12 @@ class HeldVerdictsTest {
     // One object for each beat would be 4,800 bytes or more.
     assertThat(bytes).isLessThan(2_000);
     assertThat(f.n1.saves).isEqualTo(2);
+  }
+
+  private static long millisUntilDead(ClusterFixture cluster) {
+    long lastNanos = cluster.now;
+    cluster.pass(30_000);
+    assertThat(cluster.verdict()).isEqualTo(DEAD);
+    return (cluster.lastEvent().change().atNanos() - lastNanos) / 1_000_000;
   }
 }

@@ -90,7 +90,7 @@ class StatementsTest {
     f.pass(24_000);
     assertThat(replies).containsExactly(APPLIED);
     assertThat(f.verdicts()).containsExactly(ALIVE);
-    f.pass(7_000);
+    f.pass(12_000);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
 

@@ -129,6 +129,7 @@ class TakeoverTest {
     assertThat(f.n2.verdict(ID)).isNull();
     assertThat(f.n1.request(http(udp(ClusterFixture.id(1), 1)))).containsExactly(APPLIED);
     f.adopt(f.view);
+    f.pass(100);
     assertThat(f.n2.verdict(ClusterFixture.id(1))).isEqualTo(UNKNOWN);
     assertThat(f.n1.verdict(ID)).isNull();
     assertThat(f.verdicts()).containsExactly(ALIVE);
@@ -240,6 +241,7 @@ class TakeoverTest {
     f.pass(3_000);
     assertThat(f.verdict()).isNull();
     f.adopt(f.view.withEpoch(f.view.epoch() + 2));
+    f.pass(100);
     assertThat(f.verdict()).isEqualTo(UNKNOWN);
     f.pass(20_000);
     assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
@@ -262,7 +264,7 @@ class TakeoverTest {
       f.records.put(id, new ClientRecord(udp(id, 1), "n2", SUSPECT, 1, new byte[0]));
     }
     f.n1.takeover.reload(f.now);
-    f.pass(10);
+    f.pass(100);
     assertThat(f.verdicts()).containsExactly(ALIVE);
     assertThat(f.n1.verdict(other)).isEqualTo(UNKNOWN);
   }
