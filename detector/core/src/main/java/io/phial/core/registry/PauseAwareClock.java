@@ -7,6 +7,7 @@ package io.phial.core.registry;
  */
 final class PauseAwareClock {
   private static final int SETTLE_TICKS = 2;
+  private static final int STALLS_KEPT = 16;
 
   private final long tickNanos;
   private final long stallNanos;
@@ -16,6 +17,12 @@ final class PauseAwareClock {
   private long stalledNanos;
   private long resumedNanos;
   private int settling;
+
+  /** The last stalls: when each ended on the shard's own time, and how long it was. */
+  private final long[] stallEnds = new long[STALLS_KEPT];
+
+  private final long[] stallLengths = new long[STALLS_KEPT];
+  private int nextStall;
 
   PauseAwareClock(long tickNanos, long stallNanos, long nowNanos) {
     this.tickNanos = tickNanos;
@@ -37,9 +44,12 @@ final class PauseAwareClock {
 
   private void stalled(long nowNanos) {
     long late = nowNanos - dueNanos;
-    stalledNanos += Math.max(0, Math.min(late, nowNanos - this.nowNanos));
+    stallLengths[nextStall] = Math.max(0, Math.min(late, nowNanos - this.nowNanos));
+    stalledNanos += stallLengths[nextStall];
     dueNanos = nowNanos;
     resumedNanos = nowNanos - stalledNanos;
+    stallEnds[nextStall] = resumedNanos;
+    nextStall = (nextStall + 1) % STALLS_KEPT;
     settling = SETTLE_TICKS;
   }
 
@@ -76,5 +86,14 @@ final class PauseAwareClock {
 
   long stalledNanos() {
     return stalledNanos;
+  }
+
+  /** Returns the length of the recent stalls at or after an instant of the shard's own time. */
+  long stalledSinceNanos(long localInstantNanos) {
+    long nanos = 0;
+    for (int i = 0; i < STALLS_KEPT; i++) {
+      nanos += stallEnds[i] - localInstantNanos >= 0 ? stallLengths[i] : 0;
+    }
+    return nanos;
   }
 }

@@ -333,14 +333,18 @@ public final class Shard {
 
   /**
    * Returns the time since this shard last heard a client, or {@link #SILENCE_UNKNOWN} during an
-   * announced silence and until the first beat after a takeover.
+   * announced silence and until the first beat after a takeover. It includes the shard's stalls, as
+   * the age of a report does.
    */
   public long silenceNanos(int row, long nowNanos) {
     records.check(row);
     clock.input(nowNanos);
     Job job = clients.jobs().of(row);
+    long lastNanos = judge.lastArrivalNanos(row);
     long nanos =
-        job != null ? nowNanos - job.lastNanos : clock.localNanos() - judge.lastArrivalNanos(row);
+        job != null
+            ? nowNanos - job.lastNanos
+            : clock.localNanos() - lastNanos + clock.stalledSinceNanos(lastNanos);
     return nanos < 0 || (job == null && clients.is(row, RowFlags.UNHEARD))
         ? SILENCE_UNKNOWN
         : nanos;

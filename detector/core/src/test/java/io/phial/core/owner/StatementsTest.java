@@ -309,4 +309,23 @@ class StatementsTest {
     f.pass(31_000);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
+
+  @Test
+  void shouldApplyAGoodbyeThatWaitedForItsOwnerThroughTwoStalls() {
+    f.n3.request(http(udp(1)));
+    f.n1.isFrozen = true;
+    f.pass(1_000);
+    f.n3.request(http(udp(1)));
+    f.cut(f.n3, f.n1);
+    List<Reply> replies = f.n3.request(goodbye());
+    f.n1.isFrozen = false;
+    f.pass(50);
+    f.n1.isFrozen = true;
+    f.pass(1_500);
+    f.heal();
+    f.n1.isFrozen = false;
+    f.pass(20_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
 }
