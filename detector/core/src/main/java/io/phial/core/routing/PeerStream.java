@@ -278,8 +278,8 @@ final class PeerStream {
     // The two offsets add up to the shortest round trip, unless a clock has stood still.
     long errorNanos = Math.max(0, offsetNanos + packet.offsetNanos());
     offsetNanos = errorNanos - packet.offsetNanos();
-    if (batch.epoch() >= epoch || !isPeerActive) {
-      // Under an older view, the peer may have sent our clients' beats elsewhere.
+    if (batch.epoch() == epoch || !isPeerActive) {
+      // Under another view, the peer may have sent our clients' beats elsewhere.
       peerHorizonNanos = batch.horizonNanos() + offsetNanos;
     }
     peerEpoch = batch.epoch();

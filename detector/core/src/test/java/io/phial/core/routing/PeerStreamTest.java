@@ -227,7 +227,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void shouldLagWhileTicksAreMissingOrFromAnOlderView() {
+  void shouldLagWhileTicksAreMissingOrFromAnotherView() {
     a.offer(0);
     pass(2_000);
     assertThat(b.stream.lagNanos(b.now())).isLessThan(300 * MILLI);
