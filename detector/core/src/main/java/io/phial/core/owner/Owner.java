@@ -144,6 +144,7 @@ public final class Owner {
   private boolean isShared;
   private boolean isLoading = true;
   private boolean isImpaired;
+  private boolean isViewOutdated;
   private boolean isMissingReports;
   private long tickNanos;
   private long fencedUntilNanos;
@@ -333,9 +334,14 @@ public final class Owner {
   }
 
   private void confirm(long nowNanos) {
-    if (!mayHaveLostSlots(nowNanos)) {
+    if (!isViewOutdated && !mayHaveLostSlots(nowNanos)) {
       confirmations.confirm(nowNanos);
     }
+  }
+
+  /** Sets whether a new owner waits for this node. It may stop waiting and read at any time. */
+  void viewOutdated(boolean value) {
+    isViewOutdated = value;
   }
 
   private boolean mayHaveLostSlots(long nowNanos) {

@@ -135,6 +135,7 @@ public final class Takeover {
     }
     List<Delivery> early = List.copyOf(earlyRequests);
     earlyRequests.clear();
+    eachOwner((owner, atNanos) -> owner.viewOutdated(false));
     early.forEach(this::onHandoverRequest);
     onTick(nowNanos);
   }
@@ -193,6 +194,7 @@ public final class Takeover {
     } else {
       earlyRequests.removeIf(earlier -> earlier.origin().equals(request.origin()));
       earlyRequests.add(request);
+      eachOwner((owner, nowNanos) -> owner.viewOutdated(true));
     }
   }
 
