@@ -20,6 +20,7 @@ import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.StreamPacket;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -108,6 +109,11 @@ public final class Router {
     @Nullable String sentTo;
     boolean wasSent;
 
+    /** The requests that wait for the answer to this one, and whether this one waits. */
+    final List<Request> followers = new ArrayList<>();
+
+    boolean isHeld;
+
     Request(Delivery delivery, @Nullable String addressee, Consumer<Reply> handler) {
       this.delivery = delivery;
       this.addressee = addressee;
@@ -126,6 +132,13 @@ public final class Router {
   private final Actions actions;
   private final PeerStreams streams;
   private final Map<Long, Request> requests = new LinkedHashMap<>();
+
+  /**
+   * The unanswered opening of each connection. Its later requests wait for the answer, because an
+   * owner may put off the opening and accept the goodbye behind it.
+   */
+  private final Map<Sender, Request> openings = new HashMap<>();
+
   private final ConnectionTable connections = new ConnectionTable();
 
   /**
@@ -181,6 +194,7 @@ public final class Router {
     view = null;
     requests.values().forEach(request -> request.answer(STARTING));
     requests.clear();
+    openings.clear();
   }
 
   /** Updates the nodes that share this node's clients, as gossip sees them. */
@@ -273,7 +287,30 @@ public final class Router {
     }
     if (refusal == null || report.isKept()) {
       requests.put(request.delivery.request(), request);
+      holdBehindOpening(request);
       transmit(request, nowNanos);
+    }
+  }
+
+  private void holdBehindOpening(Request request) {
+    Report report = request.delivery.report();
+    Request opening =
+        report instanceof Report.Open
+            ? openings.put(report.from(), request)
+            : openings.get(report.from());
+    if (opening != null) {
+      opening.followers.add(request);
+      request.isHeld = true;
+    }
+  }
+
+  private void sendFollowers(Request ended, long nowNanos) {
+    if (ended.delivery.report() instanceof Report.Open open) {
+      openings.remove(open.from(), ended);
+    }
+    for (Request follower : ended.followers) {
+      follower.isHeld = false;
+      transmit(follower, nowNanos);
     }
   }
 
@@ -373,7 +410,7 @@ public final class Router {
   private void transmit(Request request, long nowNanos) {
     String node =
         request.addressee != null ? request.addressee : ownerOf(request.delivery.report());
-    request.sentTo = offer(node, request.delivery, nowNanos) ? node : null;
+    request.sentTo = !request.isHeld && offer(node, request.delivery, nowNanos) ? node : null;
     request.wasSent |= request.sentTo != null;
   }
 
@@ -411,6 +448,7 @@ public final class Router {
       Request request = all.next();
       if (isExpired(request, nowNanos)) {
         all.remove();
+        sendFollowers(request, nowNanos);
         abandon(request, NOT_REACHED);
         continue;
       }
@@ -498,6 +536,7 @@ public final class Router {
       return;
     }
     requests.remove(answer.request());
+    sendFollowers(request, nowNanos);
     if (request.delivery.report().from() instanceof Sender.Connected from) {
       onNotice(from, answer.reply(), nowNanos);
     }

@@ -24,6 +24,8 @@ import io.phial.core.routing.Router;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a statement is confirmed only when it is safe, and that old news undoes none. */
 class StatementsTest {
@@ -170,15 +172,19 @@ class StatementsTest {
     assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
   }
 
-  @Test
-  void shouldNotLoseAGoodbyeThatOvertakesTheOpeningOfItsConnection() {
-    f.adopt(f.drained(), f.n2);
-    Connection client = f.n3.connect(tcp(1));
-    f.adopt(f.view);
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldNotLetAGoodbyeOvertakeTheOpeningOfItsConnection(boolean isKnown) {
+    if (isKnown) {
+      f.n3.connect(tcp(1));
+    }
+    f.n1.isQueueFull = true;
+    Connection client = f.n3.connect(tcp(2));
+    f.n1.isQueueFull = false;
     List<Reply> replies = client.goodbye();
     f.pass(30_000);
-    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
     assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
   }
 
   @Test
