@@ -12,6 +12,7 @@ public class RoutedConnection {
   private static final int TIME_SHIFT = 27;
 
   private static final int NO_BEAT = -1;
+  private static final int REPLACED = -2;
 
   final ConnectionListener listener;
   final long openedNanos;
@@ -56,6 +57,15 @@ public class RoutedConnection {
   /** Until the next beat, a new owner need not know this connection. */
   final void forgetBeat() {
     beatTime = NO_BEAT;
+  }
+
+  /** Until the next beat, the end of this connection says nothing about its client either. */
+  final void onReplaced() {
+    beatTime = REPLACED;
+  }
+
+  final boolean isReplaced() {
+    return beatTime == REPLACED;
   }
 
   /** Returns the time from the opening to the last beat, or a negative number. */

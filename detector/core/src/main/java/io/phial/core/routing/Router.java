@@ -275,7 +275,13 @@ public final class Router {
    * A report that {@linkplain Report#isKept is kept} gets 8 s, and is still sent after that.
    */
   public void request(Report report, long waitedNanos, Consumer<Reply> handler, long nowNanos) {
-    track(connections.of(report.from()), report, nowNanos - waitedNanos);
+    RoutedConnection connection = connections.of(report.from());
+    track(connection, report, nowNanos - waitedNanos);
+    if (report instanceof Report.Closed && connection != null && connection.isReplaced()) {
+      // A new owner would take it for the end of the client's present connection.
+      handler.accept(Reply.APPLIED);
+      return;
+    }
     Request request = newRequest(report, waitedNanos, null, handler, nowNanos);
     Reply.Refused refusal = refusal(report, nowNanos);
     if (requests.size() >= requestsMax) {
@@ -556,7 +562,7 @@ public final class Router {
     } else if (reply == Status.UNKNOWN) {
       repeatOpen(connection, nowNanos);
     } else if (reply == Status.REPLACED) {
-      connection.forgetBeat();
+      connection.onReplaced();
       connection.listener.replaced();
     } else if (reply == Status.RECOVERED) {
       connection.listener.recovered();
