@@ -231,6 +231,9 @@ final class ReportHandler {
     if (report instanceof Report.Payload payload) {
       actions.onPayload(shard.id(row), "", payload.payload(), nowNanos);
     } else if (report instanceof Report.Interval interval) {
+      if (shard.verdict(row) == Verdict.LEFT) {
+        shard.onBeat(row, -1, nowNanos);
+      }
       shard.onInterval(row, -1, interval.millis() * MILLI, nowNanos);
       changed.add(shard.id(row));
     } else if (report instanceof Report.Deferred deferred && !shard.jobs().contains(row)) {
