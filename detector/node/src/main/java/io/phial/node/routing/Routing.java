@@ -163,7 +163,7 @@ public final class Routing implements ReportSink {
 
   /** Starts the timers. */
   public void start() {
-    locked(this::wakeAt);
+    locked(nowNanos -> wakeAt(flushedNanos));
     vertx.setPeriodic(
         SWEEP_MILLIS,
         timer -> {
