@@ -333,11 +333,13 @@ class ConnectionsTest {
   @Test
   void shouldKeepAConnectionWhileTheRowsOfTheShardMove() {
     Shard shard = f.n1.owner.shard();
-    IntStream.range(0, 20_000).forEach(i -> shard.register(udp("other" + i, 1), f.now));
+    IntStream.range(0, 40_000).forEach(i -> shard.register(udp("other" + i, 1), f.now));
     Connection client = f.n3.connect(tcp(1).withSession(0, 600 * SECOND));
     int row = shard.rowOf(ID);
-    IntStream.range(0, 20_000).forEach(i -> shard.drop(shard.rowOf("other" + i)));
-    f.pass(120_000);
+    IntStream.range(0, 40_000)
+        .filter(i -> i % 100 > 0)
+        .forEach(i -> shard.drop(shard.rowOf("other" + i)));
+    f.pass(500);
     assertThat(shard.rowOf(ID)).isNotEqualTo(row);
     client.close();
     assertThat(f.verdict()).isEqualTo(SUSPECT);

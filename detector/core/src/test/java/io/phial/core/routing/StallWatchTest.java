@@ -32,7 +32,7 @@ class StallWatchTest {
     tickAfter(10 * SECOND);
     for (int i = 1; i < 5; i++) {
       tickAfter(200 * MILLI);
-      assertThat(watch.waitedNanos(now)).isEqualTo(10 * SECOND + i * 200 * MILLI);
+      assertThat(watch.waitedNanos(now)).isEqualTo(10 * SECOND + i * 200L * MILLI);
     }
     tickAfter(200 * MILLI);
     assertThat(watch.waitedNanos(now)).isZero();

@@ -1,0 +1,197 @@
+package io.phial.node.routing;
+
+import static io.phial.core.Nanos.SECOND;
+import static io.phial.core.report.Reply.APPLIED;
+import static io.phial.node.NodeFixture.await;
+import static io.phial.node.NodeFixture.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Message;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Reply.Status;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.core.routing.ConnectionListener;
+import io.phial.core.routing.Router;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.cluster.ClusterBackend;
+import io.phial.node.cluster.RecordingBus;
+import io.phial.node.cluster.RecordingStore;
+import io.phial.node.config.ConfigOverride;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.events.VerdictEvent;
+import io.phial.node.owner.Shards;
+import io.phial.node.owner.ShardsFixture;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Runs the routing of one node on real event loops. */
+@Timeout(60)
+class RoutingTest {
+  private static final ClientSpec CLIENT = ShardsFixture.tcp("pump").withSession(0, 3_600 * SECOND);
+
+  private final Vertx vertx = Vertx.vertx();
+  private final List<String> verdicts = new CopyOnWriteArrayList<>();
+  private final List<Reply.Refused> refusals = new CopyOnWriteArrayList<>();
+  private Routing routing;
+  private Shards shards;
+
+  private void start(int connectsPerSecond) throws Exception {
+    NodeConfig usual = ShardsFixture.config(Map.of("node.id", "n1"));
+    NodeConfig config =
+        ConfigOverride.with(
+            usual,
+            "clients",
+            ConfigOverride.with(usual.clients(), "connectsPerSecondMax", connectsPerSecond));
+    var meters = new SimpleMeterRegistry();
+    shards = new Shards(config, new Outputs(), meters);
+    routing =
+        new Routing(
+            vertx,
+            config,
+            shards,
+            new ClusterBackend(new RecordingStore(), new RecordingBus(), null),
+            Map::of,
+            meters);
+    await(Future.all(shards.all().stream().map(vertx::deployVerticle).toList()));
+    routing.start();
+    routing.onView(null, ShardsFixture.view("n1"));
+    until(
+        "a beat counts",
+        () ->
+            await(
+                    routing.request(
+                        new Report.DeclaredBeat(
+                            ShardsFixture.udp("first"), Caller.UNKNOWN, "http", new byte[0], 0)))
+                instanceof Reply.Applied);
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    await(vertx.close());
+  }
+
+  @Test
+  void shouldNotAccuseAClientThatItToldToWait() throws Exception {
+    start(1);
+    ReportSink.Connection first = routing.connection(new Listener());
+    await(first.declare(CLIENT));
+    await(first.request(from -> new Report.Closed(from, Report.Closed.Cause.LOST)));
+    until(
+        "a client must wait",
+        () ->
+            await(routing.connection(new Listener()).declare(ShardsFixture.tcp("crowd")))
+                    instanceof Reply.Refused no
+                && no.retryAfterMillis() > 10_000);
+    Reply reply = await(routing.connection(new Listener()).declare(CLIENT));
+    assertThat(refusals).last().isEqualTo(reply);
+    until("the suspicion ends", () -> verdicts.size() == 3);
+    assertThat(verdicts).endsWith("ALIVE");
+  }
+
+  @Test
+  void shouldNotLimitAConnectionThatDeclaresAgain() throws Exception {
+    start(1);
+    ReportSink.Connection connection = routing.connection(new Listener());
+    for (int i = 0; i < 30; i++) {
+      assertThat(await(connection.declare(CLIENT))).isEqualTo(APPLIED);
+    }
+  }
+
+  @Test
+  void shouldDoNothingForAConnectionThatHasEnded() throws Exception {
+    start(1_000);
+    ReportSink.Connection connection = routing.connection(new Listener());
+    await(connection.declare(CLIENT));
+    assertThat(await(connection.request(from -> new Report.Goodbye(from, "")))).isEqualTo(APPLIED);
+    connection.beat();
+    assertThat(await(connection.declare(CLIENT))).isEqualTo(Router.NOT_REACHED);
+    await(shards.ofId(CLIENT.id()).ask((shard, now) -> true));
+    assertThat(verdicts).containsExactly("ALIVE", "LEFT");
+  }
+
+  @Test
+  void shouldForgetItsInstructionsForASessionThatRegistersAgain() throws Exception {
+    start(1_000);
+    Report register = new Report.Register(ShardsFixture.udp("sensor"), Caller.UNKNOWN);
+    int session = ((Reply.Applied) await(routing.request(register))).session();
+    Sender to = new Sender.Datagram(session, 0, 1);
+    routing.reply("n1", new Message.Notice(to, Status.UNKNOWN));
+    routing.reply("n1", new Message.Notice(to, new Reply.Applied(0, 4_000)));
+    ReportSink.Datagrams datagrams = routing.datagrams(vertx.getOrCreateContext());
+    assertThat(datagrams.mustRegister(session)).isTrue();
+    await(routing.request(register));
+    assertThat(datagrams.mustRegister(session)).isFalse();
+    assertThat(datagrams.ackIntervalMillis(session, 2)).isZero();
+  }
+
+  @Test
+  void shouldRouteNothingAfterItsOwnDeath() throws Exception {
+    start(1_000);
+    ReportSink.Datagrams datagrams = routing.datagrams(vertx.getOrCreateContext());
+    assertThat(datagrams.canRoute(7)).isTrue();
+    routing.onOwnDeath();
+    assertThat(datagrams.canRoute(7)).isFalse();
+  }
+
+  private final class Listener implements ConnectionListener {
+    @Override
+    public void refused(Reply.Refused refusal) {
+      refusals.add(refusal);
+    }
+
+    @Override
+    public Caller caller() {
+      return Caller.UNKNOWN;
+    }
+
+    @Override
+    public String protocol() {
+      return "tcp";
+    }
+
+    @Override
+    public boolean isKeepAlive() {
+      return false;
+    }
+  }
+
+  private final class Outputs implements Shards.Outputs {
+    @Override
+    public void send(String node, Message message) {
+      routing.reply(node, message);
+    }
+
+    @Override
+    public long horizonNanos() {
+      return routing.horizonNanos();
+    }
+
+    @Override
+    public void publish(VerdictEvent event, boolean isPartial) {
+      if (event.id().equals(CLIENT.id())) {
+        verdicts.add(event.to());
+      }
+    }
+
+    @Override
+    public Future<Void> save(ClientRecord record, boolean isStatement) {
+      return Future.succeededFuture();
+    }
+
+    @Override
+    public SessionMasterSecret secret() {
+      return SessionMasterSecret.of(new byte[16]);
+    }
+  }
+}
