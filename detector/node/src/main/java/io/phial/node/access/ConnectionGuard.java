@@ -236,7 +236,7 @@ public final class ConnectionGuard {
     }
   }
 
-  private void trust(Channel channel) {
+  void trust(Channel channel) {
     UntrustedConnection caller = untrusted(channel);
     if (caller != null) {
       caller.isTrusted = true;
