@@ -114,7 +114,8 @@ final class TcpBeater implements Beater {
 
     waiting.unmarkStatement();
     refusals = 0;
-    if (statements.isLast() && !known) {
+    // A failure is news even if the program never sent a beat.
+    if (statements.isLast() && !known && !statements.is(Kind.FAILURE)) {
       statements.fail(tally.problem(), nowNanos);
     } else if (state == State.PAUSING) {
       backoff.reset();

@@ -212,6 +212,11 @@ final class ClientMonitor {
     shards.command((shard, now) -> shard.owner().impaired(paused, now));
   }
 
+  /** Drops all clients without a verdict, as if their records were lost. For tests. */
+  void forgetAll() {
+    shards.command((loop, now) -> loop.shard().forEachRow(loop.shard()::drop));
+  }
+
   /** Whether any client beat within the given nanoseconds. Never fails. */
   Future<Boolean> isAnyHeardWithin(long nanos) {
     List<Future<Boolean>> answers =

@@ -217,6 +217,6 @@ public final class PhialNode implements NodeHandle {
   }
 
   void forgetClients() {
-    clients.routing().releaseAll();
+    clients.forgetAll();
   }
 }

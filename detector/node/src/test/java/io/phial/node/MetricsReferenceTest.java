@@ -11,6 +11,7 @@ import io.phial.node.auth.AccessControl;
 import io.phial.node.config.AuthSettings;
 import io.phial.node.metrics.Metrics;
 import io.phial.testkit.ReferencePage;
+import io.vertx.core.Vertx;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
@@ -72,7 +73,9 @@ class MetricsReferenceTest {
     try (Metrics metrics = new Metrics("test", "n1")) {
       metrics.registry().counter("phial_cluster_frames_dropped", "reason", "any").increment();
       var keys = new AuthSettings(List.of("jwks.json"), List.of(), "", false);
-      new AccessControl(null, keys, metrics.registry()).stop();
+      Vertx vertx = Vertx.vertx();
+      new AccessControl(vertx, keys, metrics.registry()).stop();
+      vertx.close().await();
       return metrics.scrape();
     }
   }

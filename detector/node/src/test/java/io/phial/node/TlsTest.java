@@ -132,7 +132,7 @@ class TlsTest {
             print(s.recv(100))
             """,
                 PORTS.get("tcp.tls-port")))) {
-      assertThat(say(client)).isEqualTo("b'ACK\\n'\nb''");
+      assertThat(say(client)).isEqualTo("b'ACK\\n'\nb'OK\\n'");
     }
     until("it has left", () -> told(node, "secret").contains("ALIVE LEFT"));
   }

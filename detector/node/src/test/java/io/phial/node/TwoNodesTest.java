@@ -83,12 +83,14 @@ class TwoNodesTest {
   @Order(1)
   void shouldJudgeAtTheOwnerWhatBeatsAtTheOtherNode() throws Exception {
     String id = idAt(second, "forwarded");
-    double before = metric(first, "phial_forwarded_beats_total");
+    double before = metric(first, "phial_routing_total{outcome=\"forwarded\"}");
     Phial phial = client(id, Transport.UDP, INTERVAL, first);
     for (PhialNode node : List.of(first, second)) {
       untilLast(node, id, "ALIVE");
     }
-    until("forwarding", () -> metric(first, "phial_forwarded_beats_total") >= before + 5);
+    until(
+        "forwarding",
+        () -> metric(first, "phial_routing_total{outcome=\"forwarded\"}") >= before + 5);
     JsonNode row = json(first, "/v1/clients/" + id);
     assertThat(row.at("/home").asText()).isEqualTo("n2");
     until("beats at the owner", () -> json(second, "/v1/clients/" + id).at("/beats").asInt() >= 5);

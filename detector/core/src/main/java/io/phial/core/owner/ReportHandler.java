@@ -343,7 +343,13 @@ final class ReportHandler {
     Holder holder =
         new Holder(delivery.origin(), open.from().number(), openedNanos, open.details());
     Holder rival = isFromHolder(delivery, row) ? null : holder(row);
-    if (rival != null && rival.openedNanos - openedNanos > 0) {
+    // One node reads its connections in the order of their age, even after a stall.
+    boolean isNextAtSameNode =
+        rival != null
+            && !open.isRepeat()
+            && open.openNanos() < StallWatch.STALL_NANOS
+            && rival.node.equals(delivery.origin());
+    if (rival != null && !isNextAtSameNode && rival.openedNanos - openedNanos > 0) {
       if (!open.isRepeat() && delivery.waitedNanos() > StallWatch.STALL_NANOS) {
         // It may be the younger one. If its client still waits, it connects again.
         return STALE;
