@@ -205,7 +205,9 @@ public final class Owner {
       actions.send(delivery.origin(), new Message.Notice(report.from(), Status.RECOVERED));
     }
     Reply reply = reports.apply(delivery, row, mayBeKnown, nowNanos);
-    publishVerdicts(nowNanos);
+    if (!mustWithhold(nowNanos)) {
+      publishVerdicts(nowNanos);
+    }
     boolean mayNeedStore =
         delivery.request() != 0 && reply instanceof Reply.Applied && !report.from().isAnonymous();
     row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
@@ -339,8 +341,17 @@ public final class Owner {
   }
 
   private boolean mayHaveLostSlots(long nowNanos) {
-    return isShared
-        && (isImpaired || nowNanos - tickNanos > FENCE_NANOS || nowNanos - fencedUntilNanos < 0);
+    return (isShared && isImpaired) || isFenced(nowNanos);
+  }
+
+  /** Whether this node has just stalled for so long that others may have taken its clients. */
+  private boolean isFenced(long nowNanos) {
+    return isShared && (nowNanos - tickNanos > FENCE_NANOS || nowNanos - fencedUntilNanos < 0);
+  }
+
+  /** Verdicts and records wait behind the fence, because they may be about such clients. */
+  private boolean mustWithhold(long nowNanos) {
+    return isFenced(nowNanos) && verdicts.size() < QUEUED_MAX;
   }
 
   /** Gives the clients that were connected to a node time to connect elsewhere. */
@@ -368,6 +379,12 @@ public final class Owner {
   }
 
   private void saveChanges(long nowNanos) {
+    if (!mustWithhold(nowNanos)) {
+      publishAndSave(nowNanos);
+    }
+  }
+
+  private void publishAndSave(long nowNanos) {
     publishVerdicts(nowNanos);
     shard.jobs().takeUnsaved(markChanged);
     if (changed.isEmpty()) {
@@ -442,10 +459,14 @@ public final class Owner {
    */
   void release(BitSet lost, boolean isPlanned, long nowNanos) {
     confirmations.giveBack(lost::get);
+    if (isPlanned) {
+      publishAndSave(nowNanos);
+    } else {
+      verdicts.removeIf(change -> isIn(lost, change.id()));
+    }
     shard.forEachRow(
         row -> {
-          String id = shard.id(row);
-          if (!lost.get(Slots.slotOf(id)) || id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
+          if (!isIn(lost, shard.id(row))) {
             return;
           }
           Verdict verdict = shard.verdict(row);
@@ -460,6 +481,10 @@ public final class Owner {
           shard.drop(row);
         });
     setSlots(lost, SlotState.FOREIGN, isShared, nowNanos);
+  }
+
+  private static boolean isIn(BitSet slots, String id) {
+    return slots.get(Slots.slotOf(id)) && !id.startsWith(ClientIds.ANONYMOUS_PREFIX);
   }
 
   /**
