@@ -198,7 +198,7 @@ final class BeatHandler {
     CalibratedModel model = cohorts.model(row, flags);
     long localNanos = clock.localNanos();
     boolean quiet = model.lastArrivalNanos(page, at) - localNanos > 0;
-    if (RowFlags.isQuickBeat(flags) && !clock.isSettling() && !quiet && lateNanos < 0) {
+    if (RowFlags.isQuickBeat(flags) && !isDisturbed(row) && !quiet && lateNanos < 0) {
       page[at + RowStorage.COUNTERS] = counted(counters, sequence);
       counter.onUsualBeat(flags);
       learn(row, model, beats, true);
@@ -211,6 +211,13 @@ final class BeatHandler {
     counter.onBeat(flags, !judge.isJob(row));
     unusual(row, beats, quiet);
     return true;
+  }
+
+  /**
+   * Whether a node's fault may have caused the client's present gap, which then teaches nothing.
+   */
+  private boolean isDisturbed(int row) {
+    return clock.isSettling() || judge.sight().isUnseen(judge.lastArrivalNanos(row));
   }
 
   private boolean isAccepted(int row, int sequence) {
@@ -335,7 +342,7 @@ final class BeatHandler {
     long gap = localNanos - model.lastArrivalNanos(page, at);
     if (lateNanos >= 0) {
       model.onQueued(page, at, localNanos - Math.min(lateNanos, gap), beats);
-    } else if (clock.isSettling()
+    } else if (isDisturbed(row)
         || clients.is(row, RowFlags.CLOSED)
         || clients.jobs().intervalNanos(row) > 0) {
       model.onQueued(page, at, localNanos, beats);
