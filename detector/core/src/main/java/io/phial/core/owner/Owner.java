@@ -399,6 +399,15 @@ public final class Owner {
     changed.clear();
   }
 
+  long epochMillisAt(long nowNanos) {
+    return actions.epochMillisAt(nowNanos);
+  }
+
+  /** Has a client's record written again, if it is listed. */
+  void saveAgain(String id) {
+    changed.add(id);
+  }
+
   /** Returns a client's record, without its history. */
   public ClientRecord record(int row, long nowNanos) {
     long epochMillis = actions.epochMillisAt(nowNanos);
@@ -469,14 +478,12 @@ public final class Owner {
           if (!isIn(lost, shard.id(row))) {
             return;
           }
-          Verdict verdict = shard.verdict(row);
-          if (isPlanned
-              && (verdict == Verdict.SUSPECT || verdict == Verdict.UNKNOWN)
-              && !shard.jobs().contains(row)) {
+          long silenceMillis = isPlanned ? shard.silenceToHandOverMillis(row, nowNanos) : 0;
+          if (silenceMillis > 0) {
             ClientRecord record = record(row, nowNanos);
-            long silenceMillis = shard.snapshot(row, nowNanos).silenceNanos() / MILLI;
             actions.save(
-                record.with(verdict, List.of(), record.statedEpochMillis(), silenceMillis), 0);
+                record.with(record.verdict(), List.of(), record.statedEpochMillis(), silenceMillis),
+                0);
           }
           shard.drop(row);
         });

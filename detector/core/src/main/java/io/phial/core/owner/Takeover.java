@@ -8,6 +8,7 @@ import io.phial.core.placement.Slots;
 import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.PastVerdict;
+import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
 import io.phial.core.report.Message;
 import io.phial.core.report.Message.Delivery;
@@ -44,6 +45,9 @@ public final class Takeover {
   private static final long RETRY_NANOS = 500 * MILLI;
   private static final int RECORDS_PER_TASK = 256;
 
+  /** Fewer records than this need only a part of the spread. */
+  private static final int SPREAD_RECORDS = 1_000;
+
   /** What a takeover asks its node to do. No method may call back before it returns. */
   public interface Actions {
     /** Runs a task on the thread of a shard's owner, with the time, in the order of these calls. */
@@ -66,6 +70,25 @@ public final class Takeover {
    */
   public record LastEvent(String judge, PastVerdict verdict) {}
 
+  /** How the records of one load came to this node. */
+  private record Source(
+      Set<String> handedOver, Set<String> running, long outageNanos, long spreadNanos) {
+    /** Returns the part of a client's silence that the takeover does not excuse. */
+    long silenceMillis(ClientRecord stored, Verdict verdict, long epochMillis) {
+      // Without a handover, the record's silence may be from an earlier move.
+      boolean isHandedOver = stored.silenceMillis() > 0 && handedOver.contains(stored.home());
+      if (stored.spec().isJob()) {
+        return isHandedOver ? stored.silenceMillis() : 0;
+      }
+      long lastMillis = Math.max(stored.lastSeenEpochMillis(), stored.quietUntilEpochMillis());
+      long millis = Math.max(0, epochMillis - lastMillis);
+      // A beat of a SUSPECT client would have changed its record.
+      return isHandedOver || (verdict == Verdict.SUSPECT && outageNanos > 0)
+          ? millis
+          : Math.min(millis, Math.min(outageNanos, Shard.FAILOVER_USED_NANOS_MAX) / MILLI);
+    }
+  }
+
   private static final class Load {
     final BitSet slots;
     final Set<String> awaited = new TreeSet<>();
@@ -73,6 +96,9 @@ public final class Takeover {
     long startNanos;
     long readAtNanos;
     boolean isReading;
+
+    /** For how long the slots' owners had been silent; 0 unless all of them have died. */
+    long outageNanos;
 
     /** False if the slots' clients are listed, and other nodes may only have added some. */
     boolean isFirst = true;
@@ -124,6 +150,7 @@ public final class Takeover {
     if (!gained.isEmpty()) {
       Load load = new Load(gained, nowNanos);
       loads.put(++lastLoad, load);
+      load.outageNanos = before == null ? 0 : outageNanos(gained, before);
       load.awaited.addAll(possibleOwners(gained, before, next));
       for (String node : List.copyOf(load.awaited)) {
         router.ask(
@@ -137,6 +164,15 @@ public final class Takeover {
     earlyRequests.clear();
     early.forEach(this::onHandoverRequest);
     onTick(nowNanos);
+  }
+
+  private long outageNanos(BitSet gained, View before) {
+    return gained.stream()
+        .mapToObj(slot -> before.owner(slot).id())
+        .distinct()
+        .mapToLong(router::silenceOfDeadNanos)
+        .min()
+        .orElse(0);
   }
 
   /** Returns the running nodes that may have unsaved changes in these slots. */
@@ -250,8 +286,13 @@ public final class Takeover {
     if (load == null) {
       return;
     }
-    Set<String> handedOver = Set.copyOf(load.handedOver);
-    Set<String> running = router.peers();
+    int count = byShard.values().stream().mapToInt(List::size).sum();
+    Source source =
+        new Source(
+            Set.copyOf(load.handedOver),
+            router.peers(),
+            load.outageNanos,
+            spreadNanos / SPREAD_RECORDS * Math.min(count, SPREAD_RECORDS));
     // While a first load is pending, an earlier read could hide its newer records.
     loads.values().stream()
         .filter(other -> other.isFirst)
@@ -272,8 +313,7 @@ public final class Takeover {
                                     owner,
                                     record,
                                     events.get(record.spec().id()),
-                                    handedOver,
-                                    running,
+                                    source,
                                     nowNanos)));
           }
         });
@@ -285,12 +325,7 @@ public final class Takeover {
    * between. The newer of the two counts, so that it is published once.
    */
   private void restore(
-      Owner owner,
-      ClientRecord stored,
-      @Nullable LastEvent event,
-      Set<String> handedOver,
-      Set<String> running,
-      long nowNanos) {
+      Owner owner, ClientRecord stored, @Nullable LastEvent event, Source source, long nowNanos) {
     Verdict verdict = stored.verdict();
     List<PastVerdict> history = new ArrayList<>(stored.history());
     Verdict published = event == null ? verdict : event.verdict.verdict();
@@ -306,14 +341,17 @@ public final class Takeover {
     }
     // A running owner has published it, even if this node is behind with the log.
     boolean isUnpublished =
-        !running.contains(stored.home())
+        !source.running.contains(stored.home())
             && !isEventNewer
             && published != verdict
             && (verdict == Verdict.ALIVE || verdict.isOver());
-    // Without a handover, the record's silence may be from an earlier move.
-    long silenceMillis = handedOver.contains(stored.home()) ? stored.silenceMillis() : 0;
+    long silenceMillis = source.silenceMillis(stored, verdict, owner.epochMillisAt(nowNanos));
+    if (stored.silenceMillis() > 0) {
+      // It must not count again at the next move, when the client may have beaten.
+      owner.saveAgain(stored.spec().id());
+    }
     ClientRecord record = stored.with(verdict, history, stored.statedEpochMillis(), silenceMillis);
-    owner.restore(record, isUnpublished ? published : null, spreadNanos, nowNanos);
+    owner.restore(record, isUnpublished ? published : null, source.spreadNanos, nowNanos);
   }
 
   private void setSlots(BitSet slots, SlotState state) {

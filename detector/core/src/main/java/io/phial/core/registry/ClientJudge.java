@@ -156,7 +156,10 @@ final class ClientJudge {
   void accessNodeLost(int row, String node) {
     long silenceNanos = clock.localNanos() - lastArrivalNanos(row);
     if (verdict(row) == Verdict.ALIVE && !isJob(row) && silenceNanos >= 0) {
-      model(row).shift(records.page(row), records.at(row), silenceNanos);
+      // A client that has missed beats has been looking for another node since then.
+      long usedNanos =
+          Math.max(0, Math.min(silenceNanos - intervalNanos(row), Shard.FAILOVER_USED_NANOS_MAX));
+      model(row).shift(records.page(row), records.at(row), silenceNanos - usedNanos);
       clients.set(row, RowFlags.UNHEARD, true);
       String reason = ClientReasonText.accessNodeLost(node);
       change(row, Verdict.UNKNOWN, Evidence.TAKEOVER, reason, clock.localNanos(), clock.nowNanos());

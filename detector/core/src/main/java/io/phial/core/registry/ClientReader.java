@@ -90,6 +90,22 @@ final class ClientReader {
         List.of());
   }
 
+  long silenceToHandOverMillis(int row, long nowNanos) {
+    records.check(row);
+    clock.input(nowNanos);
+    Verdict verdict = judge.verdict(row);
+    long interval = judge.intervalNanos(row);
+    Job job = clients.jobs().of(row);
+    if (verdict.isOver()) {
+      return 0;
+    } else if (job != null) {
+      return job.isHeldByTakeover(interval, nowNanos) ? 1 + job.heldNanos() / 1_000_000 : 0;
+    }
+    long silence = clock.localNanos() - judge.lastArrivalNanos(row);
+    boolean isOverdue = verdict != Verdict.ALIVE || silence > 2 * interval;
+    return isOverdue ? Math.max(0, silence / 1_000_000) : 0;
+  }
+
   boolean isAnyHeardWithin(long nanos, long nowNanos) {
     clock.input(nowNanos);
     for (int row = 0; row < records.rowsBound(); row++) {

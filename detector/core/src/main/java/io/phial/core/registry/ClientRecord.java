@@ -15,7 +15,8 @@ import java.util.List;
  * @param sequence the last sequence number in the client's session, 1 to 65535; 0 if unknown
  * @param history the last published verdicts, oldest first; may be empty
  * @param statedEpochMillis time of a recent statement, which older reports must not undo; or 0
- * @param silenceMillis the silence that the next owner goes on counting after a planned move; or 0
+ * @param silenceMillis the silence that the next owner goes on counting, or 0. For a job, the
+ *     silence before which the next owner gives no verdict.
  */
 public record ClientRecord(
     ClientSpec spec,

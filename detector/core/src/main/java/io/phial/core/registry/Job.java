@@ -14,6 +14,9 @@ final class Job {
   /** The longest interval that a new owner waits for if the job is already overdue. */
   private static final long AWAITED_NANOS_MAX = 60 * SECOND;
 
+  /** The time that a beat needs to follow its slot to the next owner. */
+  private static final long MOVE_NANOS = SECOND;
+
   /** The declared interval, or 0 if it is learned. */
   long intervalNanos;
 
@@ -43,9 +46,23 @@ final class Job {
     long agoMillis = nowEpochMillis - Math.max(0, last);
     long agoNanos = Math.max(-BeatHandler.QUIET_NANOS_MAX / 1_000_000, agoMillis) * 1_000_000;
     beat(nowNanos - agoNanos);
-    if (interval < FREQUENT_NANOS || agoNanos >= interval + graceNanos) {
+    if (record.silenceMillis() > 0) {
+      // The last owner could receive beats until the move, so only the move itself needs time.
+      holdUntil(nowNanos + MOVE_NANOS);
+      holdUntil(lastNanos + record.silenceMillis() * 1_000_000);
+    } else if (interval < FREQUENT_NANOS || agoNanos >= interval + graceNanos) {
       holdUntil(nowNanos + retryNanos + (interval <= AWAITED_NANOS_MAX ? interval : 0));
     }
+  }
+
+  /** Whether a new owner would hold the job's verdicts, unless its record says otherwise. */
+  boolean isHeldByTakeover(long interval, long nowNanos) {
+    return interval < FREQUENT_NANOS || nowNanos - lastNanos >= interval;
+  }
+
+  /** Returns the silence before which no verdict comes. */
+  long heldNanos() {
+    return heldUntilNanos - lastNanos;
   }
 
   /** Returns when the verdict after the given one is due. */

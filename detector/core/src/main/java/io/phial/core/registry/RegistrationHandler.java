@@ -164,8 +164,7 @@ final class RegistrationHandler {
       start(row, spec);
       long quietNanos = quietNanos(record.quietUntilEpochMillis(), nowEpochMillis);
       long laterNanos = PhaseSpreader.ofId(spec.id(), spreadNanos) + quietNanos;
-      restoreEstimate(
-          row, record, record.silenceMillis() > 0 ? -carriedNanos(row, record) : laterNanos);
+      restoreEstimate(row, record, laterNanos - (spec.isJob() ? 0 : carriedNanos(row, record)));
       // The record's number stops replays, but the client may have sent higher ones since. Without
       // a number, assume that it has used its session.
       records.sequence(row, record.sequence());
@@ -185,9 +184,8 @@ final class RegistrationHandler {
   }
 
   /**
-   * Returns the silence that still counts after a planned move. If each move restarted the grace
-   * period, a node that comes and goes would hide deaths. At least one more beat may arrive in
-   * time.
+   * Returns the silence that still counts after a takeover. If each one restarted the grace period,
+   * a node that comes and goes would hide deaths. At least one more beat may arrive in time.
    */
   private long carriedNanos(int row, ClientRecord record) {
     double intervals = Math.max(0, judge.profile(row).missedBeatsMin() - 1);

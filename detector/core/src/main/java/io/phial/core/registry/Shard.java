@@ -32,6 +32,12 @@ public final class Shard {
   /** See {@link #silenceNanos}. */
   public static final long SILENCE_UNKNOWN = Long.MAX_VALUE;
 
+  /**
+   * The time that a client gets to find another node counts from the failure of its own. But no
+   * more than this has passed when the failure is declared.
+   */
+  public static final long FAILOVER_USED_NANOS_MAX = 5_000_000_000L;
+
   private static final int DUE_PER_TICK = 20_000;
 
   private final PauseAwareClock clock;
@@ -420,6 +426,11 @@ public final class Shard {
   /** Returns the record needed for a takeover. An undeclared interval is 0 in its spec. */
   public ClientRecord record(int row, String home, long nowNanos, long nowEpochMillis) {
     return reader.record(row, home, nowNanos, nowEpochMillis);
+  }
+
+  /** Returns {@link ClientRecord#silenceMillis} for a planned move; 0 for most clients. */
+  public long silenceToHandOverMillis(int row, long nowNanos) {
+    return reader.silenceToHandOverMillis(row, nowNanos);
   }
 
   /** Visits every row in use; the visitor may drop the row it is given. */

@@ -216,6 +216,15 @@ public final class Router {
     return node.equals(selfId) || peers().contains(node);
   }
 
+  /** Returns for how long gossip had not heard a node that has died; 0 for any other node. */
+  public long silenceOfDeadNanos(String node) {
+    return members.stream()
+        .filter(member -> member.state() == MemberState.DEAD && member.node().id().equals(node))
+        .mapToLong(member -> Math.max(1, member.silenceNanos()))
+        .findAny()
+        .orElse(0);
+  }
+
   /** Returns whether {@link #refusal} refuses any slot. */
   public boolean isRefusing(long nowNanos) {
     return view == null
