@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -341,6 +342,11 @@ final class SimStore implements ClusterStore {
   @Override
   public int members() {
     return isJoined ? shared.members.size() : 0;
+  }
+
+  @Override
+  public Set<String> memberIds() {
+    return isJoined ? Set.copyOf(shared.members.keySet()) : Set.of();
   }
 
   @Override

@@ -47,6 +47,9 @@ public final class ViewCoordinator extends VerticleBase {
   /** How long a node that was declared dead waits for a newer view before reusing the old one. */
   private static final long OUTDATED_NANOS = 30_000_000_000L;
 
+  /** How long a node that returns from the dead may need to join the store again. */
+  private static final long REJOIN_NANOS = 10_000_000_000L;
+
   /** Number of batches in which a leaving node hands over its slots. */
   private static final int DRAIN_STEPS = 4;
 
@@ -69,6 +72,10 @@ public final class ViewCoordinator extends VerticleBase {
   private final Supplier<GossipLoop.Snapshot> gossip;
   private final Listener listener;
   private final LongSupplier clock;
+
+  /** When each node was last seen DEAD, if that was lately. */
+  private final Map<String, Long> deadNanos = new HashMap<>();
+
   private @Nullable Context loop;
   private boolean busy;
   private boolean again;
@@ -436,6 +443,12 @@ public final class ViewCoordinator extends VerticleBase {
     return null;
   }
 
+  /** A node cannot load slots until it is back in the store. Nobody would judge them till then. */
+  private boolean isRejoining(String node) {
+    Set<String> inStore = deadNanos.containsKey(node) ? store.memberIds() : Set.of();
+    return !inStore.isEmpty() && !inStore.contains(node);
+  }
+
   // A silent node keeps its slots until it is DEAD. Just after startup, gossip may not know every
   // node in the view yet. Those nodes keep their slots for a while, counted from when this node
   // first found them missing.
@@ -445,19 +458,25 @@ public final class ViewCoordinator extends VerticleBase {
       current.nodes().forEach(node -> before.put(node.id(), node));
     }
     TreeMap<String, NodeInfo> wanted = new TreeMap<>();
+    long now = clock.getAsLong();
+    deadNanos.values().removeIf(at -> now - at >= REJOIN_NANOS);
     for (Member member : members) {
       NodeInfo known = before.remove(member.node().id());
       switch (member.state()) {
-        case ALIVE -> wanted.put(member.node().id(), member.node());
+        case ALIVE -> {
+          if (known != null || !isRejoining(member.node().id())) {
+            wanted.put(member.node().id(), member.node());
+          }
+        }
         case SUSPECT, UNREACHABLE -> {
           if (known != null) {
             wanted.put(known.id(), known);
           }
         }
-        case DEAD, LEFT -> {}
+        case DEAD -> deadNanos.put(member.node().id(), now);
+        case LEFT -> {}
       }
     }
-    long now = clock.getAsLong();
     if (!waiting) {
       unheardSinceNanos = now;
     }
