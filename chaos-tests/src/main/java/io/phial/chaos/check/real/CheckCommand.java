@@ -51,11 +51,12 @@ import picocli.CommandLine.Spec;
     })
 public final class CheckCommand implements Callable<Integer> {
   private static final int INCOMPLETE = 3;
-  private static final long GAP_MILLIS = 250;
   private static final int HEAP_MEGABYTES = 256;
 
   /** A longer run would have more clients than one list of the API holds. */
   private static final Duration DURATION_MAX = Duration.ofMinutes(30);
+
+  private static final Duration GAP_MIN = Duration.ofMillis(250);
 
   private static final Set<Kind> NETWORK_FAULTS = Set.of(Kind.CUT, Kind.LOSS, Kind.STORE_AWAY);
 
@@ -73,6 +74,13 @@ public final class CheckCommand implements Callable<Integer> {
       converter = Time.class,
       description = "How long stories and faults begin (default 5m). A run takes a minute more.")
   private Duration duration = Duration.ofMinutes(5);
+
+  @Option(
+      names = "--gap",
+      paramLabel = "DURATION",
+      converter = Time.class,
+      description = "Time between the starts of two stories (default and minimum 250ms).")
+  private Duration gap = GAP_MIN;
 
   @Option(
       names = "--faults",
@@ -127,12 +135,13 @@ public final class CheckCommand implements Callable<Integer> {
     check(
         duration.toSeconds() >= 10 && duration.compareTo(DURATION_MAX) <= 0,
         "--duration must be 10s to 30m, was " + duration.toSeconds() + "s");
+    check(gap.compareTo(GAP_MIN) >= 0, "--gap must be 250ms or more, was " + gap.toMillis() + "ms");
     check(lossPercent >= 0 && lossPercent < 100, "--loss must be 0 to 99, was " + lossPercent);
     check(nodeJar == null || Files.isRegularFile(nodeJar), "--node-jar is no file: " + nodeJar);
     Set<Kind> kinds = kinds();
     PrintWriter out = new PrintWriter(spec().commandLine().getOut(), true);
     if (isSimulated) {
-      return simulate(new Run.Plan(seed, duration.toMillis(), GAP_MILLIS, kinds), out);
+      return simulate(new Run.Plan(seed, duration.toMillis(), gap.toMillis(), kinds), out);
     }
     check(seeds == 1 && traced == null, "--seeds and --trace need --sim");
     try {
@@ -218,7 +227,7 @@ public final class CheckCommand implements Callable<Integer> {
       }
       Nodes nodes = new Nodes(cluster, directory, nodeJar, settings);
       try (ProcessBackend backend = new ProcessBackend(nodes, history, out)) {
-        backend.play(new Run.Plan(seed, duration.toMillis(), GAP_MILLIS, kinds), lossPercent / 1e2);
+        backend.play(new Run.Plan(seed, duration.toMillis(), gap.toMillis(), kinds), lossPercent / 1e2);
         // Closing the clients' sockets causes verdicts, which must not reach the checker.
         Result result = Checker.check(history);
         String report = result.details() + result.summary();
