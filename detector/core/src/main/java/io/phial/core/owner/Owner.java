@@ -208,10 +208,12 @@ public final class Owner {
     if (!mustWithhold(nowNanos)) {
       publishVerdicts(nowNanos);
     }
+    // The next owner must not go on excusing a client that has ended its silence.
+    boolean hasWoken = shard.takeWoken(changed);
     boolean mayNeedStore =
         delivery.request() != 0 && reply instanceof Reply.Applied && !report.from().isAnonymous();
     row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
-    if (row != Shard.NONE && (isStatement(report) || shard.jobs().contains(row))) {
+    if (row != Shard.NONE && (isStatement(report) || hasWoken || shard.jobs().contains(row))) {
       shard.jobs().takeUnsaved(markChanged);
       changed.remove(shard.id(row));
       actions.save(record(row, nowNanos), confirmations.add(delivery, reply, nowNanos));
@@ -379,6 +381,7 @@ public final class Owner {
   }
 
   private void saveChanges(long nowNanos) {
+    shard.takeWoken(changed);
     if (!mustWithhold(nowNanos)) {
       publishAndSave(nowNanos);
     }

@@ -2,6 +2,9 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.phi.CalibratedModel;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +17,9 @@ final class BeatHandler {
 
   /** Stored when a client's last sequence number is unknown. */
   static final int UNKNOWN = 0;
+
+  /** So short a rest of a silence is not worth a write. The spread of a takeover is shorter. */
+  private static final long FORGETTABLE_NANOS = 1_500_000_000L;
 
   private static final int SEQUENCE_MASK = 0xFFFF;
   // Clients normally get a new session long before the sequence number wraps. A live client that
@@ -33,6 +39,7 @@ final class BeatHandler {
   private final ClientTraces traces;
   private @Nullable ArrivalListener arrivals;
   private long repeated;
+  private final Set<String> woken = new LinkedHashSet<>();
 
   /** The age of the late beat that is being applied; -1 at all other times. */
   private long lateNanos = -1;
@@ -331,7 +338,25 @@ final class BeatHandler {
 
   /** Restarts the schedule when a beat arrives during an announced silence or a takeover delay. */
   private void awake(int row) {
+    noteEndOfSilence(row);
     judge.expect(row, judge.intervalNanos(row));
+  }
+
+  /** Call before a sign of life changes the row. */
+  void noteEndOfSilence(int row) {
+    if (judge.lastArrivalNanos(row) - clock.localNanos() > FORGETTABLE_NANOS) {
+      woken.add(clients.id(row));
+    }
+  }
+
+  /** Implements {@link Shard#takeWoken}. */
+  boolean takeWoken(Collection<String> ids) {
+    if (woken.isEmpty()) {
+      return false;
+    }
+    ids.addAll(woken);
+    woken.clear();
+    return true;
   }
 
   private void arrive(int row, int beats, boolean learn) {

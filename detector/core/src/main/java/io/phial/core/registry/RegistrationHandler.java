@@ -56,6 +56,7 @@ final class RegistrationHandler {
       long known = clients.incarnation(row);
       beats.observe(row, known != 0 && spec.incarnation() == known);
       boolean restarted = known != 0 && spec.incarnation() != 0 && spec.incarnation() != known;
+      beats.noteEndOfSilence(row);
       declareAgain(row, spec);
       beats.heard(row, Evidence.REGISTERED, before, restarted);
     }

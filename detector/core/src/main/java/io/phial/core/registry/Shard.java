@@ -1,6 +1,7 @@
 package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
+import java.util.Collection;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -391,6 +392,14 @@ public final class Shard {
 
   ClientTable table() {
     return clients;
+  }
+
+  /**
+   * Adds the ids of the clients that have ended an announced silence early since the last call.
+   * Their records still excuse them. Returns whether there were any.
+   */
+  public boolean takeWoken(Collection<String> ids) {
+    return beats.takeWoken(ids);
   }
 
   /** Returns the clients that declared a grace. */
