@@ -97,6 +97,9 @@ public final class Takeover {
     long readAtNanos;
     boolean isReading;
 
+    /** The nodes of the view that moved the slots. Any other may have dropped its last events. */
+    Set<String> nodes = Set.of();
+
     /** For how long the slots' owners had been silent; 0 unless all of them have died. */
     long outageNanos;
 
@@ -151,6 +154,7 @@ public final class Takeover {
       Load load = new Load(gained, nowNanos);
       loads.put(++lastLoad, load);
       load.outageNanos = before == null ? 0 : outageNanos(gained, before);
+      load.nodes = ids(next);
       load.awaited.addAll(possibleOwners(gained, before, next));
       for (String node : List.copyOf(load.awaited)) {
         router.ask(
@@ -164,6 +168,10 @@ public final class Takeover {
     earlyRequests.clear();
     early.forEach(this::onHandoverRequest);
     onTick(nowNanos);
+  }
+
+  private static Set<String> ids(View view) {
+    return view.nodes().stream().map(NodeInfo::id).collect(Collectors.toSet());
   }
 
   private long outageNanos(BitSet gained, View before) {
@@ -290,7 +298,9 @@ public final class Takeover {
     Source source =
         new Source(
             Set.copyOf(load.handedOver),
-            router.peers(),
+            router.peers().stream()
+                .filter(node -> !load.isFirst || load.nodes.contains(node))
+                .collect(Collectors.toSet()),
             load.outageNanos,
             spreadNanos / SPREAD_RECORDS * Math.min(count, SPREAD_RECORDS));
     // While a first load is pending, an earlier read could hide its newer records.
