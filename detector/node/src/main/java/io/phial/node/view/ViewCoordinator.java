@@ -327,7 +327,7 @@ public final class ViewCoordinator extends VerticleBase {
   private void adopt(View next) {
     View previous = slotOwners.view();
     boolean newer = previous == null || next.epoch() > previous.epoch();
-    if (newer || (next.epoch() == previous.epoch() && isNewsAgain())) {
+    if (newer || (next.epoch() == previous.epoch() && isNewsAgain(next))) {
       stored = next;
       slotOwners.adopt(next);
       LOG.info(
@@ -338,14 +338,17 @@ public final class ViewCoordinator extends VerticleBase {
 
   // After a partition, a stored view with the same epoch applies again. A node that was declared
   // dead first waits for a newer one, because the old view may come from the minority's store,
-  // which is about to be discarded.
-  private boolean isNewsAgain() {
+  // which is about to be discarded. That cannot be so if all its nodes are in this store.
+  private boolean isNewsAgain(View view) {
     boolean since = outdated;
     outdated = slotOwners.isOutdated();
     if (!since || !outdated) {
       outdatedSinceNanos = clock.getAsLong();
     }
-    boolean waited = !outdated || clock.getAsLong() - outdatedSinceNanos >= OUTDATED_NANOS;
+    boolean isOnlyStore =
+        store.memberIds().containsAll(view.nodes().stream().map(NodeInfo::id).toList());
+    boolean waited =
+        !outdated || isOnlyStore || clock.getAsLong() - outdatedSinceNanos >= OUTDATED_NANOS;
     return !slotOwners.isConfirmed()
         && gossip.get().majority()
         && !isAheadOfStore(gossip.get())
