@@ -9,10 +9,13 @@ import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
 import io.phial.core.registry.Verdict;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * One node's events, as {@code EventLogService} handles them. They go to its own readers, to the
@@ -28,16 +31,24 @@ final class SimEvents {
   private static final int SETTLE_TICKS = 5;
   private static final int RETRY_TICKS = 10;
 
+  private static final Comparator<Entry> ORDER =
+      Comparator.<Entry>comparingLong(entry -> entry.verdict.atEpochMillis())
+          .thenComparingLong(Entry::number);
+
   /** One event. */
-  record Entry(String key, String judge, String id, PastVerdict verdict, boolean isPartial) {}
+  record Entry(
+      String key, long number, String judge, String id, PastVerdict verdict, boolean isPartial) {}
 
   private final SimProcess process;
   private final Scheduler time;
   private final List<Entry> log;
   private final Inbox.Source loop;
   private final Map<String, History.Event> journal = new LinkedHashMap<>();
-  private final Map<String, Takeover.LastEvent> lastEvents = new HashMap<>();
+  private final Map<String, Entry> newest = new HashMap<>();
   private final List<Entry> unsent = new ArrayList<>();
+
+  private final List<Entry> unlogged = new ArrayList<>();
+  private final Set<String> deadJudges = new HashSet<>();
 
   /** The clients whose last event may be stale, with the tick of their next lookup. */
   private final Map<String, Long> unconfirmed = new LinkedHashMap<>();
@@ -49,6 +60,7 @@ final class SimEvents {
   private long flushedNanos;
   private long heldUntilNanos;
   private boolean isHeld;
+  private boolean isLoaded;
 
   SimEvents(SimProcess process, List<Entry> log) {
     this.process = process;
@@ -61,7 +73,9 @@ final class SimEvents {
   }
 
   Map<String, Takeover.LastEvent> lastEvents() {
-    return new HashMap<>(lastEvents);
+    Map<String, Takeover.LastEvent> last = new HashMap<>();
+    newest.forEach((id, entry) -> last.put(id, new Takeover.LastEvent(entry.judge, entry.verdict)));
+    return last;
   }
 
   List<History.Event> journal() {
@@ -70,14 +84,17 @@ final class SimEvents {
 
   void publish(String id, PastVerdict verdict, boolean isOutOfSight) {
     Entry entry = entry(id, verdict, isOutOfSight);
-    tell(entry);
     unsent.add(entry);
     loop.later(Math.max(0, flushedNanos + GATHER_NANOS - time.now()), this::flush);
   }
 
   private Entry entry(String id, PastVerdict verdict, boolean isOutOfSight) {
     String key = process.id + "/" + process.birth + "/" + ++number;
-    return new Entry(key, process.id, id, verdict, process.isPartial(isOutOfSight));
+    return new Entry(key, number, process.id, id, verdict, process.isPartial(isOutOfSight));
+  }
+
+  void onJudgeDied(String node) {
+    deadJudges.add(node);
   }
 
   void onOwnDeath() {
@@ -96,6 +113,7 @@ final class SimEvents {
     }
     List<Entry> batch = List.copyOf(unsent);
     unsent.clear();
+    batch.forEach(this::tell);
     process.store.call(() -> log.addAll(batch)).onSuccess(done -> readSoon());
     Network network = process.cluster.network;
     for (SimProcess other : process.run.processes()) {
@@ -107,7 +125,8 @@ final class SimEvents {
   }
 
   private void hear(List<Entry> batch) {
-    if (process.store.members() > 0) {
+    if (isLoaded && process.store.members() > 0) {
+      batch.stream().filter(entry -> !journal.containsKey(entry.key)).forEach(unlogged::add);
       batch.forEach(this::tell);
       readSoon();
     }
@@ -125,8 +144,10 @@ final class SimEvents {
         .onSuccess(
             end -> {
               while (position < end) {
+                unlogged.remove(log.get(position));
                 tell(log.get(position++));
               }
+              isLoaded = true;
             });
   }
 
@@ -147,10 +168,10 @@ final class SimEvents {
             process.run.nowMillis());
     journal.put(entry.key, event);
     process.run.history.add(event);
-    Takeover.LastEvent last = lastEvents.get(entry.id);
-    boolean isLate = last != null && last.verdict().atEpochMillis() > past.atEpochMillis();
+    Entry last = newest.get(entry.id);
+    boolean isLate = last != null && ORDER.compare(last, entry) > 0;
     if (!isLate) {
-      lastEvents.put(entry.id, new Takeover.LastEvent(entry.judge, past));
+      newest.put(entry.id, entry);
     }
     unconfirmed.remove(entry.id);
     if ((isLate || entry.isPartial) && past.verdict() != Verdict.ALIVE) {
@@ -161,6 +182,11 @@ final class SimEvents {
   private void tick() {
     flush();
     ticks++;
+    if (!deadJudges.isEmpty() && process.store.isUsable()) {
+      List<Entry> orphans = unlogged.stream().filter(e -> deadJudges.contains(e.judge)).toList();
+      deadJudges.clear();
+      process.store.call(() -> log.addAll(orphans));
+    }
     boolean isWhole =
         process.store.isUsable() && !process.gossip().impaired() && !process.isPartial(false);
     wholeTicks = isWhole ? wholeTicks + 1 : 0;

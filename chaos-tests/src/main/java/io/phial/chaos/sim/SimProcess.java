@@ -168,6 +168,7 @@ final class SimProcess {
       return;
     }
     if (event.to() == MemberState.DEAD) {
+      events.onJudgeDied(event.node().id());
       store.memberDead(event.node().id(), event.incarnation());
     }
     viewLoop.post(views::step);

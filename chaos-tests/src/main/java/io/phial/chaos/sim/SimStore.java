@@ -98,7 +98,8 @@ final class SimStore implements ClusterStore {
       nanos =
           Math.max(nanos, process.cluster.network.segmentNanos(process.node, member.process.node));
     }
-    return nanos + process.random.nextLong(shared.latencyNanos);
+    // Operations are independent here, so a longer backoff would hold up just one of them.
+    return Math.min(nanos, USABLE_SILENCE_NANOS) + process.random.nextLong(shared.latencyNanos);
   }
 
   /** Runs an operation as soon as the store can. Never completes if this session ends first. */

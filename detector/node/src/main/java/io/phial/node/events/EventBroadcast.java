@@ -36,11 +36,13 @@ final class EventBroadcast {
     this.malformed = Counter.builder("phial.events.malformed").register(meters);
   }
 
-  /** Queues an event for the next batch. */
-  void offer(VerdictEvent event) {
-    if (!waiting.offer(event)) {
+  /** Queues an event for the next batch. Returns false if there is no room. */
+  boolean offer(VerdictEvent event) {
+    boolean isQueued = waiting.offer(event);
+    if (!isQueued) {
       dropped.increment();
     }
+    return isQueued;
   }
 
   /** Discards queued events that this node is no longer responsible for. */
@@ -48,18 +50,19 @@ final class EventBroadcast {
     waiting.clear();
   }
 
-  /** Sends queued events and returns whether any remain. */
-  boolean flush() {
+  /**
+   * Sends queued events and returns whether any remain.
+   *
+   * @param onSent gets each event once its batch is on the bus
+   */
+  boolean flush(Consumer<VerdictEvent> onSent) {
     for (int i = 0; i < BATCHES_PER_TURN && !waiting.isEmpty(); i++) {
       StringBuilder batch = new StringBuilder(selfId);
-      for (int size = 0; size < BATCH_MAX; size++) {
-        VerdictEvent event = waiting.poll();
-        if (event == null) {
-          break;
-        }
-        batch.append('\n').append(EventLine.encode(event));
-      }
+      List<VerdictEvent> events = new ArrayList<>();
+      waiting.drainTo(events, BATCH_MAX);
+      events.forEach(event -> batch.append('\n').append(EventLine.encode(event)));
       bus.publish(TOPIC, Buffer.buffer(batch.toString()));
+      events.forEach(onSent);
     }
     return !waiting.isEmpty();
   }

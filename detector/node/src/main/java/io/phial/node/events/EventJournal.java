@@ -11,12 +11,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -255,6 +257,16 @@ public final class EventJournal {
       keep(new JournalItem(complete, new LogMark(logPosition + 1, 0), null, missed, false), missed);
     }
     listeners.forEach(Runnable::run);
+  }
+
+  /** Returns the oldest events about clients that these nodes decided and the log still lacks. */
+  synchronized List<VerdictEvent> awaitedFrom(Set<String> judges, int max) {
+    return awaited.entrySet().stream()
+        .filter(entry -> judges.contains(entry.getKey().judge()))
+        .flatMap(entry -> Stream.ofNullable(entry.getValue().event))
+        .filter(event -> event.kind() == VerdictEvent.Kind.CLIENT)
+        .limit(max)
+        .toList();
   }
 
   /** Returns the number of journal events not yet found in the log. */

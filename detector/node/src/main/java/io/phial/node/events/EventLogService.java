@@ -194,13 +194,24 @@ public final class EventLogService {
     // A starting node accepts clients before it has a bus. Keep those events queued, or the other
     // nodes would get them only from the log, after newer ones.
     hasJoined = hasJoined || store.isUsable();
-    if (outbox.flush(flushedNanos) && hasJoined && broadcast.flush()) {
+    if (outbox.flush(flushedNanos) && hasJoined && broadcast.flush(this::onSent)) {
       flushSoon();
+    }
+  }
+
+  // If this node's readers had a verdict before the other nodes, and this node failed in between,
+  // they would get it a second time from the client's next owner.
+  private void onSent(VerdictEvent event) {
+    if (event.kind() == VerdictEvent.Kind.CLIENT) {
+      journal.tell(event);
     }
   }
 
   /** Handles a locally observed change of a node's verdict. Thread-safe. */
   public void onNodeVerdict(VerdictEvent event) {
+    if (event.to().equals("DEAD")) {
+      loop.runOnContext(v -> follower.onJudgeDied(event.id()));
+    }
     if (nodes.isMine(event.id(), gossip.sharing().members())) {
       offer(event, false);
     } else {
@@ -279,8 +290,9 @@ public final class EventLogService {
   private final class OutboxHost implements EventOutbox.Host {
     @Override
     public void onDecided(VerdictEvent event) {
-      journal.tell(event);
-      broadcast.offer(event);
+      if (!broadcast.offer(event) || event.kind() != VerdictEvent.Kind.CLIENT) {
+        journal.tell(event);
+      }
       flushSoon();
     }
 

@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -53,6 +54,7 @@ final class LogFollower {
   private final Map<String, VerdictEvent> nodes = new LinkedHashMap<>();
 
   private final ArrayDeque<Gap> gaps = new ArrayDeque<>();
+  private final Set<String> deadJudges = new HashSet<>();
   private long ticks;
   private long next;
   private byte @Nullable [] last;
@@ -255,9 +257,30 @@ final class LogFollower {
     }
   }
 
+  /** Notes that a node will not log the events that it has broadcast. */
+  void onJudgeDied(String node) {
+    deadJudges.add(node);
+  }
+
+  // A node that starts later has only the log. Several nodes may do this; readers skip the copies.
+  private void logOrphans() {
+    Set<String> judges = Set.copyOf(deadJudges);
+    deadJudges.clear();
+    List<byte[]> entries =
+        journal.awaitedFrom(judges, SharedLog.PAGE_MAX).stream()
+            .map(event -> EventLine.encode(event).getBytes(StandardCharsets.UTF_8))
+            .toList();
+    if (!entries.isEmpty()) {
+      log.appendEvents(entries).onFailure(failure -> deadJudges.addAll(judges));
+    }
+  }
+
   /** Reports skipped events that have not turned up as missed; call once a second. */
   void tick() {
     ticks++;
+    if (!deadJudges.isEmpty() && usable.getAsBoolean()) {
+      logOrphans();
+    }
     while (!gaps.isEmpty() && gaps.element().dueTick() <= ticks) {
       Gap gap = gaps.remove();
       long missed = gap.size().getAsLong();

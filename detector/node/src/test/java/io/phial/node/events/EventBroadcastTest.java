@@ -40,14 +40,14 @@ class EventBroadcastTest {
 
   @Test
   void shouldSendManyInBatchesInOrder() {
-    assertThat(first.flush()).isFalse();
+    assertThat(first.flush(event -> {})).isFalse();
     assertThat(bus.published).as("nothing happened").isEmpty();
     List<VerdictEvent> all = new ArrayList<>();
     for (int i = 0; i < 600; i++) {
       all.add(event(i));
       first.offer(event(i));
     }
-    assertThat(first.flush()).isFalse();
+    assertThat(first.flush(event -> {})).isFalse();
     assertThat(bus.published).hasSize(3);
     deliver();
     assertThat(heard).isEqualTo(all);
@@ -59,9 +59,9 @@ class EventBroadcastTest {
       first.offer(event(i));
     }
     assertThat(meters.get("phial.verdicts.unshared").counter().count()).isEqualTo(5);
-    assertThat(first.flush()).isTrue();
+    assertThat(first.flush(event -> {})).isTrue();
     assertThat(bus.published).as("others wait for the loop too").hasSize(8);
-    while (first.flush()) {
+    while (first.flush(event -> {})) {
       // Keep going until no work is left.
     }
     deliver();
