@@ -337,6 +337,7 @@ public final class Takeover {
   private void restore(
       Owner owner, ClientRecord stored, @Nullable LastEvent event, Source source, long nowNanos) {
     Verdict verdict = stored.verdict();
+    long statedMillis = stored.statedEpochMillis();
     List<PastVerdict> history = new ArrayList<>(stored.history());
     Verdict published = event == null ? verdict : event.verdict.verdict();
     boolean isEventNewer =
@@ -348,6 +349,8 @@ public final class Takeover {
         && published != Verdict.UNKNOWN) {
       verdict = published;
       history.add(event.verdict);
+      // It may come from a goodbye or a failure, which the client is still repeating.
+      statedMillis = verdict.isOver() ? event.verdict.atEpochMillis() : statedMillis;
     }
     // A running owner has published it, even if this node is behind with the log.
     boolean isUnpublished =
@@ -360,7 +363,7 @@ public final class Takeover {
       // It must not count again at the next move, when the client may have beaten.
       owner.saveAgain(stored.spec().id());
     }
-    ClientRecord record = stored.with(verdict, history, stored.statedEpochMillis(), silenceMillis);
+    ClientRecord record = stored.with(verdict, history, statedMillis, silenceMillis);
     owner.restore(record, isUnpublished ? published : null, source.spreadNanos, nowNanos);
   }
 
