@@ -26,9 +26,9 @@ final class Precedence {
   enum Weight {
     /** A plain beat ends neither a statement nor a death that may be newer. */
     BEAT,
-    /** A job's beat may end a death, which only its delay caused. */
+    /** A job's beat must be newer than its last one. It may end a death, which its delay caused. */
     JOB_BEAT,
-    /** Other statements must also be newer than the client's last beat. */
+    /** Other statements must be newer than the client's last beat, too. */
     STATEMENT
   }
 

@@ -160,7 +160,7 @@ final class ReportHandler {
     }
     boolean isInOrder =
         delivery.report().from() instanceof Sender.Datagram || isFromHolder(delivery, row);
-    return weight == Weight.STATEMENT
+    return weight != Weight.BEAT
         && !isInOrder
         && Precedence.mayPredateBeat(delivery, silenceNanos, nowNanos);
   }
