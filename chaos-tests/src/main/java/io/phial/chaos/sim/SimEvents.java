@@ -74,8 +74,22 @@ final class SimEvents {
 
   Map<String, Takeover.LastEvent> lastEvents() {
     Map<String, Takeover.LastEvent> last = new HashMap<>();
-    newest.forEach((id, entry) -> last.put(id, new Takeover.LastEvent(entry.judge, entry.verdict)));
+    newest.forEach((id, entry) -> last.put(id, lastEvent(entry)));
     return last;
+  }
+
+  /** An event does not carry its evidence. */
+  private static Takeover.LastEvent lastEvent(Entry entry) {
+    PastVerdict past = entry.verdict;
+    Evidence evidence =
+        switch (past.verdict()) {
+          case LEFT -> Evidence.GOODBYE;
+          case ALIVE -> Evidence.BEAT;
+          default -> Evidence.SILENCE;
+        };
+    return new Takeover.LastEvent(
+        entry.judge,
+        new PastVerdict(past.atEpochMillis(), past.verdict(), evidence, past.reason()));
   }
 
   List<History.Event> journal() {

@@ -38,7 +38,6 @@ final class SimProcess {
   static final int SHARDS = 2;
 
   private static final long CHECKPOINT_NANOS = 10 * SECOND;
-  private static final int CHECKPOINT_SLICES = 8;
   private static final long SETTLE_NANOS = 15 * SECOND;
 
   final SimCheck run;
@@ -71,7 +70,6 @@ final class SimProcess {
   private long gossipNanos;
   private boolean isRejoining;
   private boolean isPaused = true;
-  private int slice;
 
   /** Starts a node. */
   SimProcess(SimCheck run, SimNode node, SimStore.Shared shared) {
@@ -99,7 +97,7 @@ final class SimProcess {
     events.read();
     store.onViewHint(views::read);
     inbox.every(250 * MILLI, views::step);
-    inbox.every(CHECKPOINT_NANOS / CHECKPOINT_SLICES, this::checkpoint);
+    inbox.every(CHECKPOINT_NANOS, this::checkpoint);
   }
 
   /** Returns the monotonic time. It does not drift, because the checker times jobs exactly. */
@@ -124,9 +122,8 @@ final class SimProcess {
   }
 
   private void checkpoint() {
-    slice = (slice + 1) % CHECKPOINT_SLICES;
     if (store.isUsable()) {
-      shards.forEach(shard -> shard.checkpoint(slice, CHECKPOINT_SLICES));
+      shards.forEach(SimShard::checkpoint);
     }
   }
 
@@ -271,7 +268,7 @@ final class SimProcess {
   /** Like SIGTERM. Completes when the process has ended. */
   Future<Void> stop() {
     isDraining = true;
-    shards.forEach(shard -> shard.checkpoint(0, 1));
+    shards.forEach(SimShard::checkpoint);
     Promise<Void> drained = Promise.promise();
     viewLoop.later(300 * MILLI, () -> views.drain(drained));
     return drained

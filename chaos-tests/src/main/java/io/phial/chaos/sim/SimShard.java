@@ -91,14 +91,14 @@ final class SimShard implements Owner.Actions {
         });
   }
 
-  /** Saves the living clients in every nth row, as {@code RecordCheckpointer} does. */
-  void checkpoint(int slice, int slices) {
+  /** Saves the living clients, as {@code RecordCheckpointer} does. */
+  void checkpoint() {
     run(
         (own, now) ->
             own.shard()
                 .forEachRow(
                     row -> {
-                      if (row % slices == slice && !own.shard().verdict(row).isOver()) {
+                      if (!own.shard().verdict(row).isOver()) {
                         save(own.record(row, now), 0);
                       }
                     }));
