@@ -278,8 +278,9 @@ final class PeerStream {
     // The two offsets add up to the shortest round trip, unless a clock has stood still.
     long errorNanos = Math.max(0, offsetNanos + packet.offsetNanos());
     offsetNanos = errorNanos - packet.offsetNanos();
-    if (batch.epoch() >= epoch || !isPeerActive) {
-      // Under an older view, the peer may have sent our clients' beats elsewhere.
+    if (batch.epoch() >= epoch || batch.epoch() == 0 || !isPeerActive) {
+      // Under an older view, the peer may have sent our clients' beats elsewhere. Without any
+      // view, it takes no beats.
       peerHorizonNanos = batch.horizonNanos() + offsetNanos;
     }
     peerEpoch = batch.epoch();
