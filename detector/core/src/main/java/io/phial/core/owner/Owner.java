@@ -416,9 +416,14 @@ public final class Owner {
     long epochMillis = actions.epochMillisAt(nowNanos);
     ClientRecord record = shard.record(row, selfId, nowNanos, epochMillis);
     long ageNanos = precedence.statementAgeNanos(record.spec().id(), nowNanos);
-    return ageNanos < 0
-        ? record
-        : record.with(record.verdict(), List.of(), epochMillis - ageNanos / MILLI, 0);
+    if (ageNanos < 0) {
+      return record;
+    }
+    if (record.verdict() == Verdict.ALIVE) {
+      // A copy of the statement may still reach the next owner, and must not undo a later beat.
+      ageNanos = Math.min(ageNanos, shard.silenceNanos(row, nowNanos));
+    }
+    return record.with(record.verdict(), List.of(), epochMillis - ageNanos / MILLI, 0);
   }
 
   /** Returns whether a client is SUSPECT or DEAD although its beats may only be out of reach. */
