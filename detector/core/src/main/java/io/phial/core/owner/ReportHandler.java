@@ -359,9 +359,10 @@ final class ReportHandler {
     long recentNanos =
         Math.min(
             Router.AGE_NANOS_MAX, SECOND + (intervalNanos > 0 ? intervalNanos : UNDECLARED_NANOS));
+    // The record of a new client may have been lost with its owner. Nobody else would report it.
+    boolean mustBeRecent = open.isRepeat() && (known != null || mayBeKnown);
     boolean isNews =
-        nowNanos - delivery.earliestNanos()
-                <= (open.isRepeat() ? recentNanos : Router.AGE_NANOS_MAX)
+        nowNanos - delivery.earliestNanos() <= (mustBeRecent ? recentNanos : Router.AGE_NANOS_MAX)
             && !isOutdated(
                 delivery, wasConnected ? beatWeight(row) : Weight.STATEMENT, row, nowNanos);
     // A connection that the client has not left speaks for it, however long it has been silent.
