@@ -12,7 +12,6 @@ import io.phial.chaos.check.Result.Finding;
 import io.phial.chaos.check.Result.Rule;
 import io.phial.chaos.check.Story.Action;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -90,9 +89,7 @@ public final class Checker {
 
   private static Map<String, Event> lastEvents(Snapshot snapshot) {
     Map<String, Event> last = new HashMap<>();
-    snapshot.log().stream()
-        .sorted(Comparator.comparingLong(Event::atMillis))
-        .forEach(event -> last.put(event.id(), event));
+    snapshot.log().stream().sorted(Event.AS_DECIDED).forEach(event -> last.put(event.id(), event));
     return last;
   }
 

@@ -78,6 +78,12 @@ public final class History {
       String reason,
       long atMillis,
       long seenMillis) {
+    /** By time. Within a millisecond, by the number at the end of the key. */
+    static final Comparator<Event> AS_DECIDED =
+        Comparator.comparingLong(Event::atMillis)
+            .thenComparingInt(event -> event.key.length())
+            .thenComparing(Event::key);
+
     boolean is(String wanted) {
       return verdict.equals(wanted);
     }
@@ -183,9 +189,7 @@ public final class History {
 
   /** Returns a client's events in the order in which they were decided. */
   synchronized List<Event> events(String id) {
-    return events.getOrDefault(id, List.of()).stream()
-        .sorted(Comparator.comparingLong(Event::atMillis))
-        .toList();
+    return events.getOrDefault(id, List.of()).stream().sorted(Event.AS_DECIDED).toList();
   }
 
   /** Returns the faults that overlap a period. */

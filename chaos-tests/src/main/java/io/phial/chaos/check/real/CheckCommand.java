@@ -12,6 +12,8 @@ import io.phial.demo.JavaCommand;
 import io.phial.harness.Cluster;
 import io.phial.harness.Isolation;
 import io.phial.node.config.Durations;
+import io.phial.node.config.LogLevel;
+import io.phial.node.logging.Logging;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -168,6 +170,8 @@ public final class CheckCommand implements Callable<Integer> {
     check(nodeJar == null && settings.isEmpty(), "--node-jar and --set need real nodes");
     check(seeds >= 1, "--seeds must be 1 or more, was " + seeds);
     check(seeds == 1 || traced == null, "--trace needs a single seed");
+    // The simulated nodes would log with the wall clock, and without their names.
+    Logging.setLevel(LogLevel.ERROR);
     if (seeds > 1) {
       return SimChecks.play(plan, seeds, lossPercent / 1e2, out) ? 0 : 1;
     }
@@ -227,7 +231,8 @@ public final class CheckCommand implements Callable<Integer> {
       }
       Nodes nodes = new Nodes(cluster, directory, nodeJar, settings);
       try (ProcessBackend backend = new ProcessBackend(nodes, history, out)) {
-        backend.play(new Run.Plan(seed, duration.toMillis(), gap.toMillis(), kinds), lossPercent / 1e2);
+        backend.play(
+            new Run.Plan(seed, duration.toMillis(), gap.toMillis(), kinds), lossPercent / 1e2);
         // Closing the clients' sockets causes verdicts, which must not reach the checker.
         Result result = Checker.check(history);
         String report = result.details() + result.summary();
