@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -97,7 +98,8 @@ final class SimStore implements ClusterStore {
       nanos =
           Math.max(nanos, process.cluster.network.segmentNanos(process.node, member.process.node));
     }
-    return nanos + process.random.nextLong(shared.latencyNanos);
+    // Operations are independent here, so a longer backoff would hold up just one of them.
+    return Math.min(nanos, USABLE_SILENCE_NANOS) + process.random.nextLong(shared.latencyNanos);
   }
 
   /** Runs an operation as soon as the store can. Never completes if this session ends first. */
@@ -341,6 +343,11 @@ final class SimStore implements ClusterStore {
   @Override
   public int members() {
     return isJoined ? shared.members.size() : 0;
+  }
+
+  @Override
+  public Set<String> memberIds() {
+    return isJoined ? Set.copyOf(shared.members.keySet()) : Set.of();
   }
 
   @Override

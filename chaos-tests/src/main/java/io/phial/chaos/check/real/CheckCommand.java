@@ -12,6 +12,8 @@ import io.phial.demo.JavaCommand;
 import io.phial.harness.Cluster;
 import io.phial.harness.Isolation;
 import io.phial.node.config.Durations;
+import io.phial.node.config.LogLevel;
+import io.phial.node.logging.Logging;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -51,11 +53,12 @@ import picocli.CommandLine.Spec;
     })
 public final class CheckCommand implements Callable<Integer> {
   private static final int INCOMPLETE = 3;
-  private static final long GAP_MILLIS = 250;
   private static final int HEAP_MEGABYTES = 256;
 
   /** A longer run would have more clients than one list of the API holds. */
   private static final Duration DURATION_MAX = Duration.ofMinutes(30);
+
+  private static final Duration GAP_MIN = Duration.ofMillis(250);
 
   private static final Set<Kind> NETWORK_FAULTS = Set.of(Kind.CUT, Kind.LOSS, Kind.STORE_AWAY);
 
@@ -73,6 +76,13 @@ public final class CheckCommand implements Callable<Integer> {
       converter = Time.class,
       description = "How long stories and faults begin (default 5m). A run takes a minute more.")
   private Duration duration = Duration.ofMinutes(5);
+
+  @Option(
+      names = "--gap",
+      paramLabel = "DURATION",
+      converter = Time.class,
+      description = "Time between the starts of two stories (default and minimum 250ms).")
+  private Duration gap = GAP_MIN;
 
   @Option(
       names = "--faults",
@@ -127,12 +137,13 @@ public final class CheckCommand implements Callable<Integer> {
     check(
         duration.toSeconds() >= 10 && duration.compareTo(DURATION_MAX) <= 0,
         "--duration must be 10s to 30m, was " + duration.toSeconds() + "s");
+    check(gap.compareTo(GAP_MIN) >= 0, "--gap must be 250ms or more, was " + gap.toMillis() + "ms");
     check(lossPercent >= 0 && lossPercent < 100, "--loss must be 0 to 99, was " + lossPercent);
     check(nodeJar == null || Files.isRegularFile(nodeJar), "--node-jar is no file: " + nodeJar);
     Set<Kind> kinds = kinds();
     PrintWriter out = new PrintWriter(spec().commandLine().getOut(), true);
     if (isSimulated) {
-      return simulate(new Run.Plan(seed, duration.toMillis(), GAP_MILLIS, kinds), out);
+      return simulate(new Run.Plan(seed, duration.toMillis(), gap.toMillis(), kinds), out);
     }
     check(seeds == 1 && traced == null, "--seeds and --trace need --sim");
     try {
@@ -159,6 +170,8 @@ public final class CheckCommand implements Callable<Integer> {
     check(nodeJar == null && settings.isEmpty(), "--node-jar and --set need real nodes");
     check(seeds >= 1, "--seeds must be 1 or more, was " + seeds);
     check(seeds == 1 || traced == null, "--trace needs a single seed");
+    // The simulated nodes would log with the wall clock, and without their names.
+    Logging.setLevel(LogLevel.ERROR);
     if (seeds > 1) {
       return SimChecks.play(plan, seeds, lossPercent / 1e2, out) ? 0 : 1;
     }
@@ -218,7 +231,8 @@ public final class CheckCommand implements Callable<Integer> {
       }
       Nodes nodes = new Nodes(cluster, directory, nodeJar, settings);
       try (ProcessBackend backend = new ProcessBackend(nodes, history, out)) {
-        backend.play(new Run.Plan(seed, duration.toMillis(), GAP_MILLIS, kinds), lossPercent / 1e2);
+        backend.play(
+            new Run.Plan(seed, duration.toMillis(), gap.toMillis(), kinds), lossPercent / 1e2);
         // Closing the clients' sockets causes verdicts, which must not reach the checker.
         Result result = Checker.check(history);
         String report = result.details() + result.summary();

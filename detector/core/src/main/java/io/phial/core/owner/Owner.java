@@ -206,11 +206,15 @@ public final class Owner {
       actions.send(delivery.origin(), new Message.Notice(report.from(), Status.RECOVERED));
     }
     Reply reply = reports.apply(delivery, row, mayBeKnown, nowNanos);
-    publishVerdicts(nowNanos);
+    if (!mustWithhold(nowNanos)) {
+      publishVerdicts(nowNanos);
+    }
+    // The next owner must not go on excusing a client that has ended its silence.
+    boolean hasWoken = shard.takeWoken(changed);
     boolean mayNeedStore =
         delivery.request() != 0 && reply instanceof Reply.Applied && !report.from().isAnonymous();
     row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
-    if (row != Shard.NONE && (isStatement(report) || shard.jobs().contains(row))) {
+    if (row != Shard.NONE && (isStatement(report) || hasWoken || shard.jobs().contains(row))) {
       shard.jobs().takeUnsaved(markChanged);
       changed.remove(shard.id(row));
       actions.save(record(row, nowNanos), confirmations.add(delivery, reply, nowNanos));
@@ -345,8 +349,17 @@ public final class Owner {
   }
 
   private boolean mayHaveLostSlots(long nowNanos) {
-    return isShared
-        && (isImpaired || nowNanos - tickNanos > FENCE_NANOS || nowNanos - fencedUntilNanos < 0);
+    return (isShared && isImpaired) || isFenced(nowNanos);
+  }
+
+  /** Whether this node has just stalled for so long that others may have taken its clients. */
+  private boolean isFenced(long nowNanos) {
+    return isShared && (nowNanos - tickNanos > FENCE_NANOS || nowNanos - fencedUntilNanos < 0);
+  }
+
+  /** Verdicts and records wait behind the fence, because they may be about such clients. */
+  private boolean mustWithhold(long nowNanos) {
+    return isFenced(nowNanos) && verdicts.size() < QUEUED_MAX;
   }
 
   /** Gives the clients that were connected to a node time to connect elsewhere. */
@@ -374,6 +387,13 @@ public final class Owner {
   }
 
   private void saveChanges(long nowNanos) {
+    shard.takeWoken(changed);
+    if (!mustWithhold(nowNanos)) {
+      publishAndSave(nowNanos);
+    }
+  }
+
+  private void publishAndSave(long nowNanos) {
     publishVerdicts(nowNanos);
     shard.jobs().takeUnsaved(markChanged);
     if (changed.isEmpty()) {
@@ -388,14 +408,28 @@ public final class Owner {
     changed.clear();
   }
 
+  long epochMillisAt(long nowNanos) {
+    return actions.epochMillisAt(nowNanos);
+  }
+
+  /** Has a client's record written again, if it is listed. */
+  void saveAgain(String id) {
+    changed.add(id);
+  }
+
   /** Returns a client's record, without its history. */
   public ClientRecord record(int row, long nowNanos) {
     long epochMillis = actions.epochMillisAt(nowNanos);
     ClientRecord record = shard.record(row, selfId, nowNanos, epochMillis);
     long ageNanos = precedence.statementAgeNanos(record.spec().id(), nowNanos);
-    return ageNanos < 0
-        ? record
-        : record.with(record.verdict(), List.of(), epochMillis - ageNanos / MILLI, 0);
+    if (ageNanos < 0) {
+      return record;
+    }
+    if (record.verdict() == Verdict.ALIVE) {
+      // A copy of the statement may still reach the next owner, and must not undo a later beat.
+      ageNanos = Math.min(ageNanos, shard.silenceNanos(row, nowNanos));
+    }
+    return record.with(record.verdict(), List.of(), epochMillis - ageNanos / MILLI, 0);
   }
 
   /** Returns whether a client is SUSPECT or DEAD although its beats may only be out of reach. */
@@ -448,24 +482,30 @@ public final class Owner {
    */
   void release(BitSet lost, boolean isPlanned, long nowNanos) {
     confirmations.giveBack(lost::get);
+    if (isPlanned) {
+      publishAndSave(nowNanos);
+    } else {
+      verdicts.removeIf(change -> isIn(lost, change.id()));
+    }
     shard.forEachRow(
         row -> {
-          String id = shard.id(row);
-          if (!lost.get(Slots.slotOf(id)) || id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {
+          if (!isIn(lost, shard.id(row))) {
             return;
           }
-          Verdict verdict = shard.verdict(row);
-          if (isPlanned
-              && (verdict == Verdict.SUSPECT || verdict == Verdict.UNKNOWN)
-              && !shard.jobs().contains(row)) {
+          long silenceMillis = isPlanned ? shard.silenceToHandOverMillis(row, nowNanos) : 0;
+          if (silenceMillis > 0) {
             ClientRecord record = record(row, nowNanos);
-            long silenceMillis = shard.snapshot(row, nowNanos).silenceNanos() / MILLI;
             actions.save(
-                record.with(verdict, List.of(), record.statedEpochMillis(), silenceMillis), 0);
+                record.with(record.verdict(), List.of(), record.statedEpochMillis(), silenceMillis),
+                0);
           }
           shard.drop(row);
         });
     setSlots(lost, SlotState.FOREIGN, isShared, nowNanos);
+  }
+
+  private static boolean isIn(BitSet slots, String id) {
+    return slots.get(Slots.slotOf(id)) && !id.startsWith(ClientIds.ANONYMOUS_PREFIX);
   }
 
   /**

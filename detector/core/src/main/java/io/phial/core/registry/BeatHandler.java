@@ -2,6 +2,9 @@ package io.phial.core.registry;
 
 import io.phial.core.phi.ArrivalModel;
 import io.phial.core.phi.CalibratedModel;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +17,9 @@ final class BeatHandler {
 
   /** Stored when a client's last sequence number is unknown. */
   static final int UNKNOWN = 0;
+
+  /** So short a rest of a silence is not worth a write. The spread of a takeover is shorter. */
+  private static final long FORGETTABLE_NANOS = 1_500_000_000L;
 
   private static final int SEQUENCE_MASK = 0xFFFF;
   // Clients normally get a new session long before the sequence number wraps. A live client that
@@ -33,6 +39,7 @@ final class BeatHandler {
   private final ClientTraces traces;
   private @Nullable ArrivalListener arrivals;
   private long repeated;
+  private final Set<String> woken = new LinkedHashSet<>();
 
   /** The age of the late beat that is being applied; -1 at all other times. */
   private long lateNanos = -1;
@@ -198,7 +205,7 @@ final class BeatHandler {
     CalibratedModel model = cohorts.model(row, flags);
     long localNanos = clock.localNanos();
     boolean quiet = model.lastArrivalNanos(page, at) - localNanos > 0;
-    if (RowFlags.isQuickBeat(flags) && !clock.isSettling() && !quiet && lateNanos < 0) {
+    if (RowFlags.isQuickBeat(flags) && !isDisturbed(row) && !quiet && lateNanos < 0) {
       page[at + RowStorage.COUNTERS] = counted(counters, sequence);
       counter.onUsualBeat(flags);
       learn(row, model, beats, true);
@@ -211,6 +218,13 @@ final class BeatHandler {
     counter.onBeat(flags, !judge.isJob(row));
     unusual(row, beats, quiet);
     return true;
+  }
+
+  /**
+   * Whether a node's fault may have caused the client's present gap, which then teaches nothing.
+   */
+  private boolean isDisturbed(int row) {
+    return clock.isSettling() || judge.sight().isUnseen(judge.lastArrivalNanos(row));
   }
 
   private boolean isAccepted(int row, int sequence) {
@@ -324,7 +338,25 @@ final class BeatHandler {
 
   /** Restarts the schedule when a beat arrives during an announced silence or a takeover delay. */
   private void awake(int row) {
+    noteEndOfSilence(row);
     judge.expect(row, judge.intervalNanos(row));
+  }
+
+  /** Call before a sign of life changes the row. */
+  void noteEndOfSilence(int row) {
+    if (judge.lastArrivalNanos(row) - clock.localNanos() > FORGETTABLE_NANOS) {
+      woken.add(clients.id(row));
+    }
+  }
+
+  /** Implements {@link Shard#takeWoken}. */
+  boolean takeWoken(Collection<String> ids) {
+    if (woken.isEmpty()) {
+      return false;
+    }
+    ids.addAll(woken);
+    woken.clear();
+    return true;
   }
 
   private void arrive(int row, int beats, boolean learn) {
@@ -335,7 +367,7 @@ final class BeatHandler {
     long gap = localNanos - model.lastArrivalNanos(page, at);
     if (lateNanos >= 0) {
       model.onQueued(page, at, localNanos - Math.min(lateNanos, gap), beats);
-    } else if (clock.isSettling()
+    } else if (isDisturbed(row)
         || clients.is(row, RowFlags.CLOSED)
         || clients.jobs().intervalNanos(row) > 0) {
       model.onQueued(page, at, localNanos, beats);
