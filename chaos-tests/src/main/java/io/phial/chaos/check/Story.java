@@ -19,7 +19,7 @@ public record Story(String id, long startMillis, List<Step> steps) {
   public enum Action {
     /** Starts as a new incarnation and beats. */
     START,
-    /** Beats again after a hang or an announced silence, as the same incarnation. */
+    /** Beats again during an announced silence, as the same incarnation. */
     RESUME,
     /** Closes its socket, and goes on at another node or over another protocol. */
     MOVE,
@@ -91,7 +91,9 @@ public record Story(String id, long startMillis, List<Step> steps) {
       beat(Action.START);
       Action ending = end();
       while (random.nextInt(3) == 0) {
-        boolean canResume = ending == Action.HANG || ending == Action.QUIET;
+        // A client that is overdue and then goes on would teach phi to wait longer for all others.
+        Step last = steps.get(steps.size() - 1);
+        boolean canResume = ending == Action.QUIET && last.lastsMillis() < last.silenceMillis();
         if (canResume && random.nextBoolean()) {
           beat(Action.RESUME);
         } else {

@@ -65,7 +65,7 @@ class NodeLayeringTest {
   void shouldKeepHazelcastBehindItsPort() {
     noClasses()
         .that()
-        .resideOutsideOfPackages("io.phial.node.cluster..")
+        .resideOutsideOfPackages("io.phial.node.store..")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("com.hazelcast..", "io.vertx.spi.cluster.hazelcast..")

@@ -341,11 +341,6 @@ public final class CalibratedModel implements ArrivalModel {
     return EstimateLayout.loss(state, at);
   }
 
-  /** Returns the share of the whole cohort's gaps in which a beat is missing, 0 to 1. */
-  public double cohortLossShare() {
-    return cohort.lossShare();
-  }
-
   @Override
   public long lastArrivalNanos(long[] state, int at) {
     return EstimateLayout.last(state, at);

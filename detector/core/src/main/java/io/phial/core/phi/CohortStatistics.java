@@ -119,11 +119,6 @@ public final class CohortStatistics {
     return table;
   }
 
-  /** Returns the share of the whole cohort's gaps in which a beat is missing. */
-  double lossShare() {
-    return allRuns.first();
-  }
-
   private double firstPrior(int c) {
     return (OWN_WEIGHT * LOSS[c] + POOL_WEIGHT * allRuns.step(0)) / (OWN_WEIGHT + POOL_WEIGHT);
   }

@@ -224,7 +224,10 @@ final class BeatHandler {
    * Whether a node's fault may have caused the client's present gap, which then teaches nothing.
    */
   private boolean isDisturbed(int row) {
-    return clock.isSettling() || judge.sight().isUnseen(judge.lastArrivalNanos(row));
+    long lastNanos = judge.lastArrivalNanos(row);
+    return clock.isSettling()
+        || judge.sight().isUnseen(lastNanos)
+        || (judge.wasHeldSince(lastNanos) && clients.is(row, RowFlags.DECLARED));
   }
 
   private boolean isAccepted(int row, int sequence) {

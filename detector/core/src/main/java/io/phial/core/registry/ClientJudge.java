@@ -1,9 +1,6 @@
 package io.phial.core.registry;
 
-import static io.phial.core.Nanos.SECOND;
-
 import io.phial.core.phi.ArrivalModel;
-import io.phial.core.phi.CalibratedModel;
 
 /**
  * Decides a shard's verdicts: their deadlines, allowed transitions and reasons. All times use the
@@ -15,15 +12,6 @@ final class ClientJudge {
 
   /** Multiplies the reconnect grace period when many clients disconnect together. */
   private static final int CROWD_GRACES = 4;
-
-  /** Phi may delay DEAD by this many intervals for each step of its threshold: 10 by default. */
-  private static final double INTERVALS_PER_PHI_MAX = 1.25;
-
-  /** SUSPECT comes after this share of that time at the latest. */
-  private static final double SUSPECT_SHARE = 0.6;
-
-  /** In a cohort that loses more than this share of its beats, the limit grows in proportion. */
-  private static final double LOSSY_SHARE = 0.05;
 
   private final ShardOptions options;
   private final VerdictSink sink;
@@ -43,6 +31,9 @@ final class ClientJudge {
   private boolean impaired;
   private long holdNanos;
 
+  /** When verdicts were last held back. */
+  private long heldNanos;
+
   ClientJudge(
       ShardOptions options,
       VerdictSink sink,
@@ -55,6 +46,7 @@ final class ClientJudge {
     this.records = clients.records();
     this.wheel = wheel;
     this.clock = clock;
+    this.heldNanos = clock.localNanos() - Long.MAX_VALUE / 4;
     this.profiles = options.allProfiles();
     this.cohorts = new CohortModels(profiles, clients);
     this.probes = new ProbeFailures(clients, this::lastArrivalNanos);
@@ -145,6 +137,12 @@ final class ClientJudge {
 
   void hold(long nanos) {
     holdNanos = nanos;
+    heldNanos = nanos > 0 ? clock.localNanos() : heldNanos;
+  }
+
+  /** Whether reports were missing after this time. Clients that await a reply then pause too. */
+  boolean wasHeldSince(long localNanos) {
+    return heldNanos - localNanos > 0;
   }
 
   /** Returns the time up to which all beats have arrived. Later deadlines must wait. */
@@ -374,30 +372,12 @@ final class ClientJudge {
     long due;
     if (verdict == Verdict.SUSPECT) {
       long extra = unseen ? options.reconnectGraceNanos() : 0;
-      due = later(phiDueNanos(row, profile.deadPhi(), 1) + lost, last + grace + extra);
+      due = later(model.deadlineNanos(page, at, profile.deadPhi()) + lost, last + grace + extra);
     } else {
-      long suspect = phiDueNanos(row, profile.suspectPhi(), SUSPECT_SHARE) + lost;
+      long suspect = model.deadlineNanos(page, at, profile.suspectPhi()) + lost;
       due = unheard ? later(suspect, last + grace) : suspect;
     }
     return last + Math.min(due - last, silenceNanosMax(row));
-  }
-
-  /**
-   * Returns when phi reaches a threshold, but no later than a share of its limit. A few clients
-   * that hang and recover would otherwise teach their whole cohort to wait for 40 intervals.
-   */
-  private long phiDueNanos(int row, double threshold, double share) {
-    CalibratedModel model = cohorts.model(row, records.flags(row));
-    long[] page = records.page(row);
-    int at = records.at(row);
-    long last = model.lastArrivalNanos(page, at);
-    double intervals =
-        INTERVALS_PER_PHI_MAX
-            * profile(row).deadPhi()
-            * Math.max(1, model.cohortLossShare() / LOSSY_SHARE);
-    // Networks and programs pause for seconds, however short the interval is.
-    long limit = (long) (share * intervals * Math.max(SECOND, model.intervalNanos(page, at)));
-    return last + Math.min(model.deadlineNanos(page, at, threshold) - last, limit);
   }
 
   /** The operator declares the schedules of the broker's topics, so they need no ceiling. */

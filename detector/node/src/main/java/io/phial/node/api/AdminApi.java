@@ -1,11 +1,11 @@
 package io.phial.node.api;
 
 import io.phial.core.wire.ClientIds;
-import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.LogLevel;
 import io.phial.node.config.Secret;
+import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.node.logging.Logging;
 import io.phial.node.view.FormatLevelGuard;
 import io.vertx.core.Future;

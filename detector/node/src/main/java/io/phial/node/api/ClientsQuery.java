@@ -2,8 +2,8 @@ package io.phial.node.api;
 
 import io.phial.core.registry.Verdict;
 import io.phial.core.wire.ClientIds;
-import io.phial.node.access.BeatUrlParameters.Unreadable;
 import io.phial.node.auth.Rights;
+import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

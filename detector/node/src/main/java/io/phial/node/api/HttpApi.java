@@ -1,15 +1,15 @@
 package io.phial.node.api;
 
 import io.phial.core.registry.Verdict;
-import io.phial.node.access.BeatUrlParameters.Unreadable;
-import io.phial.node.access.http.HttpIngress;
-import io.phial.node.access.udp.UdpIngress;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.auth.OriginPolicy;
 import io.phial.node.auth.Rights;
 import io.phial.node.config.ClientProtocolSettings;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
+import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.http.HttpIngress;
+import io.phial.node.ingress.udp.UdpIngress;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.ConnectionLimit;
 import io.phial.node.sockets.DedicatedEventLoop;

@@ -1,7 +1,7 @@
 package io.phial.node.api;
 
 import io.phial.core.DurationText;
-import io.phial.node.access.Problem;
+import io.phial.node.ingress.Problem;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -1,7 +1,7 @@
 package io.phial.node.api;
 
-import io.phial.node.access.BeatUrlParameters;
-import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters;
+import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.json.schema.SchemaRepository;

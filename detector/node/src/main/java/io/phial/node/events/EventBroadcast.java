@@ -2,7 +2,7 @@ package io.phial.node.events;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.node.cluster.NodeBus;
+import io.phial.node.store.NodeBus;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

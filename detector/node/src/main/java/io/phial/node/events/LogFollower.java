@@ -2,8 +2,8 @@ package io.phial.node.events;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.node.cluster.LogPage;
-import io.phial.node.cluster.SharedLog;
+import io.phial.node.store.LogPage;
+import io.phial.node.store.SharedLog;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;

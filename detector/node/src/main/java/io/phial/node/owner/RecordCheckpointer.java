@@ -1,7 +1,7 @@
 package io.phial.node.owner;
 
 import io.phial.core.registry.ClientRecord;
-import io.phial.node.cluster.ClusterStore;
+import io.phial.node.store.ClusterStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;

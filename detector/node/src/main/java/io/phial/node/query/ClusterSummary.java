@@ -7,7 +7,7 @@ import io.phial.node.api.NodeRow;
 import io.phial.node.api.NodesAnswer;
 import io.phial.node.api.SummaryAnswer;
 import io.phial.node.api.ViewAnswer;
-import io.phial.node.cluster.NodeBus;
+import io.phial.node.store.NodeBus;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;

@@ -2,7 +2,7 @@ package io.phial.node.query;
 
 import io.phial.core.registry.Verdict;
 import io.phial.node.api.Json;
-import io.phial.node.cluster.NodeBus;
+import io.phial.node.store.NodeBus;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;

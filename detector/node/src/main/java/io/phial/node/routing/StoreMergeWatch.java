@@ -1,7 +1,7 @@
 package io.phial.node.routing;
 
 import io.phial.core.placement.View;
-import io.phial.node.cluster.ClusterStore;
+import io.phial.node.store.ClusterStore;
 import io.vertx.core.Vertx;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;

@@ -2,9 +2,9 @@ package io.phial.node.view;
 
 import io.phial.core.placement.View;
 import io.phial.core.wire.FormatLevels;
-import io.phial.node.cluster.ClusterStore;
 import io.phial.node.config.StartException;
 import io.phial.node.gossip.MembershipSource;
+import io.phial.node.store.ClusterStore;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -1,11 +1,11 @@
 package io.phial.node.api;
 
-import io.phial.node.access.http.HttpIngress;
 import io.phial.node.auth.Authenticator;
 import io.phial.node.config.LogLevel;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventJournal;
 import io.phial.node.events.VerdictEvent;
+import io.phial.node.ingress.http.HttpIngress;
 import io.phial.node.metrics.Metrics;
 import io.phial.node.sockets.BudgetedTransport;
 import io.vertx.core.Future;

@@ -2,7 +2,7 @@ package io.phial.node.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.phial.node.access.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.BeatUrlParameters.Unreadable;
 import io.phial.testkit.Fuzz;
 import io.vertx.openapi.contract.OpenAPIContract;
 import java.util.List;

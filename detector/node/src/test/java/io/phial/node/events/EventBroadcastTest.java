@@ -3,7 +3,7 @@ package io.phial.node.events;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.node.cluster.RecordingBus;
+import io.phial.node.store.RecordingBus;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.phial.node.events;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.store.RecordingStore;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

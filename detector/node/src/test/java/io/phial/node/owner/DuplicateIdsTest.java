@@ -8,7 +8,7 @@ import io.phial.core.registry.Transport;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.store.RecordingStore;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

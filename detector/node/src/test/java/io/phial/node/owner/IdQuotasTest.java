@@ -11,7 +11,7 @@ import io.phial.core.registry.Verdict;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.store.RecordingStore;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;

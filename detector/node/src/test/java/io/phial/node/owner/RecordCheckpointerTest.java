@@ -9,7 +9,7 @@ import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
-import io.phial.node.cluster.RecordingStore;
+import io.phial.node.store.RecordingStore;
 import io.vertx.core.Future;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;

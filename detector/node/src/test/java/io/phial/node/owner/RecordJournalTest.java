@@ -9,7 +9,7 @@ import io.phial.core.registry.ClientRecordCodec;
 import io.phial.core.registry.ClientSpec;
 import io.phial.core.registry.Transport;
 import io.phial.core.registry.Verdict;
-import io.phial.node.cluster.SharedValueDecoder;
+import io.phial.node.store.SharedValueDecoder;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Files;

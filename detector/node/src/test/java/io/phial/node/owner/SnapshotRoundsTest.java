@@ -5,9 +5,9 @@ import static io.phial.node.NodeFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.View;
-import io.phial.node.cluster.RecordingStore;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.gossip.GossipLoop;
+import io.phial.node.store.RecordingStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.charset.StandardCharsets;

@@ -3,11 +3,11 @@ package io.phial.node.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.node.NodeFixture;
-import io.phial.node.cluster.ClusterBackend;
-import io.phial.node.cluster.RecordingStore;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.owner.SavedNodeState;
 import io.phial.node.owner.ShardsFixture;
+import io.phial.node.store.ClusterBackend;
+import io.phial.node.store.RecordingStore;
 import io.vertx.core.Vertx;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -3,8 +3,8 @@ package io.phial.node.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.phial.core.placement.View;
-import io.phial.node.cluster.RecordingStore;
 import io.phial.node.owner.ShardsFixture;
+import io.phial.node.store.RecordingStore;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import java.lang.reflect.Proxy;

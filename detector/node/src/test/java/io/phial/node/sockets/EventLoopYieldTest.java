@@ -2,7 +2,7 @@ package io.phial.node.sockets;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.phial.node.access.Await;
+import io.phial.node.ingress.Await;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

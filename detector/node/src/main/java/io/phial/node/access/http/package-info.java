@@ -1,3 +1,0 @@
-/** Beats as HTTP requests. */
-@org.jspecify.annotations.NullMarked
-package io.phial.node.access.http;

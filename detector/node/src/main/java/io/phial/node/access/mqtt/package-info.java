@@ -1,3 +1,0 @@
-/** MQTT 3.1.1 and 5: keep-alives as beats. */
-@org.jspecify.annotations.NullMarked
-package io.phial.node.access.mqtt;

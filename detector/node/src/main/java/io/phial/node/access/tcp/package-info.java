@@ -1,3 +1,0 @@
-/** Beats as lines of text over TCP. */
-@org.jspecify.annotations.NullMarked
-package io.phial.node.access.tcp;

@@ -1,3 +1,0 @@
-/** Beats as datagrams. */
-@org.jspecify.annotations.NullMarked
-package io.phial.node.access.udp;

@@ -1,3 +1,0 @@
-/** Beats over WebSocket. */
-@org.jspecify.annotations.NullMarked
-package io.phial.node.access.websocket;

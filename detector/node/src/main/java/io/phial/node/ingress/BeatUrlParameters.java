@@ -1,0 +1,167 @@
+package io.phial.node.ingress;
+
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.wire.BeatLine;
+import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.ClientTraitsText;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Parses the parameters that clients pass in a URL. */
+public final class BeatUrlParameters {
+  /** More than any request has, so that a query that is cut off here is refused anyway. */
+  private static final int PARAMETERS_MAX = 32;
+
+  private BeatUrlParameters() {}
+
+  /** Signals invalid client input. The message is sent to the client. */
+  public static final class Unreadable extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    /** Creates an exception with a message for the client. */
+    public Unreadable(String message) {
+      // No stack trace: bad input is expected and may be frequent.
+      super(message, null, false, false);
+    }
+
+    /** Creates an exception that names a parameter, its allowed values and the value given. */
+    public Unreadable(String name, String allowed, String given) {
+      this(name + " must be " + allowed + was(given));
+    }
+  }
+
+  private static String was(String given) {
+    return ", was " + (given.isEmpty() ? "empty" : ClientIds.printable(given));
+  }
+
+  /**
+   * Parses a query string.
+   *
+   * @param known the allowed parameter names
+   */
+  public static Map<String, String> parameters(@Nullable String query, Set<String> known)
+      throws Unreadable {
+    Map<String, String> found = new HashMap<>();
+    if (query == null || query.isEmpty()) {
+      return found;
+    }
+    for (Map.Entry<String, List<String>> given :
+        decoded("query", query, BeatUrlParameters::split).entrySet()) {
+      String name = given.getKey();
+      if (!known.contains(name)) {
+        throw new Unreadable(
+            "parameter", known.isEmpty() ? "absent" : "one of " + String.join(", ", known), name);
+      }
+      if (given.getValue().size() > 1) {
+        throw new Unreadable(name, "given once", "given again");
+      }
+      found.put(name, given.getValue().get(0));
+    }
+    return found;
+  }
+
+  private static Map<String, List<String>> split(String query) {
+    return QueryStringDecoder.builder()
+        .hasPath(false)
+        .semicolonIsNormalChar(true)
+        .maxParams(PARAMETERS_MAX)
+        .build(query)
+        .parameters();
+  }
+
+  /** Decodes a path parameter, in which a plus sign is not a space. */
+  public static String segment(String name, String encoded) throws Unreadable {
+    return decoded(
+        name, encoded, text -> QueryStringDecoder.decodeComponent(text.replace("+", "%2B")));
+  }
+
+  /** Returns the decoded id if a client may choose it. */
+  public static String id(String id) throws Unreadable {
+    if (!ClientIds.isValid(id)) {
+      throw new Unreadable("id " + ClientIds.problem(id));
+    }
+    return id;
+  }
+
+  /**
+   * Builds a client from the parameters {@code interval} and {@code incarnation}.
+   *
+   * @param id an already validated id
+   */
+  public static ClientSpec spec(String id, Transport transport, Map<String, String> parameters)
+      throws Unreadable {
+    return new ClientSpec(
+        id,
+        0,
+        incarnation(parameters.get("incarnation")),
+        transport,
+        intervalMillis(parameters.get("interval")) * 1_000_000L,
+        false);
+  }
+
+  /** Parses the parameters profile, mode, nat, grace and zone. */
+  public static ClientTraits usage(Map<String, String> parameters) throws Unreadable {
+    ClientTraits usage = ClientTraits.NONE;
+    for (Map.Entry<String, String> entry : parameters.entrySet()) {
+      if (ClientTraitsText.isKey(entry.getKey())) {
+        ClientTraits said = ClientTraitsText.parse(entry.getKey(), entry.getValue());
+        if (said == null) {
+          throw new Unreadable(ClientTraitsText.bound(entry.getKey()) + was(entry.getValue()));
+        }
+        usage = said.after(usage);
+      }
+    }
+    return usage;
+  }
+
+  /** Parses an interval such as 5s or 2h30m. Returns 0 for null. */
+  public static long intervalMillis(@Nullable String text) throws Unreadable {
+    return millis("interval", text, "31d");
+  }
+
+  /** Parses a quiet period, which has the format of an interval. Returns 0 for null. */
+  public static int silenceMillis(@Nullable String text) throws Unreadable {
+    return (int) millis("quiet", text, "24h");
+  }
+
+  private static long millis(String name, @Nullable String text, String longest) throws Unreadable {
+    if (text == null) {
+      return 0;
+    }
+    long millis = BeatLine.millis(text);
+    if (millis < ClientIds.INTERVAL_MILLIS_MIN || millis > BeatLine.millis(longest)) {
+      throw new Unreadable(name, "10ms to " + longest + " (such as 500ms or 2h30m)", text);
+    }
+    return millis;
+  }
+
+  private static long incarnation(@Nullable String text) throws Unreadable {
+    if (text == null) {
+      return 0;
+    }
+    if (!text.matches("[0-9]{1,18}")) {
+      throw new Unreadable("incarnation must be 1 to 18 digits");
+    }
+    return Long.parseLong(text);
+  }
+
+  private static <T> T decoded(String name, String encoded, Function<String, T> decoder)
+      throws Unreadable {
+    // Raw bytes arrive as Latin-1 and would register a garbled id.
+    if (encoded.chars().anyMatch(c -> c >= 0x80)) {
+      throw new Unreadable(name, "percent-encoded UTF-8", encoded);
+    }
+    try {
+      return decoder.apply(encoded);
+    } catch (IllegalArgumentException e) {
+      throw new Unreadable(name, "percent-encoded UTF-8", encoded);
+    }
+  }
+}

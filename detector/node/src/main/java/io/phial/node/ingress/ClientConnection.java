@@ -1,0 +1,170 @@
+package io.phial.node.ingress;
+
+import io.netty.channel.Channel;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Reply.Refused;
+import io.phial.core.report.Report;
+import io.phial.core.report.Report.Closed.Cause;
+import io.phial.core.report.Sender;
+import io.phial.core.routing.ConnectionListener;
+import io.phial.node.routing.ReportSink;
+import io.vertx.core.Future;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection that represents one client, and reports its end exactly once. Whatever it writes
+ * after a statement waits until the statement is confirmed. If it is not, that output is discarded
+ * and {@link #onRefused} is called. So report first, and write the acknowledgement afterwards.
+ */
+public abstract class ClientConnection extends NettyConnection
+    implements ConnectionListener, ConnectionTimingWheel.Item {
+  /** The payload of a plain beat. */
+  protected static final byte[] NO_PAYLOAD = {};
+
+  // Null before the client is declared and after its end is reported.
+  private ReportSink.@Nullable Connection client;
+  private long beatNanos;
+
+  /** Wraps a new channel. */
+  protected ClientConnection(Channel channel) {
+    super(channel);
+  }
+
+  /** Continues a connection after its handshake. */
+  protected ClientConnection(NettyConnection before) {
+    super(before);
+  }
+
+  /** Returns the counters for this connection's protocol. */
+  protected abstract IngressCounters counters();
+
+  /** Sends the refusal and closes the connection, even if it has already begun to close. */
+  protected abstract void onRefused(Refused refusal);
+
+  /** Returns whether the connection stands for a client. */
+  protected final boolean hasClient() {
+    return client != null;
+  }
+
+  /** Returns whether each beat of the client is a statement. */
+  protected final boolean isJob() {
+    return client != null && client.isJob();
+  }
+
+  /**
+   * Registers the client or changes what it declared, which counts as a beat.
+   *
+   * @return false if its profile forbids the values; the client has then been refused
+   */
+  protected final boolean declare(ReportSink sink, ClientProfiles profiles, ClientSpec spec) {
+    Refused tooLong = profiles.refuseConnection(spec);
+    if (tooLong != null) {
+      refuse(tooLong);
+      return false;
+    }
+    if (client == null) {
+      client = sink.connection(this);
+    }
+    beatNanos = System.nanoTime();
+    Future<Reply> reply = client.declare(spec);
+    if (spec.isJob()) {
+      HeldOutput.await(this, reply, /* isGoodbye= */ false);
+    }
+    return true;
+  }
+
+  /** Reports a beat, unless it is a plain one that follows the previous beat within the gap. */
+  protected final void reportBeat(byte[] payload, long nowNanos, long gapNanosMin) {
+    if (client == null) {
+      return;
+    }
+    if (client.isJob()) {
+      Future<Reply> reply = client.request(from -> new Report.Beat(from, payload));
+      HeldOutput.await(this, reply, /* isGoodbye= */ false);
+    } else if (payload.length > 0) {
+      client.send(from -> new Report.Beat(from, payload));
+    } else if (nowNanos - beatNanos < gapNanosMin) {
+      counters().coalesced.increment();
+      return;
+    } else {
+      client.beat();
+    }
+    beatNanos = nowNanos;
+  }
+
+  /** Reports a quiet time that the client's profile allows. */
+  protected final void reportQuiet(int millis) {
+    if (client != null) {
+      Future<Reply> reply = client.request(from -> new Report.Quiet(from, millis));
+      HeldOutput.await(this, reply, /* isGoodbye= */ false);
+    }
+  }
+
+  /** Sends a report that may be lost. */
+  protected final void report(Function<Sender, Report> report) {
+    if (client != null) {
+      client.send(report);
+    }
+  }
+
+  /** Reports a goodbye or a failure, which the protocol will acknowledge. */
+  protected final void reportLast(Function<Sender, Report> report) {
+    HeldOutput.await(this, release(report), /* isGoodbye= */ true);
+  }
+
+  /** Sends the client's last report, if there is a client. Holds no output. */
+  protected final Future<Reply> release(Function<Sender, Report> report) {
+    ReportSink.Connection released = client;
+    client = null;
+    return released == null ? Future.succeededFuture(Reply.APPLIED) : released.request(report);
+  }
+
+  /** Reports an end without a goodbye. Counts an exception instead of throwing it. */
+  protected final void reportClosed(Cause cause) {
+    try {
+      var unused = release(from -> new Report.Closed(from, cause));
+    } catch (RuntimeException e) {
+      counters().defect(e);
+    }
+  }
+
+  /** Returns whether output waits for a statement. */
+  protected final boolean isHolding() {
+    return HeldOutput.of(channel()) != null;
+  }
+
+  @Override
+  public void refused(Refused refusal) {
+    later(() -> refuse(refusal));
+  }
+
+  /** Discards the held output and ends the connection. */
+  protected final void refuse(Refused refusal) {
+    HeldOutput held = HeldOutput.of(channel());
+    if (held != null) {
+      held.end();
+    } else if (isOver()) {
+      return;
+    }
+    counters().refused.increment();
+    onRefused(refusal);
+  }
+
+  /** Returns a refusal in the words that all protocols use. */
+  public static String text(Refused refusal) {
+    return refusal.reason() + ", retry after " + refusal.retryAfterMillis() + " ms";
+  }
+
+  @Override
+  public final Caller caller() {
+    return Caller.of(address(), subject());
+  }
+
+  @Override
+  protected final void onUnsent() {
+    counters().unsent.increment();
+  }
+}

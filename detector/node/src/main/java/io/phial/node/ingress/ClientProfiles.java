@@ -1,0 +1,189 @@
+package io.phial.node.ingress;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.DurationText;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.IntervalPreferences;
+import io.phial.core.registry.IntervalRule;
+import io.phial.core.registry.PhaseSpreader;
+import io.phial.core.registry.Profile;
+import io.phial.core.registry.Profiles;
+import io.phial.core.report.Reply.Refused;
+import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.ClientTraits;
+import io.phial.node.config.CoreOptionsMapper;
+import io.phial.node.config.NodeConfig;
+import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Selects a client's profile, and checks what the client declares against the profile's limits. The
+ * owner applies {@code silence-max} to deadlines too, which covers learned intervals. Thread-safe.
+ */
+public final class ClientProfiles {
+  private static final long MILLI = 1_000_000L;
+  private static final int INTERVAL_MILLIS_DEFAULT = 1000;
+  private static final int RETRY_MILLIS = 60_000;
+  // How much of each second of a NAT timeout IntervalRule uses.
+  private static final int NAT_MILLIS_USED = 900;
+
+  private final NodeConfig.Clients limits;
+  private final Profiles profiles;
+  private final IntUnaryOperator firstBeats;
+  private final Counter unknownProfiles;
+  private final Counter payloadsRefused;
+  private final Counter silenceExceeded;
+
+  /** Creates the configured profiles, and registers the counters of what they refuse. */
+  public ClientProfiles(NodeConfig.Clients limits, MeterRegistry meters) {
+    this(limits, meters, spreadBy(new PhaseSpreader()));
+  }
+
+  ClientProfiles(NodeConfig.Clients limits, MeterRegistry meters, IntUnaryOperator firstBeats) {
+    this.limits = limits;
+    this.firstBeats = firstBeats;
+    this.profiles = CoreOptionsMapper.shard(limits).allProfiles();
+    this.unknownProfiles = meters.counter("phial.profiles.unknown");
+    this.payloadsRefused = meters.counter("phial.profiles.payloads.refused");
+    this.silenceExceeded = meters.counter("phial.profiles.silence.exceeded");
+  }
+
+  /**
+   * Applies the client's zone, grace and profile. The profile is the one whose prefix matches its
+   * id, or else the one it names. A name that does not apply is counted and ignored.
+   *
+   * @param mayChoose true if the node may override the declared interval
+   * @return the client with its profile name and effective interval
+   */
+  public ClientSpec profiled(ClientSpec declared, ClientTraits usage, boolean mayChoose) {
+    ClientSpec spec = usage.zone().isEmpty() ? declared : declared.withZone(usage.zone());
+    if (usage.graceMillis() > 0) {
+      spec = spec.withGrace(usage.graceMillis() * MILLI);
+    } else if (!spec.isJob() && spec.intervalNanos() / MILLI > ClientIds.INTERVAL_MILLIS_MAX) {
+      spec = spec.withGrace(ClientSpec.defaultGraceNanos(spec.intervalNanos()));
+    }
+    if (spec.anonymous() && usage.profile().isEmpty()) {
+      return spec;
+    }
+    String name = profiles.choose(usage.profile(), spec.id());
+    Profile profile = profiles.of(name);
+    if (!usage.profile().isEmpty() && !usage.profile().equals(profile.name())) {
+      unknownProfiles.increment();
+    }
+    int natLimitSeconds = Math.max(0, usage.natLimitSeconds());
+    if (!mayChoose || spec.isJob() || !profile.isAdaptive()) {
+      // Keep the NAT timeout: it explains the client's interval to operators.
+      return spec.withProfile(name, spec.intervalNanos())
+          .withTerms(
+              natLimitSeconds == 0
+                  ? IntervalPreferences.NONE
+                  : new IntervalPreferences(false, false, 0, false, natLimitSeconds));
+    }
+    IntervalPreferences terms =
+        new IntervalPreferences(
+            true,
+            false,
+            (int) (spec.intervalNanos() / MILLI),
+            usage.mode() == ClientTraits.Mode.BACKGROUND,
+            natLimitSeconds(usage));
+    long chosen = IntervalRule.chosenNanos(profile, terms, 0, 0);
+    return spec.withProfile(name, intervalMillis(chosen) * MILLI).withTerms(terms);
+  }
+
+  /** The longest interval of a client's profile; 0 when it has none. */
+  public long longestIntervalNanos(ClientSpec spec) {
+    Profile profile = profiles.of(spec.profile());
+    return spec.profile().isEmpty()
+        ? 0
+        : Math.max(profile.intervalNanosMax(), profile.backgroundNanos());
+  }
+
+  // The interval stays below the NAT timeout, but must not fall below the global minimum.
+  private int natLimitSeconds(ClientTraits usage) {
+    long secondsMin = limits.intervalMin().toMillis() / NAT_MILLIS_USED + 1;
+    int declared = usage.natLimitSeconds();
+    return declared <= 0 ? 0 : (int) Math.max(declared, secondsMin);
+  }
+
+  /** Returns the longest payload of a profile in bytes. The node-wide limit also applies. */
+  public int payloadBytesMax(String profile) {
+    return profiles.of(profile).payloadBytesMax();
+  }
+
+  /** Returns whether a payload fits the profile's limit. Counts oversized payloads. */
+  public boolean isPayloadWithin(String profile, int bytes) {
+    if (bytes <= payloadBytesMax(profile)) {
+      return true;
+    }
+    payloadsRefused.increment();
+    return false;
+  }
+
+  /** Clamps an interval to the configured bounds, in milliseconds. 0 or less gives the default. */
+  public int intervalMillis(long declaredNanos) {
+    long millis = declaredNanos <= 0 ? INTERVAL_MILLIS_DEFAULT : declaredNanos / MILLI;
+    long atMost = Math.min(limits.intervalMax().toMillis(), millis);
+    return (int) Math.max(limits.intervalMin().toMillis(), atMost);
+  }
+
+  /** Returns the delay before a client's first beat in milliseconds, which spreads beats evenly. */
+  public int firstBeatMillis(int intervalMillis) {
+    return firstBeats.applyAsInt(intervalMillis);
+  }
+
+  private static IntUnaryOperator spreadBy(PhaseSpreader phases) {
+    return intervalMillis -> {
+      // The lock covers a few instructions per registration, so contention is rare.
+      synchronized (phases) {
+        return (int) (phases.firstBeatNanos(intervalMillis * MILLI, System.nanoTime()) / MILLI);
+      }
+    };
+  }
+
+  /** Returns why the client's profile forbids its interval or grace, or null. */
+  public @Nullable String scheduleProblem(ClientSpec spec) {
+    // Without a grace, a client must be able to lose one beat.
+    long lateNanos = spec.isJob() ? spec.graceNanos() : spec.intervalNanos();
+    if (!exceeds(spec.profile(), spec.intervalNanos() + lateNanos)) {
+      return null;
+    }
+    return (spec.isJob() ? "interval plus grace is " : "twice the interval is ")
+        + above(spec.profile());
+  }
+
+  /** Returns why the profile forbids this quiet time, or null. */
+  public @Nullable String quietProblem(String profile, int millis) {
+    return exceeds(profile, millis * MILLI) ? "quiet is " + above(profile) : null;
+  }
+
+  /** Returns the longest quiet time that a profile allows, in milliseconds. */
+  public long quietMillisMax(String profile) {
+    return profiles.of(profile).silenceNanosMax() / MILLI;
+  }
+
+  @Nullable Refused refuseConnection(ClientSpec spec) {
+    String problem = scheduleProblem(spec);
+    return problem == null ? null : new Refused(problem, RETRY_MILLIS);
+  }
+
+  /** Returns {@link #scheduleProblem} as a refusal that is short enough for a datagram, or null. */
+  public @Nullable Refused refuseDatagrams(ClientSpec spec) {
+    return scheduleProblem(spec) == null ? null : new Refused(above(spec.profile()), RETRY_MILLIS);
+  }
+
+  private boolean exceeds(String profile, long nanos) {
+    boolean isAbove = nanos > profiles.of(profile).silenceNanosMax();
+    if (isAbove) {
+      silenceExceeded.increment();
+    }
+    return isAbove;
+  }
+
+  private String above(String name) {
+    Profile profile = profiles.of(name);
+    boolean inherited = profile.silenceNanosMax() == profiles.of(0).silenceNanosMax();
+    String group = inherited ? "clients" : "profiles." + profile.name();
+    return "above " + group + ".silence-max of " + DurationText.exact(profile.silenceNanosMax());
+  }
+}

@@ -1,0 +1,278 @@
+package io.phial.node.ingress;
+
+import io.micrometer.core.instrument.Counter;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
+import io.phial.core.wire.ClientIds;
+import io.phial.node.auth.Authenticator;
+import io.phial.node.auth.Rights;
+import io.phial.node.sockets.AdmissionBacklog;
+import io.phial.node.sockets.OpenFileBudget;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.ContextInternal;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Access control for the connections of one protocol. A connection stays under the limits of an
+ * {@link UntrustedPool} until it has shown a right, and under those of {@link SubjectAllowances}
+ * afterwards. On an open node, the guard admits everybody and limits nothing. Confined to the
+ * protocol's event loop.
+ */
+public final class ConnectionGuard {
+  // Setting up TLS takes longer, so those ports accept in smaller batches.
+  private static final int TLS_ACCEPT_ROOM = 128;
+  private static final String UNTRUSTED = "untrusted";
+
+  private final Authenticator authenticator;
+  private final OpenFileBudget files;
+  private final int untrustedMax;
+  private final UntrustedPool pool;
+  private final ConnectionQuotas quotas;
+  private final SubjectAllowances allowances;
+  private final int tlsWeight;
+
+  /**
+   * Creates the guard of an HTTP port. It counts a TLS connection like a plain one.
+   *
+   * @param expelled counts untrusted connections that were evicted or sent too much
+   * @param throttled counts pauses and resets of trusted connections that sent too much
+   */
+  public ConnectionGuard(
+      Vertx vertx,
+      Authenticator authenticator,
+      int connectionsMax,
+      Counter expelled,
+      Counter throttled) {
+    this(
+        vertx, authenticator, connectionsMax, 1, expelled, SubjectAllowances.ofRequests(throttled));
+  }
+
+  /**
+   * Creates the guard of a protocol with one client per connection. Untrusted connections get 1/32
+   * of the heap and an eighth of the files, or as many files as are still free.
+   *
+   * @param connectionsMax the protocol's limit; untrusted connections get a quarter on top of it
+   * @param tlsWeight how much of the limit an admitted TLS connection takes
+   */
+  public ConnectionGuard(
+      Vertx vertx,
+      Authenticator authenticator,
+      int connectionsMax,
+      int tlsWeight,
+      IngressCounters counters) {
+    this(
+        vertx,
+        authenticator,
+        connectionsMax,
+        tlsWeight,
+        counters.connectionsExpelled,
+        SubjectAllowances.ofClients(counters.throttled));
+  }
+
+  private ConnectionGuard(
+      Vertx vertx,
+      Authenticator authenticator,
+      int connectionsMax,
+      int tlsWeight,
+      Counter expelled,
+      SubjectAllowances allowances) {
+    this.allowances = allowances;
+    this.authenticator = authenticator;
+    this.quotas = new ConnectionQuotas(connectionsMax);
+    this.tlsWeight = tlsWeight;
+    this.files = OpenFileBudget.of(vertx);
+    this.untrustedMax = (int) Math.max(8, Math.min(connectionsMax / 4, files.clientsMax() / 8));
+    // In a storm, thousands of good clients have connected but not sent their tokens yet.
+    LongSupplier room =
+        () -> Math.max(untrustedMax, Math.min(connectionsMax / 4, files.clientsLeft()));
+    this.pool =
+        new UntrustedPool(
+            room, Runtime.getRuntime().maxMemory() / 32, expelled, AdmissionBacklog.of(vertx));
+  }
+
+  /** True if this node checks nothing. */
+  public boolean isOpen() {
+    return authenticator.isOpen();
+  }
+
+  /** Returns how many untrusted connections may be open. */
+  public int untrustedMax() {
+    return untrustedMax;
+  }
+
+  /** Returns the number of untrusted connections besides the one that was just accepted. */
+  public int otherUntrusted() {
+    return Math.max(0, pool.size() - 1);
+  }
+
+  /** Limits the connections of a port from before their TLS handshake. */
+  public void limitPort(int port, boolean isTls) {
+    if (!isOpen()) {
+      int room = isTls ? Math.min(untrustedMax, TLS_ACCEPT_ROOM) : untrustedMax;
+      files.acceptInBatches(port, room, channel -> limit(channel, isTls));
+    }
+  }
+
+  /** Limits a new connection. Any thread may call this before the channel has an event loop. */
+  void limit(Channel channel, boolean isTls) {
+    if (!isOpen() && untrusted(channel) == null) {
+      channel.pipeline().addFirst(UNTRUSTED, new UntrustedConnection(channel, isTls, pool));
+    }
+  }
+
+  /**
+   * Checks a token, or else the client certificate. An untrusted connection is not read meanwhile.
+   *
+   * @param then runs in the caller's context, unless the connection has closed
+   */
+  public void authenticate(
+      Channel channel, @Nullable String token, Consumer<AsyncResult<Rights>> then) {
+    if (isOpen()) {
+      then.accept(Future.succeededFuture(Rights.ALL));
+      return;
+    }
+    ContextInternal loop = ContextInternal.current();
+    UntrustedConnection caller = untrusted(channel);
+    if (caller != null) {
+      caller.checksPending++;
+    }
+    authenticator
+        .authenticate(
+            token, tlsSession(channel), addressOf(channel).getHostAddress(), channel::isOpen)
+        .onComplete(
+            done ->
+                loop.emit(
+                    done,
+                    result -> {
+                      if (channel.isOpen()) {
+                        onChecked(caller, result, then);
+                      }
+                    }));
+  }
+
+  private static void onChecked(
+      @Nullable UntrustedConnection caller,
+      AsyncResult<Rights> result,
+      Consumer<AsyncResult<Rights>> then) {
+    if (caller == null) {
+      then.accept(result);
+      return;
+    }
+    caller.rights = result.succeeded() ? result.result() : Rights.NONE;
+    Denial missing = caller.rights.equals(Rights.NONE) ? Denial.NO_CREDENTIALS : null;
+    caller.denial = result.succeeded() ? missing : Denial.of(result.cause());
+    then.accept(result);
+    caller.checksPending--;
+    caller.proceed();
+  }
+
+  /**
+   * Decides whether a connection may beat for an id, and trusts it if so. A connection can be
+   * admitted for one id only.
+   *
+   * @param id null to ask only for valid credentials, and keep the limits
+   * @return null if it may
+   */
+  @Nullable Denial admit(Channel channel, @Nullable String id) {
+    UntrustedConnection caller = untrusted(channel);
+    if (caller == null) {
+      return isOpen() ? null : Denial.NO_CREDENTIALS;
+    }
+    if (caller.denial != null || id == null) {
+      return caller.denial;
+    }
+    // A TCP client may name its id long after it sent its token.
+    if (caller.rights.expiresAtMillis() <= System.currentTimeMillis()) {
+      return new Denial(Denial.Kind.INVALID, "the token or certificate has expired", 0);
+    }
+    if (!caller.rights.mayBeat(id)) {
+      return new Denial(Denial.Kind.FORBIDDEN, "no beat right for " + ClientIds.printable(id), 0);
+    }
+    String subject = caller.rights.subject();
+    String tenant = ClientIds.tenant(id);
+    int weight = tlsSession(channel) == null ? 1 : tlsWeight;
+    Denial overQuota = quotas.take(subject, tenant, weight, files.clientsLeft());
+    if (overQuota == null) {
+      channel.closeFuture().addListener(closed -> quotas.release(subject, tenant, weight));
+      throttle(channel, subject);
+      caller.isTrusted = true;
+    }
+    return overQuota;
+  }
+
+  /** Returns the subject of a connection that is being admitted, or an empty string. */
+  String subject(Channel channel) {
+    UntrustedConnection caller = untrusted(channel);
+    return caller == null ? "" : caller.rights.subject();
+  }
+
+  /**
+   * Trusts the connection of a request that has shown a right, and charges the request to its
+   * subject.
+   */
+  public void trust(Channel channel, String subject) {
+    if (!isOpen() && channel.isOpen()) {
+      throttle(channel, subject);
+      ThrottledConnection.charge(channel);
+      trust(channel);
+    }
+  }
+
+  private void throttle(Channel channel, String subject) {
+    ThrottledConnection known = channel.pipeline().get(ThrottledConnection.class);
+    if (known != null) {
+      known.subject = subject;
+    } else if (untrusted(channel) != null) {
+      channel
+          .pipeline()
+          .addAfter(UNTRUSTED, "throttled", new ThrottledConnection(subject, allowances));
+    }
+  }
+
+  void trust(Channel channel) {
+    UntrustedConnection caller = untrusted(channel);
+    if (caller != null) {
+      caller.isTrusted = true;
+      caller.proceed();
+    }
+  }
+
+  /** Lets a connection send as much as a new one. Call once its earlier input uses no memory. */
+  public void renewInput(Channel channel) {
+    UntrustedConnection caller = untrusted(channel);
+    if (caller != null) {
+      caller.renewInput();
+    }
+  }
+
+  /**
+   * Exempts a connection from eviction, because another quota counts it. Its input stays limited.
+   */
+  public void keep(Channel channel) {
+    UntrustedConnection caller = untrusted(channel);
+    if (caller != null) {
+      pool.exempt(caller);
+    }
+  }
+
+  private static @Nullable UntrustedConnection untrusted(Channel channel) {
+    return channel.pipeline().get(UntrustedConnection.class);
+  }
+
+  /** Returns a connection's TLS session, or null without TLS. */
+  public static @Nullable SSLSession tlsSession(Channel channel) {
+    SslHandler tls = channel.pipeline().get(SslHandler.class);
+    return tls == null ? null : tls.engine().getSession();
+  }
+
+  private static InetAddress addressOf(Channel channel) {
+    return ((InetSocketAddress) channel.remoteAddress()).getAddress();
+  }
+}

@@ -1,0 +1,66 @@
+package io.phial.node.ingress;
+
+import io.micrometer.core.instrument.Counter;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * The message rates of one protocol's trusted connections. Each connection has enough for one
+ * client, so a fleet of any size may share a token. What a connection sends beyond that comes out
+ * of its subject's allowance. Confined to the protocol's event loop.
+ */
+final class SubjectAllowances {
+  // Only subjects with a fast connection get an entry. The least recently used one goes first.
+  private static final int SUBJECTS_MAX = 1_024;
+
+  private final Map<String, Allowance> bySubject = new LinkedHashMap<>(16, 0.75f, true);
+  private final int connectionPerSecond;
+  private final int subjectPerSecond;
+  private final int subjectBurst;
+  private final Counter throttled;
+
+  private SubjectAllowances(
+      int connectionPerSecond, int subjectPerSecond, int subjectBurst, Counter throttled) {
+    this.connectionPerSecond = connectionPerSecond;
+    this.subjectPerSecond = subjectPerSecond;
+    this.subjectBurst = subjectBurst;
+    this.throttled = throttled;
+  }
+
+  /** For connections that carry one client, which may declare an interval of 10 ms. */
+  static SubjectAllowances ofClients(Counter throttled) {
+    return new SubjectAllowances(128, 1_000, 1_000, throttled);
+  }
+
+  /** For HTTP, where a few connections of a proxy may carry the storm of a whole fleet. */
+  static SubjectAllowances ofRequests(Counter throttled) {
+    return new SubjectAllowances(25, 5_000, 50_000, throttled);
+  }
+
+  int connectionPerSecond() {
+    return connectionPerSecond;
+  }
+
+  /**
+   * Spends from a subject's allowance. Returns false, and spends nothing, if too little is left.
+   */
+  boolean take(String subject, int messages, long nowNanos) {
+    Allowance shared = bySubject.get(subject);
+    if (shared == null) {
+      if (bySubject.size() == SUBJECTS_MAX) {
+        bySubject.remove(bySubject.keySet().iterator().next());
+      }
+      shared = new Allowance(subjectBurst, subjectPerSecond, nowNanos);
+      bySubject.put(subject, shared);
+    }
+    if (shared.left(nowNanos) < messages) {
+      return false;
+    }
+    shared.spend(messages);
+    return true;
+  }
+
+  void onThrottled() {
+    throttled.increment();
+  }
+}

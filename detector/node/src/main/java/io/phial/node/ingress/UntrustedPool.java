@@ -1,0 +1,239 @@
+package io.phial.node.ingress;
+
+import io.micrometer.core.instrument.Counter;
+import io.netty.channel.EventLoop;
+import io.phial.node.sockets.AdmissionBacklog;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds the memory, files and time that one protocol spends on connections that have shown no
+ * right yet. Confined to their event loop.
+ *
+ * <p>There is no limit per address, because a whole fleet may sit behind one. Instead, addresses
+ * take turns at being read, and the address that holds the most loses a connection when room is
+ * short. Time spent on a connection that proves its right is refunded, so good clients are not
+ * slowed. When a flood has used up the shared time, an address that has wasted none can still go on
+ * credit.
+ *
+ * <p>The loop reads all its sockets between two slices. Established connections therefore wait for
+ * one slice at most, and an overload queues here, where the pool can drop what has become useless.
+ */
+final class UntrustedPool {
+  // A quarter of the event loop, in slices of at most 25 ms.
+  private static final long NANOS_PER_SECOND = 250_000_000;
+  private static final long SLICE_NANOS = 25_000_000;
+  private static final long PAUSE_MILLIS = 2;
+  // The credit of one address, and how far all addresses together may overdraw the shared time.
+  private static final long CREDIT_NANOS = 50_000_000;
+  private static final long CREDIT_NANOS_PER_SECOND = 10_000_000;
+  private static final long OVERDRAFT_NANOS = 100_000_000;
+  private static final int CREDITS_MAX = 4_096;
+  // Enough for a TLS handshake and a token.
+  private static final int OPENING_TURNS = 6;
+
+  private final long bytesMax;
+  private final LongSupplier connectionsMax;
+  private final Counter expelled;
+  private final AdmissionBacklog backlog;
+  private final Allowance time = new Allowance(SLICE_NANOS, NANOS_PER_SECOND, System.nanoTime());
+  private final Map<String, NavigableSet<UntrustedConnection>> bySource = new HashMap<>();
+  private final NavigableSet<NavigableSet<UntrustedConnection>> largestFirst =
+      new TreeSet<>(
+          Comparator.<NavigableSet<UntrustedConnection>>comparingInt(group -> -group.size())
+              .thenComparingLong(group -> group.first().number));
+  // Connections with unread input, in the order in which their addresses get a turn.
+  private final Map<String, NavigableSet<UntrustedConnection>> waiting = new LinkedHashMap<>();
+  private final Map<String, Allowance> credits = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, Long> bytesBySource = new HashMap<>();
+  private long added;
+  private long bytes;
+  private int size;
+  private boolean isServing;
+
+  UntrustedPool(
+      LongSupplier connectionsMax, long bytesMax, Counter expelled, AdmissionBacklog backlog) {
+    this.backlog = backlog;
+    this.connectionsMax = connectionsMax;
+    this.bytesMax = bytesMax;
+    this.expelled = expelled;
+  }
+
+  /** Returns the number of connections that can be evicted. */
+  int size() {
+    return size;
+  }
+
+  void add(UntrustedConnection connection, int weightBytes) {
+    connection.number = added++;
+    connection.placeInQueue = connection.number;
+    size++;
+    regroup(connection.source, group -> group.add(connection));
+    grow(connection, weightBytes);
+  }
+
+  void grow(UntrustedConnection connection, int moreBytes) {
+    connection.weightBytes += moreBytes;
+    bytesBySource.merge(connection.source, (long) moreBytes, Long::sum);
+    bytesBySource.remove(connection.source, 0L);
+    bytes += moreBytes;
+  }
+
+  /** Stops counting a connection's memory and exempts it from eviction. */
+  void exempt(UntrustedConnection connection) {
+    if (connection.weightBytes > 0) {
+      size--;
+      regroup(connection.source, group -> group.remove(connection));
+      grow(connection, -connection.weightBytes);
+    }
+  }
+
+  void remove(UntrustedConnection connection) {
+    exempt(connection);
+    var group = waiting.get(connection.source);
+    if (group != null && group.remove(connection) && group.isEmpty()) {
+      waiting.remove(connection.source);
+    }
+  }
+
+  private void regroup(String source, Consumer<NavigableSet<UntrustedConnection>> change) {
+    var group = bySource.computeIfAbsent(source, key -> oldestFirst());
+    if (!group.isEmpty()) {
+      largestFirst.remove(group);
+    }
+    change.accept(group);
+    if (group.isEmpty()) {
+      bySource.remove(source);
+    } else {
+      largestFirst.add(group);
+    }
+  }
+
+  private static NavigableSet<UntrustedConnection> oldestFirst() {
+    return new TreeSet<>(Comparator.comparingLong(connection -> connection.number));
+  }
+
+  /** Evicts connections until the rest fit. */
+  void trim() {
+    long sizeMax = connectionsMax.getAsLong();
+    while (size > sizeMax || bytes > bytesMax) {
+      var group =
+          size > sizeMax
+              ? largestFirst.first()
+              : bySource.get(
+                  Collections.max(bytesBySource.entrySet(), Map.Entry.comparingByValue()).getKey());
+      // If a storm always evicted the oldest, no handshake would ever finish.
+      expel(group.first().isInProgress() ? group.last() : group.first());
+    }
+  }
+
+  void expel(UntrustedConnection connection) {
+    expelled.increment();
+    remove(connection);
+    connection.reset();
+  }
+
+  /** Delivers a connection's input when its address has a turn. */
+  void enqueue(UntrustedConnection connection, EventLoop loop) {
+    waiting
+        .computeIfAbsent(
+            connection.source,
+            key -> new TreeSet<>(Comparator.comparingLong(one -> one.placeInQueue)))
+        .add(connection);
+    if (!isServing) {
+      backlog.report(this, waiting.size());
+      serveAfter(0, loop);
+    }
+  }
+
+  /** Unlike a plain task, a timer runs at most once between two polls of the sockets. */
+  private void serveAfter(long millis, EventLoop loop) {
+    isServing = true;
+    var unused = loop.schedule(() -> serve(loop), millis, TimeUnit.MILLISECONDS);
+  }
+
+  private void serve(EventLoop loop) {
+    long beganNanos = System.nanoTime();
+    long nowNanos = beganNanos;
+    try {
+      while (nowNanos - beganNanos < SLICE_NANOS) {
+        UntrustedConnection next = next(nowNanos);
+        if (next == null) {
+          break;
+        }
+        if (next.isStale() && waiting.containsKey(next.source)) {
+          expel(next);
+        } else {
+          next.deliver();
+        }
+        // The cap keeps class loading or a pause of the JVM from blocking newcomers for long.
+        long spentNanos = Math.min(CREDIT_NANOS, System.nanoTime() - nowNanos);
+        time.spend((double) spentNanos);
+        Allowance credit = creditOf(next.source, nowNanos);
+        if (credit.left(nowNanos) > -CREDIT_NANOS) {
+          credit.spend((double) spentNanos);
+        }
+        next.spentNanos += spentNanos;
+        next.proceed();
+        trim();
+        nowNanos = System.nanoTime();
+      }
+    } finally {
+      isServing = false;
+      backlog.report(this, waiting.size());
+      if (!waiting.isEmpty()) {
+        serveAfter(PAUSE_MILLIS, loop);
+      }
+    }
+  }
+
+  private @Nullable UntrustedConnection next(long nowNanos) {
+    double shared = time.left(nowNanos);
+    for (var group : waiting.values()) {
+      UntrustedConnection first = group.first();
+      // Only a finished handshake is refunded, so finishing one goes before starting another.
+      long extra = first.turns > 0 && first.turns < OPENING_TURNS ? CREDIT_NANOS : 0;
+      if (shared > 0
+          || (shared + OVERDRAFT_NANOS + extra > 0
+              && creditOf(first.source, nowNanos).left(nowNanos) + extra > 0)) {
+        return takeTurn(first.source);
+      }
+    }
+    return null;
+  }
+
+  private Allowance creditOf(String source, long nowNanos) {
+    if (credits.size() > CREDITS_MAX) {
+      credits.remove(credits.keySet().iterator().next());
+    }
+    return credits.computeIfAbsent(
+        source, key -> new Allowance(CREDIT_NANOS, CREDIT_NANOS_PER_SECOND, nowNanos));
+  }
+
+  private UntrustedConnection takeTurn(String source) {
+    var group = waiting.remove(source);
+    UntrustedConnection oldest = group.pollFirst();
+    if (!group.isEmpty()) {
+      waiting.put(source, group);
+    }
+    if (++oldest.turns >= OPENING_TURNS) {
+      // Otherwise a few old connections could take every turn of their address.
+      oldest.placeInQueue = added++;
+    }
+    return oldest;
+  }
+
+  void refund(UntrustedConnection connection) {
+    time.spend((double) -connection.spentNanos);
+    creditOf(connection.source, System.nanoTime()).spend((double) -connection.spentNanos);
+  }
+}

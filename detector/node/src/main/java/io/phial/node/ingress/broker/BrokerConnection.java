@@ -1,0 +1,150 @@
+package io.phial.node.ingress.broker;
+
+import io.netty.handler.codec.mqtt.MqttQoS;
+import io.phial.node.config.BrokerSettings;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.net.PemTrustOptions;
+import io.vertx.mqtt.MqttClient;
+import io.vertx.mqtt.MqttClientOptions;
+import io.vertx.mqtt.MqttConnectionException;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import javax.net.ssl.SSLException;
+
+/** One MQTT 3.1.1 connection, from the first attempt to its end. Runs on the connector's loop. */
+final class BrokerConnection {
+  /** Counted in ticks, so that a pause of this node is not blamed on the broker. */
+  private static final int SILENT_TICKS_MAX = 20;
+
+  private static final int SUBSCRIPTION_REFUSED = 0x80;
+
+  /** Receives the events of a connection until it ends. */
+  interface Listener {
+    void onSubscribed();
+
+    void onMessage(String topic, Buffer payload, boolean retained);
+
+    /** The broker has answered this many pings. */
+    void onPong(long pongs);
+
+    void onFailed(String reason);
+  }
+
+  private final BrokerSettings settings;
+  private final MqttClient client;
+  private final Listener listener;
+  private boolean subscribed;
+  private boolean closed;
+  private int silentTicks;
+  private long pings;
+  private long pongs;
+
+  BrokerConnection(Vertx vertx, BrokerSettings settings, String clientId, Listener listener) {
+    this.settings = settings;
+    this.listener = listener;
+    MqttClientOptions options = new MqttClientOptions();
+    options.setClientId(clientId).setAutoKeepAlive(false);
+    options.setMaxMessageSize(2 * PacketTruncator.BYTES_MAX);
+    options.setConnectTimeout(SILENT_TICKS_MAX * BrokerConnector.TICK_MILLIS);
+    options.getWillOptions().setTopic(RetainedStatuses.AVAILABILITY).setRetain(true);
+    options.getWillOptions().setMessageBytes(Buffer.buffer(RetainedStatuses.OFFLINE));
+    if (!settings.username().isEmpty()) {
+      options.setUsername(settings.username());
+    }
+    if (settings.password().bytes().length > 0) {
+      options.setPassword(new String(settings.password().bytes(), StandardCharsets.UTF_8));
+    }
+    options.setSsl(settings.isTls()).setHostnameVerificationAlgorithm("HTTPS");
+    if (!settings.caFile().isEmpty()) {
+      options.setTrustOptions(new PemTrustOptions().addCertPath(settings.caFile()));
+    }
+    client = MqttClient.create(vertx, options);
+  }
+
+  void open(List<String> filters) {
+    Map<String, Integer> qos = new LinkedHashMap<>();
+    filters.forEach(filter -> qos.put(filter, 0));
+    client.closeHandler(end -> fail("the broker closed the connection"));
+    client.exceptionHandler(e -> fail(describe(e)));
+    client.subscribeCompletionHandler(
+        ack -> {
+          int refused = ack.grantedQoSLevels().indexOf(SUBSCRIPTION_REFUSED);
+          if (refused >= 0) {
+            fail("the broker refused the subscription to " + filters.get(refused));
+          } else if (!closed) {
+            subscribed = true;
+            listener.onSubscribed();
+          }
+        });
+    client.publishHandler(
+        message -> {
+          if (!closed) {
+            listener.onMessage(message.topicName(), message.payload(), message.isRetain());
+          }
+        });
+    client.pingResponseHandler(
+        pong -> {
+          if (!closed) {
+            listener.onPong(++pongs);
+          }
+        });
+    Future.succeededFuture(settings.address())
+        .compose(address -> client.connect(address.port(), address.host()))
+        .compose(
+            accepted -> {
+              PacketTruncator.install(client, () -> silentTicks = 0);
+              return client.subscribe(qos);
+            })
+        .onFailure(e -> fail(describe(e)));
+  }
+
+  private static String describe(Throwable e) {
+    if (e instanceof MqttConnectionException refusal) {
+      return refusal.code() + "; check mqtt.broker.username and mqtt.broker.password";
+    }
+    return e instanceof SSLException
+        ? e + "; check mqtt.broker.ca-file and the host in mqtt.broker.url"
+        : e.toString();
+  }
+
+  void tick() {
+    if (++silentTicks > SILENT_TICKS_MAX) {
+      fail("no answer for 5 s");
+    } else if (subscribed && client.isConnected()) {
+      pings++;
+      client.ping();
+    }
+  }
+
+  /** Returns how many pings were sent. */
+  long pings() {
+    return pings;
+  }
+
+  /** Publishes a retained message. An empty payload clears the topic. */
+  void retain(String topic, String payload) {
+    if (client.isConnected()) {
+      client
+          .publish(topic, Buffer.buffer(payload), MqttQoS.AT_MOST_ONCE, false, true)
+          .onFailure(e -> fail(describe(e)));
+    }
+  }
+
+  private void fail(String reason) {
+    if (!closed) {
+      close();
+      listener.onFailed(reason);
+    }
+  }
+
+  void close() {
+    closed = true;
+    // A broker discards the last will of a client that disconnects in order.
+    retain(RetainedStatuses.AVAILABILITY, RetainedStatuses.OFFLINE);
+    client.disconnect();
+  }
+}

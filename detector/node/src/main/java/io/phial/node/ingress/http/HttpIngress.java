@@ -1,0 +1,294 @@
+package io.phial.node.ingress.http;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.core.wire.ClientTraits;
+import io.phial.node.auth.Rights;
+import io.phial.node.ingress.BeatUrlParameters;
+import io.phial.node.ingress.BeatUrlParameters.Unreadable;
+import io.phial.node.ingress.ClientProfiles;
+import io.phial.node.ingress.IngressCounters;
+import io.phial.node.ingress.Problem;
+import io.phial.node.routing.ReportSink;
+import io.phial.node.sockets.ConnectionCloser;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClosedException;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpVersion;
+import io.vertx.core.json.JsonObject;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/**
+ * Receives beats as {@code PUT} or {@code POST /v1/clients/{id}/beat} and goodbyes as {@code
+ * DELETE}. The response waits for the reply of the client's owner. Runs on the API's event loop.
+ *
+ * <p>The body is the payload. An oversized body is rejected without being buffered.
+ */
+public final class HttpIngress {
+  /** A client without a profile that declares at least this interval is a job. */
+  private static final long JOB_NANOS_MIN = 60_000_000_000L;
+
+  private static final int RETRY_MILLIS = 1000;
+  private static final int REPEAT_MILLIS = 250;
+  private static final int REPEATS_MAX = 32;
+  private static final byte[] NO_PAYLOAD = {};
+  private static final Pattern LENGTH = Pattern.compile("[0-9]{1,18}");
+
+  /** The timeout for receiving a complete body, in milliseconds. */
+  static final long BODY_MILLIS_MAX = 10_000;
+
+  private final Vertx vertx;
+  private final ReportSink sink;
+  private final ClientProfiles profiles;
+  private final IngressCounters counters;
+  private final int payloadBytesMax;
+
+  /**
+   * Creates the ingress.
+   *
+   * @param payloadBytesMax longer bodies are rejected
+   */
+  public HttpIngress(
+      Vertx vertx,
+      ReportSink sink,
+      ClientProfiles profiles,
+      int payloadBytesMax,
+      MeterRegistry meters) {
+    this.vertx = vertx;
+    this.sink = sink;
+    this.profiles = profiles;
+    this.payloadBytesMax = payloadBytesMax;
+    this.counters = new IngressCounters(meters, "http");
+  }
+
+  /** Returns the age to pass to {@link #take}. Call it when the request's head is read. */
+  public long inputSinceNanos() {
+    return sink.inputSinceNanos();
+  }
+
+  /** Counts, logs and answers a request whose id or parameters are invalid. */
+  public void refuseInvalid(HttpServerRequest request, String id, String reason) {
+    counters.malformed.increment();
+    counters.logRefused(id, address(request), reason);
+    problem(request, 400, reason);
+  }
+
+  /**
+   * Handles a beat or a goodbye.
+   *
+   * @param parameters the decoded query parameters and {@code id}
+   * @param rights the caller has checked that these cover the id
+   * @param sinceNanos the earliest time at which the request may have arrived
+   * @throws Unreadable if the id is reserved or a duration is out of range
+   */
+  public void take(
+      HttpServerRequest request, Map<String, String> parameters, Rights rights, long sinceNanos)
+      throws Unreadable {
+    String id = BeatUrlParameters.id(parameters.get("id"));
+    if (request.method().equals(HttpMethod.DELETE)) {
+      Report goodbye = new Report.Goodbye(new Sender.Named(id), "");
+      body(request, ignored -> report(request, id, goodbye, sinceNanos, REPEATS_MAX));
+      return;
+    }
+    ClientSpec spec =
+        profiled(
+            BeatUrlParameters.spec(id, Transport.UDP, parameters),
+            BeatUrlParameters.usage(parameters));
+    int quietMillis = BeatUrlParameters.silenceMillis(parameters.get("quiet"));
+    Caller caller = Caller.of(address(request), rights.subject());
+    body(
+        request,
+        payload -> {
+          var beat = new Report.DeclaredBeat(spec, caller, "http", payload, quietMillis);
+          if (isWithinProfile(request, beat)) {
+            report(request, id, beat, sinceNanos, REPEATS_MAX);
+          }
+        });
+  }
+
+  /** Answers a beat that exceeds a limit of its profile, and then returns false. */
+  private boolean isWithinProfile(HttpServerRequest request, Report.DeclaredBeat beat) {
+    String profile = beat.spec().profile();
+    String tooLong = profiles.scheduleProblem(beat.spec());
+    tooLong = tooLong == null ? profiles.quietProblem(profile, beat.quietMillis()) : tooLong;
+    if (tooLong != null) {
+      counters.logRefused(beat.spec().id(), beat.caller().address(), tooLong);
+      problem(request, 400, tooLong);
+      return false;
+    }
+    int bytesMax = profiles.payloadBytesMax(profile);
+    if (beat.payload().length > bytesMax) {
+      counters.oversized.increment();
+      problem(request, 413, "payload must be at most " + bytesMax + " bytes for this profile");
+      return false;
+    }
+    return true;
+  }
+
+  private void report(
+      HttpServerRequest request, String id, Report report, long sinceNanos, int repeatsLeft) {
+    Context own = vertx.getOrCreateContext();
+    sink.request(report, sinceNanos)
+        .onSuccess(
+            reply -> {
+              if (reply == Reply.Status.OUTDATED && repeatsLeft > 0) {
+                own.runOnContext(unused -> repeat(request, id, report, repeatsLeft - 1));
+              } else {
+                own.runOnContext(unused -> answer(request, id, report, reply));
+              }
+            });
+  }
+
+  /**
+   * Repeats a request that may have waited in a stall. If its connection is still open after the
+   * loop has caught up, the client is still waiting, so the request is as good as new.
+   */
+  private void repeat(HttpServerRequest request, String id, Report report, int repeatsLeft) {
+    vertx.setTimer(
+        REPEAT_MILLIS,
+        timer -> {
+          if (request.response().closed()) {
+            counters.dropped.increment();
+          } else {
+            report(request, id, report, sink.inputSinceNanos(), repeatsLeft);
+          }
+        });
+  }
+
+  private void answer(HttpServerRequest request, String id, Report report, Reply reply) {
+    if (reply instanceof Reply.Applied applied) {
+      JsonObject body = new JsonObject().put("id", id);
+      if (report instanceof Report.DeclaredBeat beat) {
+        counters.beats.increment();
+        int chosen = applied.intervalMillis();
+        long millis = chosen > 0 ? chosen : beat.spec().intervalNanos() / 1_000_000;
+        body.put("intervalMs", millis == 0 ? null : millis);
+      } else {
+        counters.goodbyes.increment();
+      }
+      send(request, 200, body, 0);
+    } else if (reply == Reply.Status.UNKNOWN) {
+      problem(request, 404, "no client " + id);
+    } else {
+      counters.refused.increment();
+      Reply.Refused refusal =
+          reply instanceof Reply.Refused refused
+              ? refused
+              : new Reply.Refused("busy", RETRY_MILLIS);
+      int seconds = Math.max(1, (refusal.retryAfterMillis() + 999) / 1000);
+      send(request, 503, Problem.of(503, refusal.reason() + ", try again"), seconds);
+    }
+  }
+
+  /** A client that names a profile is expected to follow the interval in each response. */
+  private ClientSpec profiled(ClientSpec spec, ClientTraits usage) {
+    boolean follows = !usage.profile().isEmpty();
+    ClientSpec profiled = profiles.profiled(spec, usage, follows);
+    if (!profiled.isJob()
+        && profiled.profile().isEmpty()
+        && spec.intervalNanos() >= JOB_NANOS_MIN) {
+      return profiled.withGrace(ClientSpec.defaultGraceNanos(spec.intervalNanos()));
+    }
+    return follows ? profiled.withTerms(profiled.terms().following()) : profiled;
+  }
+
+  private void body(HttpServerRequest request, Consumer<byte[]> whole) {
+    long declaredBytes = declaredLength(request);
+    if (declaredBytes == 0 && request.getHeader(HttpHeaders.TRANSFER_ENCODING) == null) {
+      // Most beats have no body, and need neither a buffer nor a timer.
+      whole.accept(NO_PAYLOAD);
+      return;
+    }
+    Buffer body = Buffer.buffer();
+    boolean[] isDropped = {declaredBytes > payloadBytesMax};
+    if (isDropped[0]) {
+      tooLong(request);
+    } else if (request.version() != HttpVersion.HTTP_1_0
+        && "100-continue".equalsIgnoreCase(request.getHeader(HttpHeaders.EXPECT))) {
+      request.response().writeContinue().onFailure(failure -> counters.unsent.increment());
+    }
+    request.handler(
+        chunk -> {
+          if (!isDropped[0] && body.length() + chunk.length() > payloadBytesMax) {
+            isDropped[0] = true;
+            tooLong(request);
+          } else if (!isDropped[0]) {
+            body.appendBuffer(chunk);
+          }
+        });
+    long timer =
+        vertx.setTimer(
+            BODY_MILLIS_MAX,
+            late -> {
+              isDropped[0] = true;
+              counters.connectionsExpelled.increment();
+              if (!request.response().headWritten()) {
+                problem(request, 408, "request body must arrive within 10 s");
+              }
+              // Close after a rejection too, or the connection would wait for the rest of the body.
+              request.connection().close().onFailure(failure -> counters.unsent.increment());
+            });
+    request.endHandler(
+        end -> {
+          vertx.cancelTimer(timer);
+          if (!isDropped[0]) {
+            whole.accept(body.getBytes());
+          }
+        });
+    // The connection is gone, so no response is possible.
+    request.exceptionHandler(
+        failure -> {
+          vertx.cancelTimer(timer);
+          // A complete body may still be queued, if the request waited for its token check.
+          isDropped[0] |= !(failure instanceof HttpClosedException);
+        });
+  }
+
+  private static long declaredLength(HttpServerRequest request) {
+    String length = request.getHeader("content-length");
+    return length != null && LENGTH.matcher(length).matches() ? Long.parseLong(length) : 0;
+  }
+
+  private void tooLong(HttpServerRequest request) {
+    counters.oversized.increment();
+    // Skip the rest of the body.
+    ConnectionCloser.afterAnswer(request);
+    problem(request, 413, "payload must be at most " + payloadBytesMax + " bytes");
+  }
+
+  private static String address(HttpServerRequest request) {
+    return String.valueOf(request.connection().remoteAddress());
+  }
+
+  private void problem(HttpServerRequest request, int status, String detail) {
+    send(request, status, Problem.of(status, detail), 0);
+  }
+
+  private void send(HttpServerRequest request, int status, JsonObject body, int retryAfterSeconds) {
+    if (request.response().ended() || request.response().closed()) {
+      return;
+    }
+    if (retryAfterSeconds > 0) {
+      request.response().putHeader(HttpHeaders.RETRY_AFTER, Integer.toString(retryAfterSeconds));
+    }
+
+    request
+        .response()
+        .setStatusCode(status)
+        .putHeader("content-type", status < 400 ? "application/json" : Problem.CONTENT_TYPE)
+        .putHeader("cache-control", "no-store")
+        .end(body.encode())
+        .onFailure(failure -> counters.unsent.increment());
+  }
+}

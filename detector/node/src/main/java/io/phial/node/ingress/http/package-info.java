@@ -1,0 +1,3 @@
+/** Beats as HTTP requests. */
+@org.jspecify.annotations.NullMarked
+package io.phial.node.ingress.http;

@@ -1,0 +1,241 @@
+package io.phial.node.ingress.mqtt;
+
+import io.netty.handler.codec.mqtt.MqttConnectMessage;
+import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
+import io.netty.handler.codec.mqtt.MqttConnectVariableHeader;
+import io.netty.handler.codec.mqtt.MqttMessage;
+import io.netty.handler.codec.mqtt.MqttProperties;
+import io.netty.handler.codec.mqtt.MqttProperties.IntegerProperty;
+import io.netty.handler.codec.mqtt.MqttProperties.StringProperty;
+import io.netty.handler.codec.mqtt.MqttProperties.UserProperty;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.report.Reply.Refused;
+import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.ClientTraitsText;
+import io.phial.node.ingress.ClientConnection;
+import io.phial.node.ingress.ClientProfiles;
+import io.phial.node.ingress.Denial;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The values negotiated by a CONNECT packet. A client without an id is an observer: it is not
+ * monitored. It remains an observer if it reconnects with its assigned id, as many libraries do.
+ *
+ * @param id the client id, or a generated id for an observer
+ * @param isObserver true if the client has no id of its own
+ * @param terms the parameters of this connection
+ * @param zone the client's failure domain; may be empty
+ * @param graceNanos the grace of a job, otherwise 0
+ */
+record ConnectOutcome(
+    String id, boolean isObserver, SessionParameters terms, String zone, long graceNanos) {
+
+  private static final int VERSION_5 = 5;
+  private static final long SECOND = 1_000_000_000L;
+  private static final String PROPERTY_PREFIX = "phial-";
+  private static final String OBSERVER = "observer-";
+  private static final Pattern ASSIGNED = Pattern.compile(OBSERVER + "[0-9a-f]{16}");
+
+  /**
+   * The response to a CONNECT.
+   *
+   * @param negotiation null if the client is rejected
+   */
+  record Outcome(
+      MqttConnectReturnCode code,
+      MqttProperties properties,
+      @Nullable ConnectOutcome negotiation) {}
+
+  /** Accepts or rejects a CONNECT. */
+  static Outcome of(
+      MqttConnectMessage connect,
+      MqttIngressOptions options,
+      ClientProfiles profiles,
+      @Nullable List<String> leavingFor) {
+    MqttConnectVariableHeader header = connect.variableHeader();
+    boolean v5 = header.version() >= VERSION_5;
+    if (leavingFor != null) {
+      return v5
+          ? new Outcome(
+              MqttConnectReturnCode.CONNECTION_REFUSED_USE_ANOTHER_SERVER,
+              reference(leavingFor),
+              null)
+          : refused(MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_UNAVAILABLE);
+    }
+    MqttConnectReturnCode fault = fault(connect, v5);
+    return fault == null ? accepted(connect, options, profiles, v5) : refused(fault);
+  }
+
+  private static Outcome refused(MqttConnectReturnCode code) {
+    return new Outcome(code, MqttProperties.NO_PROPERTIES, null);
+  }
+
+  private static @Nullable MqttConnectReturnCode fault(MqttConnectMessage connect, boolean v5) {
+    MqttConnectVariableHeader header = connect.variableHeader();
+    String id = connect.payload().clientIdentifier();
+    boolean keepsSession = !v5 && !header.isCleanSession();
+    if (id.isEmpty() ? keepsSession : !ClientIds.isValid(id)) {
+      return v5
+          ? MqttConnectReturnCode.CONNECTION_REFUSED_CLIENT_IDENTIFIER_NOT_VALID
+          : MqttConnectReturnCode.CONNECTION_REFUSED_IDENTIFIER_REJECTED;
+    }
+    if (v5 && header.properties().getProperty(MqttProperties.AUTHENTICATION_METHOD) != null) {
+      return MqttConnectReturnCode.CONNECTION_REFUSED_BAD_AUTHENTICATION_METHOD;
+    }
+    if (v5 && header.isWillFlag() && header.willQos() > 1) {
+      return MqttConnectReturnCode.CONNECTION_REFUSED_QOS_NOT_SUPPORTED;
+    }
+    String topic = connect.payload().willTopic();
+    if (header.isWillFlag() && (topic == null || !Topics.isTopic(topic) || Topics.isOwn(topic))) {
+      // Wills are never published, but their topic must be valid and not a reserved one.
+      return v5
+          ? MqttConnectReturnCode.CONNECTION_REFUSED_TOPIC_NAME_INVALID
+          : MqttConnectReturnCode.CONNECTION_REFUSED_NOT_AUTHORIZED;
+    }
+    return null;
+  }
+
+  private static Outcome accepted(
+      MqttConnectMessage connect, MqttIngressOptions options, ClientProfiles profiles, boolean v5) {
+    MqttConnectVariableHeader header = connect.variableHeader();
+    MqttProperties requested = header.properties();
+    String given = connect.payload().clientIdentifier();
+    boolean observer = isObserverId(given);
+    String id = given.isEmpty() ? assigned() : given;
+    int wanted = header.keepAliveTimeSeconds();
+    int longest = options.keepAliveSecondsMax();
+    ClientSpec profiled = profiled(observer ? "" : given, requested, wanted, profiles, v5);
+    int chosen = (int) ((profiled.intervalNanos() + SECOND - 1) / SECOND);
+    int keepAlive = v5 && (chosen == 0 || chosen > longest) ? longest : chosen;
+    MqttProperties granted = new MqttProperties();
+    if (v5) {
+      if (keepAlive != wanted) {
+        granted.add(new IntegerProperty(MqttProperties.SERVER_KEEP_ALIVE, keepAlive));
+      }
+      if (given.isEmpty()) {
+        granted.add(new StringProperty(MqttProperties.ASSIGNED_CLIENT_IDENTIFIER, id));
+      }
+      if (number(requested, MqttProperties.SESSION_EXPIRY_INTERVAL, 0) != 0) {
+        granted.add(new IntegerProperty(MqttProperties.SESSION_EXPIRY_INTERVAL, 0));
+      }
+      granted.add(new IntegerProperty(MqttProperties.MAXIMUM_QOS, 1));
+      granted.add(
+          new IntegerProperty(MqttProperties.MAXIMUM_PACKET_SIZE, options.messageBytesMax()));
+      granted.add(new IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER_AVAILABLE, 0));
+      granted.add(new IntegerProperty(MqttProperties.SHARED_SUBSCRIPTION_AVAILABLE, 0));
+    }
+    ConnectOutcome negotiation =
+        new ConnectOutcome(
+            id,
+            observer,
+            new SessionParameters(v5, keepAlive, wanted, profiled.profile()),
+            profiled.zone(),
+            profiled.graceNanos());
+    return new Outcome(MqttConnectReturnCode.CONNECTION_ACCEPTED, granted, negotiation);
+  }
+
+  static boolean isObserverId(String given) {
+    return given.isEmpty() || ASSIGNED.matcher(given).matches();
+  }
+
+  private static String assigned() {
+    return OBSERVER + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
+  }
+
+  /** Only MQTT 5 lets the server override the requested keep-alive. */
+  private static ClientSpec profiled(
+      String id,
+      MqttProperties requested,
+      int keepAliveSeconds,
+      ClientProfiles profiles,
+      boolean v5) {
+    ClientSpec spec =
+        new ClientSpec(id, 0, 0, Transport.TCP, keepAliveSeconds * SECOND, id.isEmpty());
+    ClientTraits usage = ClientTraits.NONE;
+    for (MqttProperties.MqttProperty<?> property :
+        requested.getProperties(MqttProperties.USER_PROPERTY)) {
+      if (property.value() instanceof MqttProperties.StringPair pair
+          && pair.key.startsWith(PROPERTY_PREFIX)) {
+        String key = pair.key.substring(PROPERTY_PREFIX.length());
+        ClientTraits declared = ClientTraitsText.parse(key, pair.value);
+        usage = declared == null ? usage : declared.after(usage);
+      }
+    }
+    return id.isEmpty() ? spec : profiles.profiled(spec, usage, v5);
+  }
+
+  private static long number(MqttProperties properties, int id, long whenAbsent) {
+    return properties.getProperty(id) instanceof IntegerProperty found
+        ? Integer.toUnsignedLong(found.value())
+        : whenAbsent;
+  }
+
+  /** Returns the Server Reference property, or no properties if no other node is known. */
+  static MqttProperties reference(@Nullable List<String> others) {
+    if (others == null || others.isEmpty()) {
+      return MqttProperties.NO_PROPERTIES;
+    }
+    MqttProperties properties = new MqttProperties();
+    properties.add(new StringProperty(MqttProperties.SERVER_REFERENCE, String.join(" ", others)));
+    return properties;
+  }
+
+  /** Returns the CONNACK that rejects a client for lack of capacity. */
+  static MqttMessage refusal(Refused refused, boolean isV5) {
+    return isV5
+        ? OutgoingPackets.connAck(
+            MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_BUSY, retry(refused))
+        : OutgoingPackets.connAck(
+            MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_UNAVAILABLE,
+            MqttProperties.NO_PROPERTIES);
+  }
+
+  /** Returns the CONNACK that rejects a client for its credentials. */
+  static MqttMessage denial(Denial denial, MqttConnectMessage connect) {
+    boolean v5 = connect.variableHeader().version() >= VERSION_5;
+    if (denial.kind() == Denial.Kind.BUSY) {
+      return refusal(new Refused(denial.reason(), denial.retryAfterMillis()), v5);
+    }
+    MqttConnectReturnCode invalid =
+        v5
+            ? MqttConnectReturnCode.CONNECTION_REFUSED_BAD_USERNAME_OR_PASSWORD
+            : MqttConnectReturnCode.CONNECTION_REFUSED_BAD_USER_NAME_OR_PASSWORD;
+    MqttConnectReturnCode other =
+        v5
+            ? MqttConnectReturnCode.CONNECTION_REFUSED_NOT_AUTHORIZED_5
+            : MqttConnectReturnCode.CONNECTION_REFUSED_NOT_AUTHORIZED;
+    MqttProperties properties = new MqttProperties();
+    properties.add(new StringProperty(MqttProperties.REASON_STRING, denial.reason()));
+    return OutgoingPackets.connAck(
+        denial.kind() == Denial.Kind.INVALID ? invalid : other, properties);
+  }
+
+  /** Returns the rejection reason and retry delay, as text and as a user property. */
+  static MqttProperties retry(Refused refused) {
+    MqttProperties properties = new MqttProperties();
+    String millis = Integer.toString(refused.retryAfterMillis());
+
+    properties.add(
+        new StringProperty(MqttProperties.REASON_STRING, ClientConnection.text(refused)));
+    properties.add(new UserProperty(PROPERTY_PREFIX + "retry-after-ms", millis));
+    return properties;
+  }
+
+  /** Returns the client to register. */
+  ClientSpec spec() {
+    long intervalMillis =
+        terms.keepAliveSeconds() == 0
+            ? ClientIds.INTERVAL_MILLIS_MAX
+            : terms.patienceSeconds() * 1000L;
+    return new ClientSpec(id, 0, 0, Transport.TCP, 0, false)
+        .withProfile(terms.profile(), intervalMillis * 1_000_000L)
+        .withZone(zone)
+        .withGrace(graceNanos);
+  }
+}

@@ -1,0 +1,314 @@
+package io.phial.node.ingress.udp;
+
+import io.phial.core.placement.Slots;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.report.Sender;
+import io.phial.core.wire.BeatCodec;
+import io.phial.core.wire.SessionKey;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.core.wire.SignedRegistration;
+import io.phial.core.wire.Tickets;
+import io.phial.node.datagram.DatagramPort;
+import io.phial.node.ingress.IngressCounters;
+import io.phial.node.routing.ReportSink;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the datagrams of one socket. Confined to its event loop, except for {@link #close}. */
+final class DatagramHandler implements DatagramPort.Receiver {
+  /** Limit on the datagrams of one socket that wait for their owner's reply. */
+  static final int STATEMENTS_MAX = 16_384;
+
+  private static final int AUTHENTIC = -1;
+  private static final int NO_ACK_WANTED = -2;
+  private static final int BAD_MAC = -3;
+  private static final int RENEW_MASK = 15;
+  private static final byte[] NO_PAYLOAD = {};
+
+  /** The acknowledgement of a statement, which waits for the owner's reply. */
+  private record Ack(
+      SessionKey key,
+      int session,
+      int counter,
+      int flags,
+      boolean isWanted,
+      InetSocketAddress to) {}
+
+  private final Context loop;
+  private final SessionIssuer issuer;
+  private final ReportSink sink;
+  private final ReportSink.Datagrams datagrams;
+  private final IngressCounters counters;
+  private final BooleanSupplier draining;
+  private final UdpRegistrations registrations;
+  private final @Nullable SessionRateLimit rate;
+  private volatile @Nullable DatagramPort port;
+  private int beats;
+  private int statements;
+
+  DatagramHandler(
+      Context loop,
+      UdpIngressOptions options,
+      SessionIssuer issuer,
+      SingleUseCookies cookies,
+      ReportSink sink,
+      IngressCounters counters,
+      BooleanSupplier draining) {
+    this.loop = loop;
+    this.issuer = issuer;
+    this.sink = sink;
+    this.datagrams = sink.datagrams(loop);
+    this.counters = counters;
+    this.draining = draining;
+    this.rate =
+        issuer.isOpen()
+            ? null
+            : new SessionRateLimit(new SecureRandom().nextLong(), System.nanoTime());
+    this.registrations =
+        new UdpRegistrations(loop, options, issuer, cookies, counters, this::answer);
+  }
+
+  void bound(DatagramPort opened) {
+    port = opened;
+  }
+
+  /** Returns the port, or an empty stream if it is closed. */
+  Stream<DatagramPort> port() {
+    return Stream.ofNullable(port);
+  }
+
+  Future<Void> close() {
+    DatagramPort open = port;
+    port = null;
+    return open == null ? Future.succeededFuture() : open.close();
+  }
+
+  @Override
+  public void onDatagram(DatagramPort from, byte[] data, int length) {
+    try {
+      if (length > SignedRegistration.BYTES_MAX) {
+        counters.oversized.increment();
+        return;
+      }
+      BeatCodec.Kind kind = BeatCodec.kindOf(data, length);
+      switch (kind) {
+        case BEAT, PAYLOAD_BEAT, GOODBYE -> onSession(from, kind, data, length);
+        case REGISTRATION -> onHeader(from, data, length);
+        case MALFORMED -> counters.malformed.increment();
+      }
+    } catch (RuntimeException e) {
+      // A bug in the node must not close the socket.
+      counters.defect(e);
+    }
+  }
+
+  /**
+   * Verifies the MAC. Returns an announced quiet period in milliseconds, AUTHENTIC, NO_ACK_WANTED,
+   * or BAD_MAC.
+   */
+  private static int verify(BeatCodec.Kind kind, SessionKey key, byte[] data, int length) {
+    if (BeatCodec.isAuthentic(kind, key, data, length)) {
+      return AUTHENTIC;
+    }
+    if (kind == BeatCodec.Kind.BEAT && BeatCodec.isQuietBeat(key, data)) {
+      return NO_ACK_WANTED;
+    }
+    int silenceMillis = BeatCodec.silenceMillis(key, data, length);
+    return silenceMillis < 0 ? BAD_MAC : silenceMillis;
+  }
+
+  /** Handles a hello, or a datagram that comes with its ticket. */
+  private void onHeader(DatagramPort from, byte[] data, int length) {
+    long ticket = issuer.isOpen() ? Tickets.NONE : Tickets.read(data, length);
+    if (ticket == Tickets.NONE) {
+      registrations.onDatagram(data, length, from.sender());
+      return;
+    }
+    byte[] inner = Arrays.copyOfRange(data, Tickets.HEADER_BYTES, length);
+    if (accept(from, BeatCodec.kindOf(inner, inner.length), inner, inner.length, ticket)) {
+      issuer.tickets().put(BeatCodec.session(inner), ticket);
+    } else {
+      counters.badMac.increment();
+    }
+  }
+
+  private void onSession(DatagramPort from, BeatCodec.Kind kind, byte[] data, int length) {
+    if (issuer.isOpen()) {
+      if (!accept(from, kind, data, length, Tickets.NONE)) {
+        counters.badMac.increment();
+        // Not while starting: the registration would be refused, and the client would back off.
+        if (issuer.isSecretNew() && datagrams.canRoute(BeatCodec.session(data))) {
+          // The key may be from before a restart. A client without a ticket then registers again.
+          from.answer(Tickets.request(data));
+        }
+      }
+      return;
+    }
+    int session = BeatCodec.session(data);
+    for (int way = 0; way < TicketCache.WAYS; way++) {
+      long ticket = issuer.tickets().get(session, way);
+      if (ticket != Tickets.NONE && accept(from, kind, data, length, ticket)) {
+        return;
+      }
+    }
+    counters.ticketRequests.increment();
+    from.answer(Tickets.request(data));
+  }
+
+  /** Handles the datagram if it is authentic under any secret. Otherwise returns false. */
+  private boolean accept(
+      DatagramPort from, BeatCodec.Kind kind, byte[] data, int length, long ticket) {
+    int session = BeatCodec.session(data);
+    SessionMasterSecret first = issuer.secret();
+    SessionKey key = key(first, session, ticket);
+    int meaning = verify(kind, key, data, length);
+    boolean isOldKey = meaning == BAD_MAC;
+    for (int i = 0; meaning == BAD_MAC && i < first.others().size(); i++) {
+      key = key(first.others().get(i), session, ticket);
+      meaning = verify(kind, key, data, length);
+    }
+    if (meaning == BAD_MAC) {
+      return false;
+    }
+    if (!datagrams.canRoute(session)) {
+      counters.unroutable.increment();
+      return true;
+    }
+    int counter = BeatCodec.counter(data);
+    if (rate != null && !rate.permits(session, ticket, counter, System.nanoTime())) {
+      counters.throttled.increment();
+      return true;
+    }
+    int flags = draining.getAsBoolean() ? BeatCodec.GO_ELSEWHERE : 0;
+    // Skip announcements, because registering would end the silence.
+    if (isOldKey && meaning < 0 && kind != BeatCodec.Kind.GOODBYE) {
+      counters.oldKey.increment();
+      flags |= renewal(session, counter);
+    }
+    Report report = report(kind, data, length, ticket, meaning);
+    if (report == null) {
+      datagrams.beat(session, ticket, counter);
+    } else {
+      datagrams.flush();
+      if (!(report instanceof Report.Beat) || Slots.isJobSession(session)) {
+        request(
+            report, new Ack(key, session, counter, flags, meaning != NO_ACK_WANTED, from.sender()));
+        return true;
+      }
+      sink.send(report);
+    }
+    if (datagrams.mustRegister(session)) {
+      counters.unknownSession.increment();
+      flags |= BeatCodec.REGISTER_AGAIN;
+    }
+    int intervalMillis = datagrams.ackIntervalMillis(session, counter);
+    if (meaning != NO_ACK_WANTED || flags != 0 || intervalMillis != 0) {
+      from.answer(BeatCodec.ack(key, session, counter, flags, intervalMillis));
+    }
+    return true;
+  }
+
+  private SessionKey key(SessionMasterSecret secret, int session, long ticket) {
+    return issuer.isOpen() ? secret.keyOf(session) : secret.keyOfTicket(session, ticket);
+  }
+
+  /** Returns the flag that makes a client replace its old key. */
+  private int renewal(int session, int counter) {
+    if (!issuer.isOpen()) {
+      return BeatCodec.RENEW_KEY;
+    }
+    // Stagger key renewal across clients with equal sequence numbers.
+    return (counter - (session >>> 12) & RENEW_MASK) == 0 ? BeatCodec.REGISTER_AGAIN : 0;
+  }
+
+  /** Counts an authentic datagram and returns its report, or null for a plain beat. */
+  private @Nullable Report report(
+      BeatCodec.Kind kind, byte[] data, int length, long ticket, int meaning) {
+    int session = BeatCodec.session(data);
+    if (kind == BeatCodec.Kind.GOODBYE) {
+      counters.goodbyes.increment();
+    } else {
+      beats++;
+    }
+    if (kind == BeatCodec.Kind.BEAT && meaning < 0 && !Slots.isJobSession(session)) {
+      return null;
+    }
+    Sender from = new Sender.Datagram(session, ticket, BeatCodec.counter(data));
+    if (kind == BeatCodec.Kind.GOODBYE) {
+      return new Report.Goodbye(from, "");
+    }
+    if (meaning >= 0) {
+      return new Report.Quiet(from, meaning);
+    }
+    return new Report.Beat(
+        from,
+        kind == BeatCodec.Kind.BEAT
+            ? NO_PAYLOAD
+            : Arrays.copyOfRange(data, BeatCodec.GOODBYE_BYTES, length));
+  }
+
+  private void request(Report statement, Ack ack) {
+    if (statements >= STATEMENTS_MAX) {
+      counters.dropped.increment();
+      return;
+    }
+    Future<Reply> reply = sink.request(statement);
+    statements++;
+    reply.onComplete(done -> loop.runOnContext(unused -> onReply(ack, done.result())));
+  }
+
+  /** Without an acknowledgement, the client repeats its statement. */
+  private void onReply(Ack ack, Reply reply) {
+    statements--;
+    int flags = ack.flags();
+    int intervalMillis = 0;
+    if (reply instanceof Reply.Applied applied) {
+      intervalMillis = applied.intervalMillis();
+    } else if (reply == Reply.Status.UNKNOWN) {
+      counters.unknownSession.increment();
+      flags |= BeatCodec.REGISTER_AGAIN;
+    } else {
+      counters.refused.increment();
+      return;
+    }
+    if (ack.isWanted() || flags != 0 || intervalMillis != 0) {
+      answer(
+          BeatCodec.ack(ack.key(), ack.session(), ack.counter(), flags, intervalMillis), ack.to());
+    }
+  }
+
+  @Override
+  public void onBatchEnd() {
+    if (beats > 0) {
+      counters.beats.increment(beats);
+      beats = 0;
+    }
+    datagrams.flush();
+  }
+
+  @Override
+  public void onUnsent(int datagrams) {
+    counters.unsent.increment(datagrams);
+  }
+
+  @Override
+  public void onError(Throwable defect) {
+    counters.defect(defect);
+  }
+
+  private void answer(byte[] data, InetSocketAddress to) {
+    DatagramPort open = port;
+    if (open == null) {
+      counters.unsent.increment();
+    } else {
+      open.send(data, to);
+    }
+  }
+}

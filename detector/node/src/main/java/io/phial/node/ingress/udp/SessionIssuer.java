@@ -1,0 +1,142 @@
+package io.phial.node.ingress.udp;
+
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.report.Caller;
+import io.phial.core.report.Reply;
+import io.phial.core.report.Report;
+import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.RegistrationMessage;
+import io.phial.core.wire.RegistrationMessage.Hello;
+import io.phial.core.wire.RegistrationMessage.Refused;
+import io.phial.core.wire.RegistrationMessage.Welcome;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.ingress.ClientProfiles;
+import io.phial.node.routing.ReportSink;
+import io.vertx.core.Future;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Gives sessions and keys to datagram clients that register over UDP or HTTP. Thread-safe. */
+public final class SessionIssuer {
+  private static final long MILLI = 1_000_000L;
+  private static final int RETRY_MILLIS = 500;
+
+  private final Supplier<SessionMasterSecret> secrets;
+  private final boolean isOpen;
+  private final boolean isSecretNew;
+  private final ReportSink sink;
+  private final ClientProfiles profiles;
+  private final TicketCache tickets;
+
+  /**
+   * Creates the issuer.
+   *
+   * @param isOpen false under access control, which binds keys to ids
+   * @param isSecretNew true if this process generated the secret
+   * @param clientsMax how many clients' tickets to remember
+   */
+  public SessionIssuer(
+      Supplier<SessionMasterSecret> secrets,
+      boolean isOpen,
+      boolean isSecretNew,
+      int clientsMax,
+      ReportSink sink,
+      ClientProfiles profiles) {
+    this.secrets = secrets;
+    this.isOpen = isOpen;
+    this.isSecretNew = isSecretNew;
+    this.sink = sink;
+    this.profiles = profiles;
+    this.tickets = new TicketCache(isOpen ? 0 : clientsMax);
+  }
+
+  /** True without access control. */
+  public boolean isOpen() {
+    return isOpen;
+  }
+
+  boolean isSecretNew() {
+    return isSecretNew;
+  }
+
+  SessionMasterSecret secret() {
+    return secrets.get();
+  }
+
+  TicketCache tickets() {
+    return tickets;
+  }
+
+  /**
+   * Registers a client whose token allows it, with a key from the first secret.
+   *
+   * @return a {@link Welcome} or {@link Refused}, on any thread
+   */
+  public Future<RegistrationMessage> register(Hello hello, String address, String subject) {
+    return register(hello, address, subject, secret());
+  }
+
+  /** Registers a client under the given secret, so an old key never earns a new one. */
+  Future<RegistrationMessage> register(
+      Hello hello, String address, String subject, SessionMasterSecret secret) {
+    ClientSpec declared = spec(hello);
+    Reply.Refused tooLong = profiles.refuseDatagrams(declared);
+    if (tooLong != null) {
+      return Future.succeededFuture(refusal(hello, tooLong));
+    }
+    ClientSpec spec =
+        declared.withSession(0, profiles.intervalMillis(declared.intervalNanos()) * MILLI);
+    return sink.request(new Report.Register(spec, Caller.of(address, subject)))
+        .map(
+            reply ->
+                reply instanceof Reply.Applied applied
+                    ? welcome(hello, spec, applied, secret)
+                        .withQuietMillisMax(profiles.quietMillisMax(spec.profile()))
+                    : refusal(hello, reply));
+  }
+
+  private static Refused refusal(Hello hello, Reply reply) {
+    return reply instanceof Reply.Refused refused
+        ? new Refused(hello.nonce(), refused.retryAfterMillis(), refused.reason())
+        : new Refused(hello.nonce(), RETRY_MILLIS, "busy");
+  }
+
+  /** Returns why the client's profile forbids its interval or grace, or null. */
+  public @Nullable String ceilingProblem(Hello hello) {
+    return profiles.scheduleProblem(spec(hello));
+  }
+
+  private ClientSpec spec(Hello hello) {
+    ClientSpec declared =
+        new ClientSpec(
+            hello.id(),
+            0,
+            hello.incarnation(),
+            Transport.UDP,
+            hello.intervalMillis() * MILLI,
+            false);
+    ClientSpec profiled = profiles.profiled(declared, hello.usage(), true);
+    // A client that declares traits also understands intervals in acknowledgements.
+    return hello.usage().isSaid() ? profiled.withTerms(profiled.terms().following()) : profiled;
+  }
+
+  private Welcome welcome(
+      Hello hello, ClientSpec spec, Reply.Applied accepted, SessionMasterSecret secret) {
+    int session = accepted.session();
+    int chosenMillis = accepted.intervalMillis();
+    int millis = chosenMillis > 0 ? chosenMillis : (int) (spec.intervalNanos() / MILLI);
+    int intervalMillis =
+        Math.min(Math.max(millis, ClientIds.INTERVAL_MILLIS_MIN), ClientIds.INTERVAL_MILLIS_MAX);
+    // A simple client, which declares no traits, picks the time of its first beat itself.
+    int firstMillis = hello.usage().isSaid() ? profiles.firstBeatMillis(intervalMillis) : -1;
+    if (isOpen) {
+      return new Welcome(
+          hello.nonce(), session, secret.keyOf(session), intervalMillis, firstMillis);
+    }
+    long ticket = secret.ticket(hello.id(), session);
+    tickets.put(session, ticket);
+    return new Welcome(
+        hello.nonce(), session, secret.keyOfId(hello.id()), intervalMillis, firstMillis, ticket);
+  }
+}

@@ -1,0 +1,3 @@
+/** Beats as datagrams. */
+@org.jspecify.annotations.NullMarked
+package io.phial.node.ingress.udp;

@@ -1,0 +1,19 @@
+package io.phial.node.ingress.websocket;
+
+/**
+ * Limits of the WebSocket ingress.
+ *
+ * @param host address to bind
+ * @param port 0 for any free one
+ * @param connectionsMax connection limit; further connections get a 503
+ * @param intervalNanos ping interval for clients that declare none
+ * @param payloadBytesMax longer payloads are rejected, but the message still counts as a beat
+ * @param beatGapNanosMin beats closer together than this are acknowledged but skipped
+ */
+public record WebSocketIngressOptions(
+    String host,
+    int port,
+    int connectionsMax,
+    long intervalNanos,
+    int payloadBytesMax,
+    long beatGapNanosMin) {}

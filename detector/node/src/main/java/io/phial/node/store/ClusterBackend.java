@@ -1,0 +1,90 @@
+package io.phial.node.store;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.util.NetUtil;
+import io.phial.core.wire.CurrentKeyRing;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.KeyRing;
+import io.phial.node.config.NodeConfig;
+import io.phial.node.config.ViewStoreKind;
+import io.phial.node.gossip.GossipSeal;
+import io.vertx.core.Vertx;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The configured store and bus.
+ *
+ * @param store view and records
+ * @param bus rare messages between nodes
+ * @param keys the gossip keys, which also encrypt the store and the bus; null for plain text
+ */
+public record ClusterBackend(ClusterStore store, NodeBus bus, @Nullable CurrentKeyRing keys) {
+  /**
+   * Creates the store and the bus without opening them.
+   *
+   * @param incarnation this node's gossip incarnation, read at each join
+   * @param isKnown tests whether this node has heard from a gossip address
+   */
+  public static ClusterBackend of(
+      NodeConfig config,
+      LongSupplier incarnation,
+      Predicate<Endpoint> isKnown,
+      Vertx vertx,
+      MeterRegistry meters) {
+    String id = config.node().id();
+    KeyRing ring = config.gossip().keys();
+    CurrentKeyRing keys = ring == null ? null : new CurrentKeyRing(ring, () -> GossipSeal.salt(id));
+
+    if (config.cluster().view() == ViewStoreKind.EMBEDDED) {
+      int recordsMax = NodeConfig.withReserve(config.clients().max());
+      SingleNodeCluster embedded =
+          new SingleNodeCluster(id, vertx, recordsMax, config.events().capacity(), meters);
+      return new ClusterBackend(embedded, embedded, keys);
+    }
+    HazelcastCluster hazelcast =
+        new HazelcastCluster(
+            options(config),
+            incarnation,
+            member -> isKnown.test(gossipOf(member, distance(config))),
+            vertx,
+            keys,
+            meters);
+    return new ClusterBackend(hazelcast, hazelcast, keys);
+  }
+
+  /** Derives a member's gossip address. The port offset is the same on all nodes. */
+  static Endpoint gossipOf(InetSocketAddress member, int distance) {
+    int port = member.getPort() - distance;
+    return new Endpoint(NetUtil.toAddressString(member.getAddress()), port);
+  }
+
+  private static ClusterOptions options(NodeConfig config) {
+    return new ClusterOptions(
+        config.node().id(),
+        config.cluster().name(),
+        config.node().advertise(),
+        config.hazelcast().port(),
+        config.hazelcast().busPort(),
+        members(config),
+        config.cluster().operationTimeout(),
+        config.cluster().startTimeout(),
+        config.events().capacity(),
+        config.clients().deadRetention());
+  }
+
+  /** Offset from the gossip port to the Hazelcast port; the same on all nodes. */
+  private static int distance(NodeConfig config) {
+    return config.hazelcast().port() - config.gossip().port();
+  }
+
+  private static List<String> members(NodeConfig config) {
+    int distance = distance(config);
+    return config.cluster().join().stream()
+        .map(node -> new Endpoint(node.host(), node.port() + distance).toString())
+        .toList();
+  }
+}

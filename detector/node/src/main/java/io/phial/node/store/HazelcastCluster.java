@@ -1,0 +1,476 @@
+package io.phial.node.store;
+
+import static io.phial.node.store.HazelcastSettings.VIEW_KEY;
+
+import com.hazelcast.config.Config;
+import com.hazelcast.core.HazelcastInstance;
+import com.hazelcast.map.IMap;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.wire.CurrentKeyRing;
+import io.phial.node.store.ClusterException.Reason;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The shared store and the bus, on Hazelcast. Runs a separate clustered Vert.x, so that it can
+ * leave and rejoin without affecting the node's sockets.
+ *
+ * <p>Gossip decides membership: {@link #memberDead} evicts a member. A node that was declared dead
+ * must {@link #rejoin}, or its Hazelcast member would evict healthy peers after a pause. If
+ * Hazelcast shuts down unexpectedly, this class rejoins automatically.
+ *
+ * <p>Queued record changes, batches (one in flight), scans (two running, 16 queued), bus requests
+ * and body sizes are bounded, and every operation has a timeout. Excess work fails immediately with
+ * {@link Reason#REFUSED}, or is dropped and counted if it has no future.
+ */
+public final class HazelcastCluster implements ClusterStore, NodeBus {
+  private static final Logger LOG = LoggerFactory.getLogger(HazelcastCluster.class);
+  private static final long PROBE_MILLIS = 1_500;
+  private static final long USABLE_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long REOPEN_SECONDS = 3;
+  private static final int FLUSH_MILLIS_MAX = 2_000;
+  private static final int STOP_SECONDS_MAX = 40;
+  private static final int RETIRED_MAX =
+      (int) Math.min(100_000, Runtime.getRuntime().maxMemory() / 5000);
+  private static final int QUEUED_RECORDS_MAX = 65_536;
+
+  private enum State {
+    NEW,
+    STARTING,
+    JOINED,
+    /** Between two sessions. All operations fail fast. */
+    AWAY,
+    STOPPED
+  }
+
+  private final ClusterOptions options;
+  private final LongSupplier incarnation;
+  private final Predicate<InetSocketAddress> isPeer;
+  private final ClusterSeal seal;
+  private final ClusterMeters meters;
+  private final BusHandlers handlers;
+  private final ClusterThreads threads = ClusterThreads.create();
+  private final MemberEviction eviction = new MemberEviction();
+  private final RecordQueue queue = new RecordQueue(QUEUED_RECORDS_MAX);
+  private final DeadRecordQuota retired;
+  private final RecordWriter writer;
+  private final RecordReader reader;
+  private final BusRequests requests;
+  private final ViewChangeNotifier hints;
+  private final HazelcastInvoker operations;
+  private final StoreProbe probe;
+  private final ValueResealer renewal;
+
+  private volatile State state = State.NEW;
+  private volatile @Nullable HazelcastSession link;
+
+  private @Nullable CompletableFuture<Void> rejoining;
+
+  /**
+   * Creates the store. Call {@link #start} to join.
+   *
+   * @param options checked settings
+   * @param incarnation this node's gossip incarnation, read at each join on any thread
+   * @param isPeer tests on any thread whether gossip knows the node at a Hazelcast address; other
+   *     addresses are never joined
+   * @param vertx the node's own Vert.x; handlers, listeners and hints run on a context of it
+   * @param keys the encryption keys and the cluster id; null for plain text
+   * @param registry where the {@code phial_cluster_} meters go
+   */
+  public HazelcastCluster(
+      ClusterOptions options,
+      LongSupplier incarnation,
+      Predicate<InetSocketAddress> isPeer,
+      Vertx vertx,
+      @Nullable CurrentKeyRing keys,
+      MeterRegistry registry) {
+    this.options = options;
+    this.incarnation = incarnation;
+    this.isPeer = isPeer;
+    this.meters = new ClusterMeters(registry);
+    this.seal = new ClusterSeal(options.clusterName(), keys, meters);
+    this.handlers = new BusHandlers(vertx);
+    this.hints = new ViewChangeNotifier(handlers);
+    this.retired = new DeadRecordQuota(RETIRED_MAX, options.deadRetention(), meters);
+    this.writer = new RecordWriter(queue, options, seal, meters, this::clients, threads);
+    this.reader = new RecordReader(queue, options, meters, threads);
+    this.requests =
+        new BusRequests(options.nodeId(), handlers, meters, threads.worker(), () -> link);
+    this.operations = new HazelcastInvoker(options, meters, threads.worker(), this::joined);
+    this.probe =
+        new StoreProbe(
+            operations, this::joined, threads.scan(), () -> renewed("bus registration lost"));
+    this.renewal = new ValueResealer(seal, options, meters, threads, this::joined);
+    meters.gauge("phial_cluster_record_queue", queue::size);
+    meters.gauge("phial_cluster_members", this::members);
+    meters.gauge("phial_cluster_usable", () -> isUsable() ? 1 : 0);
+  }
+
+  @Override
+  public synchronized Future<Void> start() {
+    if (state != State.NEW) {
+      return Future.failedFuture(new IllegalStateException("state must be NEW, was " + state));
+    }
+    state = State.STARTING;
+    renewal.start();
+    var unused =
+        threads
+            .timer()
+            .scheduleWithFixedDelay(probe::turn, PROBE_MILLIS, PROBE_MILLIS, TimeUnit.MILLISECONDS);
+    return FutureAdapters.toCaller(inLife("start", options.startTimeout(), this::open));
+  }
+
+  /** Queues a step on the lifecycle thread. The future completes with it or times out. */
+  private CompletableFuture<Void> inLife(String what, Duration timeout, Runnable step) {
+    try {
+      return FutureAdapters.within(
+          what, timeout, CompletableFuture.runAsync(step, threads.life()), threads.worker());
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(ClusterException.away(what));
+    }
+  }
+
+  /** Runs on the lifecycle thread. */
+  private void open() {
+    long begun = System.nanoTime();
+    boolean isFirst = new FounderElection(options, isPeer, () -> state == State.STOPPED).await();
+    if (state == State.STOPPED) {
+      throw ClusterException.away("start");
+    }
+    HazelcastSeedResolver names = new HazelcastSeedResolver(options.members(), isPeer);
+    Config config = HazelcastSettings.config(options, incarnation.getAsLong(), seal, hints, names);
+    if (isFirst) {
+      PeerJoiner.claimEarly(config);
+    }
+    HazelcastSession opened = HazelcastSession.open(config, isPeer, seal, hints, this::onLost);
+    opened.openBus(options, seal, handlers, meters);
+    synchronized (this) {
+      if (state != State.STOPPED) {
+        operations.answered();
+        link = opened;
+        state = State.JOINED;
+      }
+    }
+    if (link != opened) {
+      opened.abandon();
+      throw ClusterException.away("start");
+    }
+    LOG.info(
+        "joined the shared store node={} cluster={} members={} ms={}",
+        options.nodeId(),
+        options.clusterName(),
+        opened.memberCount(),
+        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun));
+    writer.kick();
+    hints.hint();
+  }
+
+  @Override
+  public Future<Optional<View>> readView() {
+    return operations.run(
+        "read view",
+        joined -> joined.view().getAsync(VIEW_KEY),
+        bytes -> Optional.ofNullable(bytes).map(seal::view));
+  }
+
+  @Override
+  public long viewEpoch() {
+    return probe.epoch();
+  }
+
+  @Override
+  public Future<Boolean> writeView(long expectedEpoch, View next) {
+    if (expectedEpoch < 0 || next.epoch() <= expectedEpoch) {
+      return Future.failedFuture(
+          new IllegalArgumentException(
+              "epoch must be above " + expectedEpoch + ", was " + next.epoch()));
+    }
+    return operations.run(
+        "write view",
+        joined ->
+            joined
+                .view()
+                .submitToKey(VIEW_KEY, new ViewCompareAndSet(expectedEpoch, seal.pack(next))),
+        swapped -> swapped);
+  }
+
+  @Override
+  public void onViewHint(Runnable hint) {
+    hints.add(hint);
+  }
+
+  @Override
+  public void putRecords(Collection<ClientRecord> records) {
+    records.forEach(record -> enqueue(record.spec().id(), RecordChange.put(record)));
+    writer.kick();
+  }
+
+  @Override
+  public void retireRecords(Collection<ClientRecord> records) {
+    for (ClientRecord record : records) {
+      boolean stays = retired.take(System.nanoTime());
+      enqueue(record.spec().id(), stays ? RecordChange.retire(record) : RecordChange.REMOVE);
+    }
+    writer.kick();
+  }
+
+  @Override
+  public Future<Void> whenWritten(String id) {
+    return Future.fromCompletionStage(queue.whenWritten(id));
+  }
+
+  @Override
+  public Future<Void> whenWritten(BitSet slots) {
+    return Future.fromCompletionStage(
+        CompletableFuture.allOf(
+            queue.pending().keySet().stream()
+                .filter(id -> slots.get(Slots.slotOf(id)))
+                .map(queue::whenWritten)
+                .toArray(CompletableFuture[]::new)));
+  }
+
+  @Override
+  public int recordsWaiting() {
+    return queue.size();
+  }
+
+  private void enqueue(String id, RecordChange change) {
+    meters.recordsDropped.increment(queue.offer(id, change));
+  }
+
+  @Override
+  public Future<List<ClientRecord>> readRecords(BitSet slots) {
+    RecordFilter filter = new RecordFilter(slots);
+    return operations.run(
+        "read records", joined -> reader.read(joined.scan(), filter), records -> records);
+  }
+
+  @Override
+  public Future<Void> appendEvents(List<byte[]> entries) {
+    SharedLog.checkEntries(entries);
+    return entries.isEmpty()
+        ? Future.succeededFuture()
+        : operations.run("append events", joined -> joined.log().append(entries), end -> null);
+  }
+
+  @Override
+  public Future<LogPage> readEvents(long from, int max) {
+    return operations.run(
+        "read events", threads.log(), joined -> joined.log().read(from, max), page -> page);
+  }
+
+  @Override
+  public Future<Optional<byte[]>> readMark(String name) {
+    return operations.run("read mark", joined -> joined.log().mark(name), mark -> mark);
+  }
+
+  @Override
+  public Future<Void> writeMark(String name, long version, byte[] mark) {
+    SharedLog.checkMark(name, mark);
+    return operations.run(
+        "write mark", joined -> joined.log().mark(name, version, mark), written -> null);
+  }
+
+  @Override
+  public void memberDead(String nodeId, long last) {
+    execute(threads.control(), () -> evict(nodeId, last));
+  }
+
+  private void evict(String nodeId, long last) {
+    HazelcastSession joined = link;
+    if (joined == null || nodeId.equals(options.nodeId())) {
+      return;
+    }
+    int evicted = eviction.evict(joined.hazelcast(), nodeId, last);
+    if (evicted > 0) {
+      meters.membersEvicted.increment(evicted);
+      LOG.info("cluster dropped node={} members={}", nodeId, joined.memberCount());
+      eviction.endPauses(joined.hazelcast(), this::later);
+    }
+  }
+
+  private void later(Runnable task, long millis) {
+    Runnable started = () -> execute(threads.control(), task);
+    var unused = threads.timer().schedule(started, millis, TimeUnit.MILLISECONDS);
+  }
+
+  private static void execute(ExecutorService executor, Runnable task) {
+    try {
+      executor.execute(task);
+    } catch (RejectedExecutionException e) {
+      LOG.debug("task rejected: the store has stopped or its queue is full");
+    }
+  }
+
+  @Override
+  public Future<Void> rejoin() {
+    meters.recordsDropped.increment(queue.clear());
+    return FutureAdapters.toCaller(renew("declared dead"));
+  }
+
+  private synchronized CompletableFuture<Void> renew(String reason) {
+    if (state == State.STOPPED || state == State.NEW) {
+      return CompletableFuture.failedFuture(ClusterException.away("rejoin"));
+    }
+    if (rejoining != null && !rejoining.isDone()) {
+      return rejoining;
+    }
+    meters.rejoins.increment();
+    LOG.warn("rejoining the shared store node={} reason={}", options.nodeId(), reason);
+    HazelcastSession old = link;
+    link = null;
+    state = State.AWAY;
+    rejoining = inLife("rejoin", options.startTimeout(), () -> reopen(old));
+    return rejoining;
+  }
+
+  /** Runs on the lifecycle thread. Schedules a retry on failure. */
+  private void reopen(@Nullable HazelcastSession old) {
+    if (old != null) {
+      old.abandon();
+    }
+    try {
+      open();
+    } catch (RuntimeException e) {
+      if (state == State.AWAY) {
+        LOG.warn(
+            "cluster rejoin failed node={}, retrying in {} s: {}",
+            options.nodeId(),
+            REOPEN_SECONDS,
+            ClusterException.brief(e));
+        var unused = threads.timer().schedule(this::reopenLater, REOPEN_SECONDS, TimeUnit.SECONDS);
+      }
+      throw e;
+    }
+  }
+
+  private void reopenLater() {
+    execute(
+        threads.life(),
+        () -> {
+          if (state == State.AWAY && link == null) {
+            try {
+              reopen(null);
+            } catch (RuntimeException e) {
+              LOG.debug("rejoin failed; a retry is scheduled", e);
+            }
+          }
+        });
+  }
+
+  private void onLost(HazelcastSession lost) {
+    if (lost == link) {
+      execute(threads.control(), () -> renewed("hazelcast ended"));
+    }
+  }
+
+  private void renewed(String reason) {
+    var unused = renew(reason);
+  }
+
+  @Override
+  public synchronized Future<Void> stop() {
+    if (state == State.STOPPED) {
+      return Future.succeededFuture();
+    }
+    boolean started = state != State.NEW;
+    state = State.STOPPED;
+    if (!started) {
+      threads.shutdown();
+      return Future.succeededFuture();
+    }
+    CompletableFuture<Void> stopped =
+        inLife("stop", Duration.ofSeconds(STOP_SECONDS_MAX), this::close);
+    return FutureAdapters.toCaller(stopped.whenComplete((none, failure) -> threads.shutdown()));
+  }
+
+  /** Runs on the lifecycle thread. */
+  private void close() {
+    HazelcastSession last = link;
+    if (last == null) {
+      return;
+    }
+    writer.flush(FLUSH_MILLIS_MAX, last::isRunning);
+    link = null;
+    last.leave();
+    LOG.info("left the shared store node={} unwritten={}", options.nodeId(), queue.size());
+  }
+
+  /** True if joined, not merging, and an operation succeeded within the last 3 s. */
+  @Override
+  public boolean isUsable() {
+    return joined() != null && operations.silenceNanos() < USABLE_SILENCE_NANOS;
+  }
+
+  /** Returns the running session, or null. */
+  private @Nullable HazelcastSession joined() {
+    HazelcastSession joined = link;
+    return state == State.JOINED && joined != null && joined.isRunning() ? joined : null;
+  }
+
+  @Override
+  public void serve(String operation, Handler handler) {
+    handlers.serve(operation, handler);
+  }
+
+  @Override
+  public void listen(String topic, Consumer<Buffer> listener) {
+    handlers.listen(topic, listener);
+  }
+
+  @Override
+  public Future<Buffer> request(String nodeId, String operation, Buffer body, Duration timeout) {
+    return requests.request(nodeId, operation, body, timeout);
+  }
+
+  /** Delivers locally, and to other nodes while joined. Drops oversized bodies. */
+  @Override
+  public void publish(String topic, Buffer body) {
+    requests.publish(topic, body);
+  }
+
+  /** Returns the current session's instance, for tests. */
+  @Nullable HazelcastInstance hazelcast() {
+    HazelcastSession joined = link;
+    return joined == null ? null : joined.hazelcast();
+  }
+
+  @Override
+  public int members() {
+    HazelcastSession joined = link;
+    return joined == null || !joined.isRunning() ? 0 : joined.memberCount();
+  }
+
+  @Override
+  public Set<String> memberIds() {
+    HazelcastSession joined = link;
+    return joined == null || !joined.isRunning() ? Set.of() : joined.memberIds();
+  }
+
+  private @Nullable IMap<String, byte[]> clients() {
+    HazelcastSession joined = link;
+    return joined == null || !joined.isRunning() ? null : joined.clients();
+  }
+}

@@ -1,0 +1,173 @@
+package io.phial.node.store;
+
+import com.hazelcast.map.IMap;
+import io.phial.core.registry.ClientRecord;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes queued record changes one batch at a time. Load therefore makes batches larger rather than
+ * more frequent, and changes to one id stay in order. A failed batch is retried with exponential
+ * backoff.
+ */
+final class RecordWriter {
+  private static final Logger LOG = LoggerFactory.getLogger(RecordWriter.class);
+  private static final long PAUSE_MILLIS_MIN = 250;
+  private static final long PAUSE_MILLIS_MAX = 4_000;
+  private static final int BATCH_MAX = 512;
+
+  /** An unanswered batch fails after this many operation timeouts. */
+  private static final int HUNG_TIMEOUTS = 4;
+
+  private final RecordQueue queue;
+  private final ClusterOptions options;
+  private final ClusterSeal seal;
+  private final ClusterMeters meters;
+  private final Supplier<@Nullable IMap<String, byte[]>> clients;
+  private final ExecutorService worker;
+  private final ScheduledExecutorService timer;
+  private final AtomicBoolean busy = new AtomicBoolean();
+  private volatile long pauseMillis;
+
+  RecordWriter(
+      RecordQueue queue,
+      ClusterOptions options,
+      ClusterSeal seal,
+      ClusterMeters meters,
+      Supplier<@Nullable IMap<String, byte[]>> clients,
+      ClusterThreads threads) {
+    this.queue = queue;
+    this.options = options;
+    this.seal = seal;
+    this.meters = meters;
+    this.clients = clients;
+    this.worker = threads.records();
+    this.timer = threads.timer();
+  }
+
+  /** Starts a batch unless one is in flight, the queue is empty or the store is unavailable. */
+  void kick() {
+    if (clients.get() != null && queue.size() > 0 && busy.compareAndSet(false, true)) {
+      worker.execute(this::write);
+    }
+  }
+
+  /**
+   * Drains the queue within a time limit, while the condition holds. Blocks the lifecycle thread.
+   */
+  void flush(long millisMax, BooleanSupplier sensible) {
+    long begun = System.nanoTime();
+    while (queue.size() > 0
+        && sensible.getAsBoolean()
+        && System.nanoTime() - begun < TimeUnit.MILLISECONDS.toNanos(millisMax)) {
+      kick();
+      try {
+        TimeUnit.MILLISECONDS.sleep(10);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+    }
+  }
+
+  private void write() {
+    IMap<String, byte[]> map = clients.get();
+    Map<String, RecordChange> batch = map == null ? Map.of() : queue.take(BATCH_MAX);
+    if (map == null || batch.isEmpty()) {
+      busy.set(false);
+      kick();
+      return;
+    }
+    CompletableFuture<Void> written;
+    try {
+      written = send(map, batch);
+    } catch (RuntimeException e) {
+      written = CompletableFuture.failedFuture(e);
+    }
+    var unused =
+        written
+            .orTimeout(HUNG_TIMEOUTS * options.operationTimeout().toMillis(), TimeUnit.MILLISECONDS)
+            .whenCompleteAsync((none, failure) -> written(batch.size(), failure), worker);
+  }
+
+  private CompletableFuture<Void> send(IMap<String, byte[]> map, Map<String, RecordChange> batch) {
+    Map<String, byte[]> sets = new HashMap<>();
+    Map<String, byte[]> retired = new HashMap<>();
+    List<CompletableFuture<?>> stages = new ArrayList<>();
+    batch.forEach(
+        (id, change) -> {
+          if (change.record().isEmpty()) {
+            stages.add(map.deleteAsync(id).toCompletableFuture());
+          } else {
+            pack(change.record().get(), change.isRetired() ? retired : sets);
+          }
+        });
+
+    retired.forEach(
+        (id, bytes) ->
+            stages.add(
+                map.setAsync(
+                        id,
+                        bytes,
+                        retentionMillis(Objects.requireNonNull(batch.get(id))),
+                        TimeUnit.MILLISECONDS)
+                    .toCompletableFuture()));
+    if (!sets.isEmpty()) {
+      stages.add(map.setAllAsync(sets).toCompletableFuture());
+    }
+    return CompletableFuture.allOf(stages.toArray(CompletableFuture[]::new));
+  }
+
+  private long retentionMillis(RecordChange change) {
+    ClientRecord record = change.record().orElseThrow();
+    return record.spec().retentionNanos(record.verdict(), options.deadRetention().toNanos())
+        / 1_000_000;
+  }
+
+  /** Adds a record's bytes; one that cannot be encoded is dropped, or it would block the others. */
+  private void pack(ClientRecord record, Map<String, byte[]> sets) {
+    try {
+      sets.put(record.spec().id(), seal.pack(record));
+    } catch (IllegalArgumentException e) {
+      meters.recordsMalformed.increment();
+    }
+  }
+
+  private void written(int count, @Nullable Throwable failure) {
+    if (failure == null) {
+      queue.done();
+      meters.recordsWritten.increment(count);
+      if (pauseMillis > 0) {
+        LOG.info("writing client records again, {} queued", queue.size());
+      }
+      pauseMillis = 0;
+      busy.set(false);
+      kick();
+      return;
+    }
+    meters.recordBatchesFailed.increment();
+    meters.recordsDropped.increment(queue.giveBack());
+    if (pauseMillis == 0) {
+      LOG.warn(
+          "cannot write client records, {} queued: {}",
+          queue.size(),
+          ClusterException.brief(failure));
+    }
+    pauseMillis = Math.min(PAUSE_MILLIS_MAX, Math.max(PAUSE_MILLIS_MIN, 2 * pauseMillis));
+    busy.set(false);
+    var unused = timer.schedule(this::kick, pauseMillis, TimeUnit.MILLISECONDS);
+  }
+}

@@ -1,0 +1,31 @@
+package io.phial.node.store;
+
+import io.phial.core.placement.View;
+import io.phial.core.placement.ViewCodec;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientRecordCodec;
+import io.phial.core.registry.MalformedRecordException;
+import io.phial.core.wire.MalformedFrameException;
+
+/** Decodes values from other nodes. Malformed input throws {@link IllegalArgumentException}. */
+public final class SharedValueDecoder {
+  private SharedValueDecoder() {}
+
+  /** Decodes a view. */
+  public static View decodeView(byte[] bytes) {
+    try {
+      return ViewCodec.decode(bytes);
+    } catch (MalformedFrameException e) {
+      throw new IllegalArgumentException(e);
+    }
+  }
+
+  /** Decodes a client record. */
+  public static ClientRecord decode(byte[] bytes) {
+    try {
+      return ClientRecordCodec.decode(bytes);
+    } catch (MalformedRecordException e) {
+      throw new IllegalArgumentException(e);
+    }
+  }
+}

@@ -1,0 +1,137 @@
+package io.phial.node.store;
+
+import com.hazelcast.map.IMap;
+import io.phial.core.wire.KeyRing;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Re-encrypts this member's values with the first key during a rotation, so that the other keys can
+ * be removed safely. Runs one batched pass per second, and slows down after several clean passes. A
+ * gauge shows the remaining values.
+ */
+final class ValueResealer {
+  private static final Logger LOG = LoggerFactory.getLogger(ValueResealer.class);
+  private static final int PASS_MILLIS = 1_000;
+  private static final int BATCH_MAX = 512;
+
+  /** Values encrypted before the key change may still be in flight. */
+  private static final int CLEAN_PASSES = 5;
+
+  /** A second key may stay indefinitely. Once all is clean, check only every this many turns. */
+  private static final int TURNS_PER_PASS_MAX = 10;
+
+  private final ClusterSeal seal;
+  private final ClusterThreads threads;
+  private final long timeoutMillis;
+  private final Supplier<@Nullable HazelcastSession> joined;
+  private final AtomicBoolean busy = new AtomicBoolean();
+  private @Nullable HazelcastSession life;
+  private @Nullable LogResealer log;
+  private volatile @Nullable KeyRing ring;
+  private volatile int clean;
+  private volatile int found;
+  private int turns;
+
+  ValueResealer(
+      ClusterSeal seal,
+      ClusterOptions options,
+      ClusterMeters meters,
+      ClusterThreads threads,
+      Supplier<@Nullable HazelcastSession> joined) {
+    this.seal = seal;
+    this.threads = threads;
+    this.timeoutMillis = options.operationTimeout().toMillis();
+    this.joined = joined;
+    meters.gauge("phial_cluster_values_old_key", this::left);
+  }
+
+  void start() {
+    var unused =
+        threads
+            .timer()
+            .scheduleWithFixedDelay(this::turn, PASS_MILLIS, PASS_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /** Returns the number of values left. Reports 0 only after enough clean passes. */
+  private int left() {
+    KeyRing now = seal.changing();
+    return now == null || isClean(now) ? 0 : Math.max(1, found);
+  }
+
+  private boolean isClean(KeyRing now) {
+    return now.equals(ring) && clean >= CLEAN_PASSES;
+  }
+
+  private void turn() {
+    KeyRing now = seal.changing();
+    HazelcastSession here = joined.get();
+    turns++;
+    if (now == null || here == null || (isClean(now) && turns % TURNS_PER_PASS_MAX != 0)) {
+      return;
+    }
+    if (!busy.compareAndSet(false, true)) {
+      return;
+    }
+    try {
+      threads.renewal().execute(() -> pass(now, here));
+    } catch (RejectedExecutionException e) {
+      busy.set(false);
+    }
+  }
+
+  private void pass(KeyRing now, HazelcastSession here) {
+    try {
+      LogResealer events = log;
+      if (events == null || !now.equals(ring) || here != life) {
+        clean = 0;
+        events = new LogResealer(here.log(), seal, timeoutMillis);
+        log = events;
+        life = here;
+        ring = now;
+      }
+      int values = renew(here.view()) + renew(here.clients()) + renew(here.log().marks());
+      found = values + (events.pass() ? 0 : 1);
+      clean = found == 0 ? clean + 1 : 0;
+    } catch (RuntimeException e) {
+      clean = 0;
+      LOG.debug("re-encryption failed; retrying in the next pass", e);
+    } finally {
+      busy.set(false);
+    }
+  }
+
+  /** Re-encrypts a map's local values that use another key, and returns their number. */
+  private int renew(IMap<String, byte[]> map) {
+    List<String> keys = List.copyOf(map.localKeySet(entry -> !seal.isCurrent(entry.getValue())));
+    int renewed = 0;
+    for (int from = 0; from < keys.size(); from += BATCH_MAX) {
+      int until = Math.min(keys.size(), from + BATCH_MAX);
+      renewed += renew(map, Set.copyOf(keys.subList(from, until)));
+    }
+    return renewed;
+  }
+
+  private int renew(IMap<String, byte[]> map, Set<String> keys) {
+    List<CompletableFuture<?>> swaps = new ArrayList<>();
+    map.getAll(keys)
+        .forEach(
+            (key, before) ->
+                seal.renew(map.getName(), key, before)
+                    .map(after -> map.submitToKey(key, new ResealEntryProcessor(before, after)))
+                    .ifPresent(swap -> swaps.add(swap.toCompletableFuture())));
+    CompletableFuture.allOf(swaps.toArray(CompletableFuture[]::new))
+        .orTimeout(timeoutMillis, TimeUnit.MILLISECONDS)
+        .join();
+    return swaps.size();
+  }
+}

@@ -1,0 +1,107 @@
+package io.phial.node.ingress;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.IntervalPreferences;
+import io.phial.core.registry.IntervalRule;
+import io.phial.core.registry.Profile;
+import io.phial.core.registry.Profiles;
+import io.phial.core.registry.Transport;
+import io.phial.core.report.Reply;
+import io.phial.core.wire.ClientTraits;
+import io.phial.node.config.ConfigLoader;
+import io.phial.node.config.ConfigOverride;
+import io.phial.node.config.CoreOptionsMapper;
+import io.phial.node.config.NodeConfig;
+import java.time.Duration;
+import java.util.Map;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
+
+class ClientProfilesTest {
+  private static final long SECOND = 1_000_000_000L;
+
+  @Property(tries = 500)
+  void shouldKeepToTheBoundsOfAllClientsAtRegistrationAndLater(
+      @ForAll @IntRange(min = 1, max = 4) int number,
+      @ForAll @IntRange(max = 3_600) int declaredSeconds,
+      @ForAll boolean background,
+      @ForAll @IntRange(min = -1, max = 300) int natSeconds,
+      @ForAll @IntRange(max = 7) int load,
+      @ForAll @IntRange(max = 40) int lossPercent)
+      throws Exception {
+    Map<String, String> flags = Map.of("node.id", "n1");
+    NodeConfig.Clients limits = ConfigLoader.load(null, Map.of(), flags).config().clients();
+    limits = ConfigOverride.with(limits, "intervalMin", Duration.ofSeconds(5));
+    limits = ConfigOverride.with(limits, "intervalMax", Duration.ofSeconds(30));
+    Profiles profiles = CoreOptionsMapper.shard(limits).allProfiles();
+    Profile profile = profiles.of(number);
+    ClientTraits usage =
+        new ClientTraits(
+            profile.name(),
+            background ? ClientTraits.Mode.BACKGROUND : ClientTraits.Mode.UNSAID,
+            natSeconds < 0 ? ClientTraits.UNSAID : natSeconds);
+    ClientSpec declared = new ClientSpec("a", 0, 1, Transport.UDP, declaredSeconds * SECOND, false);
+
+    ClientSpec chosen =
+        new ClientProfiles(limits, new SimpleMeterRegistry()).profiled(declared, usage, true);
+    assertThat(chosen.intervalNanos()).isBetween(5 * SECOND, 30 * SECOND);
+    IntervalPreferences terms = chosen.terms().following();
+    assertThat(IntervalRule.chosenNanos(profile, terms, 0, 0) / 1_000_000)
+        .as("without losses and load")
+        .isEqualTo(chosen.intervalNanos() / 1_000_000);
+    assertThat(IntervalRule.chosenNanos(profile, terms, lossPercent / 100.0, load))
+        .isBetween(5 * SECOND, 30 * SECOND);
+  }
+
+  @Example
+  void shouldIgnoreALaxerOrReservedProfile() throws Exception {
+    ClientProfiles profiles = withCeilings();
+    assertThat(declared(profiles, "a", 1, "iot").profile()).isEmpty();
+    assertThat(declared(profiles, "a", 1, "shop").profile()).isEmpty();
+    assertThat(profiles.refuseDatagrams(declared(profiles, "shop/a", 6, "im")))
+        .isEqualTo(new Reply.Refused("above profiles.shop.silence-max of 10s", 60_000));
+  }
+
+  @Example
+  void shouldNotTurnAServiceIntoAWeeklyJob() throws Exception {
+    ClientProfiles profiles = withCeilings();
+    assertThat(profiles.scheduleProblem(declared(profiles, "a", 7 * 86_400, "")))
+        .isEqualTo("interval plus grace is above clients.silence-max of 2d");
+  }
+
+  @Example
+  void shouldBoundQuietTimes() throws Exception {
+    ClientProfiles profiles = withCeilings();
+    ClientSpec spec = declared(profiles, "shop/a", 0, "");
+    assertThat(profiles.quietProblem(spec.profile(), 10_000)).isNull();
+    assertThat(profiles.quietProblem(spec.profile(), 10_001)).contains("silence-max");
+  }
+
+  private static ClientProfiles withCeilings() throws Exception {
+    Map<String, String> flags =
+        Map.of(
+            "node.id",
+            "n1",
+            "profiles.custom",
+            "shop",
+            "profiles.shop.ids",
+            "shop/",
+            "profiles.shop.silence-max",
+            "10s",
+            "profiles.iot.silence-max",
+            "9d");
+    NodeConfig.Clients limits = ConfigLoader.load(null, Map.of(), flags).config().clients();
+    return new ClientProfiles(limits, new SimpleMeterRegistry());
+  }
+
+  private static ClientSpec declared(
+      ClientProfiles profiles, String id, long seconds, String profile) {
+    ClientSpec spec = new ClientSpec(id, 0, 1, Transport.UDP, seconds * SECOND, false);
+    return profiles.profiled(spec, new ClientTraits(profile, ClientTraits.Mode.UNSAID, 0), false);
+  }
+}

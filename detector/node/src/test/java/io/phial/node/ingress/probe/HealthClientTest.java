@@ -1,0 +1,71 @@
+package io.phial.node.ingress.probe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.health.v1.HealthCheckResponse;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.phial.node.ingress.Await;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerRequest;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class HealthClientTest {
+  private static final HealthCheckResponse SERVING =
+      HealthCheckResponse.newBuilder().setStatus(ServingStatus.SERVING).build();
+
+  private final Vertx vertx = Vertx.vertx();
+  private final HealthClient client = new HealthClient(vertx, 30_000);
+  private final Set<HttpConnection> gone = ConcurrentHashMap.newKeySet();
+
+  @AfterEach
+  void stop() throws Exception {
+    Await.completed(vertx.close());
+  }
+
+  // Simulates power loss after one response: the connection stays open but silent.
+  private void answerOnce(HttpServerRequest request) {
+    if (gone.add(request.connection())) {
+      request
+          .response()
+          .setChunked(true)
+          .putHeader("content-type", "application/grpc+proto")
+          .putTrailer("grpc-status", "0")
+          .end(HealthMessages.framed(Buffer.buffer(SERVING.toByteArray())));
+    }
+  }
+
+  @Test
+  void shouldReachWhoTookTheAddressOfADeadHost() throws Exception {
+    HttpServer server = vertx.createHttpServer().requestHandler(this::answerOnce);
+    int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
+    for (int i = 0; i < 3; i++) {
+      assertThat(Await.completed(client.isServing("127.0.0.1", port, "", 5_000))).isTrue();
+    }
+  }
+
+  @Test
+  void shouldLeaveNoConnectionBehind() throws Exception {
+    Set<HttpConnection> open = ConcurrentHashMap.newKeySet();
+    HttpServer server =
+        vertx
+            .createHttpServer()
+            .connectionHandler(
+                connection -> {
+                  open.add(connection);
+                  connection.closeHandler(closed -> open.remove(connection));
+                })
+            .requestHandler(request -> gone.add(request.connection()));
+    int port = Await.completed(server.listen(0, "127.0.0.1")).actualPort();
+    Await.failure(client.isServing("127.0.0.1", port, "", 200));
+    Await.until(gone::size, 1);
+    Await.until(open::size, 0);
+  }
+}

@@ -1,0 +1,453 @@
+package io.phial.node.ingress.udp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.report.Reply;
+import io.phial.core.wire.BeatCodec;
+import io.phial.core.wire.RegistrationMessage;
+import io.phial.core.wire.SessionKey;
+import io.phial.core.wire.SessionMasterSecret;
+import io.phial.node.ingress.Await;
+import io.phial.node.ingress.RecordingSink;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.internal.VertxInternal;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(60)
+class UdpIngressTest {
+  private static final SessionMasterSecret SECRET = SessionMasterSecret.of(new byte[16]);
+  private static final int SESSION = 0x5005;
+  private static final SessionKey KEY = SECRET.keyOf(SESSION);
+
+  private final Vertx vertx = Vertx.vertx();
+  private final RecordingSink sink = new RecordingSink();
+  private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+  private final Context loop = vertx.getOrCreateContext();
+  private UdpIngress ingress;
+  private DatagramSocket socket;
+
+  @BeforeEach
+  void start() throws Exception {
+    start(UdpIngressOptions.of("127.0.0.1", 0));
+    socket = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+    socket.setSoTimeout(20_000);
+  }
+
+  private void start(UdpIngressOptions options) throws Exception {
+    if (ingress != null) {
+      Await.completed(ingress.stop());
+    }
+    ingress = new UdpIngress(options, SECRET, sink, sink.profiles, meters);
+    Await.completed(ingress.start(List.of(loop)));
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    socket.close();
+    Await.completed(ingress.stop());
+    Await.completed(vertx.close());
+  }
+
+  @Test
+  void shouldRegisterThroughAChallenge() throws Exception {
+    var hello = new RegistrationMessage.Hello(42, 0, 7, 1_000, "sensor-1");
+    send(hello.encode());
+    var challenge = (RegistrationMessage.Challenge) receiveRegistration();
+    assertThat(challenge.nonce()).isEqualTo(42);
+    assertThat(sink.calls).isEmpty();
+
+    send(hello.withCookie(challenge.cookie()).encode());
+    var welcome = (RegistrationMessage.Welcome) receiveRegistration();
+    assertThat(welcome.nonce()).isEqualTo(42);
+    assertThat(welcome.intervalMillis()).isEqualTo(1_000);
+    assertThat(welcome.key()).isEqualTo(SECRET.keyOf(welcome.session()));
+    assertThat(sink.calls).containsExactly("register sensor-1");
+    assertThat(sink.specs.get(0).incarnation()).isEqualTo(7);
+
+    send(BeatCodec.beat(welcome.key(), welcome.session(), 1));
+    byte[] ack = receive();
+    assertThat(BeatCodec.readAck(welcome.key(), 1, ack, ack.length)).isNotNull();
+    assertThat(sink.beats.get()).isEqualTo(1);
+  }
+
+  @Test
+  void shouldTakeGoodbyesAndPayloads() throws Exception {
+    send(BeatCodec.beat(KEY, SESSION, 1, new byte[] {1, 2, 3}));
+    assertThat(receive()).hasSize(10);
+    send(BeatCodec.goodbye(KEY, SESSION, 2));
+    assertThat(receive()).hasSize(10);
+    assertThat(sink.calls).containsExactly("goodbye 5");
+    assertThat(count("beats")).isEqualTo(1);
+    assertThat(count("goodbyes")).isEqualTo(1);
+  }
+
+  @Test
+  void shouldNotAcknowledgeWhatItCannotRoute() throws Exception {
+    int other = SESSION + 1;
+    sink.unroutableSession = other;
+    send(BeatCodec.beat(SECRET.keyOf(other), other, 1));
+    send(BeatCodec.goodbye(SECRET.keyOf(other), other, 2));
+    send(BeatCodec.beat(KEY, SESSION, 3));
+    assertThat(BeatCodec.session(receive())).isEqualTo(SESSION);
+    assertThat(count("unroutable")).isEqualTo(2);
+  }
+
+  @Test
+  void shouldAskUnknownSessionsToRegisterAgain() throws Exception {
+    sink.forgetful = true;
+    ingress.draining(true);
+    send(BeatCodec.beat(KEY, SESSION, 1));
+    byte[] data = receive();
+    BeatCodec.Ack ack = BeatCodec.readAck(KEY, 1, data, data.length);
+    assertThat(ack).isNotNull();
+    assertThat(ack.registerAgain()).isTrue();
+    assertThat(ack.goElsewhere()).isTrue();
+    assertThat(count("unknown_session")).isEqualTo(1);
+  }
+
+  /** The previous secret is still accepted after a rotation. */
+  @Test
+  void shouldTakeBeatsWithAnEarlierKeyAndAskForRegistrationNowAndThen() throws Exception {
+    Await.completed(ingress.stop());
+    byte[] other = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
+    SessionMasterSecret changed = SessionMasterSecret.of(other).beside(List.of(SECRET));
+    ingress =
+        new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), changed, sink, sink.profiles, meters);
+    Await.completed(ingress.start(List.of(loop)));
+    int asked = 0;
+    for (int i = 1; i <= 32; i++) {
+      send(BeatCodec.beat(KEY, SESSION, i));
+      BeatCodec.Ack ack = BeatCodec.readAck(KEY, i, receive(), 10);
+      assertThat(ack).isNotNull();
+      asked += ack.registerAgain() ? 1 : 0;
+    }
+    assertThat(asked).isEqualTo(2);
+    send(BeatCodec.goodbye(KEY, SESSION, 33));
+    assertThat(BeatCodec.readAck(KEY, 33, receive(), 10)).isNotNull();
+    var welcome = (RegistrationMessage.Welcome) register("a");
+    assertThat(welcome.key()).isEqualTo(changed.keyOf(welcome.session()));
+    assertThat(count("bad_mac")).isZero();
+  }
+
+  @Test
+  void shouldAnswerAQuietBeatOnlyWithNews() throws Exception {
+    send(BeatCodec.quietBeat(KEY, SESSION, 1));
+    send(BeatCodec.beat(KEY, SESSION, 2));
+    assertThat(BeatCodec.readAck(KEY, 2, receive(), 10)).isNotNull();
+
+    sink.forgetful = true;
+    send(BeatCodec.quietBeat(KEY, SESSION, 3));
+    var ack = BeatCodec.readAck(KEY, 3, receive(), 10);
+    assertThat(ack).isNotNull();
+    assertThat(ack.registerAgain()).isTrue();
+    assertThat(count("beats")).isEqualTo(3);
+  }
+
+  @Test
+  void shouldAnswerNothingToWrongMacsAndNoise() throws Exception {
+    byte[] wrong = BeatCodec.beat(KEY, SESSION, 1);
+    wrong[9] ^= 1;
+    send(wrong);
+    byte[] goodbye = BeatCodec.goodbye(KEY, SESSION, 1);
+    goodbye[13] ^= 1;
+    send(goodbye);
+    for (int length = 0; length < 10; length++) {
+      send(Arrays.copyOf(BeatCodec.beat(KEY, SESSION, 1), length));
+    }
+    byte[] hello = new RegistrationMessage.Hello(42, 0, 7, 1_000, "sensor-1").encode();
+    send(Arrays.copyOf(hello, 63));
+    send(new RegistrationMessage.Challenge(42, 7).encode());
+    send(new byte[1_400]);
+    // If the next reply is for this beat, none of the datagrams above got one.
+    send(BeatCodec.beat(KEY, SESSION, 9));
+    byte[] ack = receive();
+    assertThat(BeatCodec.readAck(KEY, 9, ack, ack.length)).isNotNull();
+    assertThat(count("bad_mac")).isEqualTo(2);
+    assertThat(count("malformed")).isEqualTo(12);
+    assertThat(count("oversized")).isEqualTo(1);
+    assertThat(sink.calls).isEmpty();
+    assertThat(sink.beats.get()).isEqualTo(1);
+  }
+
+  @Test
+  void shouldSurviveRandomDatagrams() throws Exception {
+    SplittableRandom random = new SplittableRandom(59);
+    for (int i = 0; i < 1_000; i++) {
+      byte[] noise = new byte[random.nextInt(90)];
+      random.nextBytes(noise);
+      send(noise);
+      if (i % 50 == 0) {
+        send(BeatCodec.beat(KEY, SESSION, i));
+        byte[] ack = receive();
+        assertThat(BeatCodec.readAck(KEY, i, ack, ack.length)).isNotNull();
+      }
+    }
+    assertThat(sink.calls).isEmpty();
+    assertThat(sink.beats.get()).isEqualTo(20);
+    assertThat(count("errors")).isZero();
+  }
+
+  @Test
+  void shouldPassRepeatsToTheSinkWhichKnowsThem() throws Exception {
+    byte[] beat = BeatCodec.beat(KEY, SESSION, 1);
+    send(beat);
+    receive();
+    send(beat);
+    assertThat(receive()).hasSize(beat.length);
+    assertThat(sink.beats.get()).isEqualTo(2);
+  }
+
+  @Test
+  void shouldShareThePortAmongLoops() throws Exception {
+    Vertx nativeVertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
+    UdpIngress shared =
+        new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), SECRET, sink, sink.profiles, meters);
+    try {
+      List<Context> loops = new ArrayList<>();
+      for (int i = 0; i < 3; i++) {
+        loops.add(((VertxInternal) nativeVertx).createEventLoopContext());
+      }
+      Await.completed(shared.start(loops));
+      assertThat(shared.sockets()).isEqualTo(nativeVertx.isNativeTransportEnabled() ? 3 : 1);
+      for (int i = 0; i < 20; i++) {
+        try (DatagramSocket other = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
+          other.setSoTimeout(20_000);
+          byte[] beat = BeatCodec.beat(KEY, SESSION, i);
+          other.send(
+              new DatagramPacket(
+                  beat, beat.length, InetAddress.getLoopbackAddress(), shared.port()));
+          DatagramPacket answer = new DatagramPacket(new byte[200], 200);
+          other.receive(answer);
+          assertThat(BeatCodec.readAck(KEY, i, answer.getData(), answer.getLength())).isNotNull();
+        }
+      }
+      assertThat(sink.beats.get()).isEqualTo(20);
+      UdpIngress second =
+          new UdpIngress(
+              UdpIngressOptions.of("127.0.0.1", shared.port()),
+              SECRET,
+              sink,
+              sink.profiles,
+              meters);
+      assertThat(Await.failure(second.start(loops))).hasMessageContaining("in use");
+    } finally {
+      Await.completed(shared.stop());
+      Await.completed(nativeVertx.close());
+    }
+  }
+
+  @Test
+  void shouldWelcomeWithTheIntervalThatTheOwnerChose() throws Exception {
+    sink.acceptedMillis = 4_000;
+    assertThat(((RegistrationMessage.Welcome) register("a")).intervalMillis()).isEqualTo(4_000);
+  }
+
+  @Test
+  void shouldTellRefusals() throws Exception {
+    sink.full = true;
+    var refused = (RegistrationMessage.Refused) register("a");
+    assertThat(refused.reason()).isEqualTo("no room");
+    assertThat(refused.retryAfterMillis()).isEqualTo(1_500);
+    assertThat(count("refused")).isEqualTo(1);
+  }
+
+  @Test
+  void shouldBoundTheRateOfRegistrations() throws Exception {
+    start(new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 1 << 16, 1 << 16));
+    assertThat(register("a")).isInstanceOf(RegistrationMessage.Welcome.class);
+    var refused = (RegistrationMessage.Refused) register("b");
+    assertThat(refused.reason()).isEqualTo("busy");
+    assertThat(refused.retryAfterMillis()).isEqualTo(700);
+  }
+
+  @Test
+  void shouldLetHellosWaitBeforeAnyIsRefusedHoweverManySocketsShareTheBound() {
+    UdpIngressOptions all = UdpIngressOptions.of("127.0.0.1", 0);
+    assertThat(all.registrationsBusy()).isEqualTo(1_024);
+    for (int sockets : new int[] {2, 4, 16, 64}) {
+      UdpIngressOptions one = all.share(sockets);
+      assertThat(one.registrationsBusy()).isLessThanOrEqualTo(one.registrationsPendingMax() / 2);
+    }
+    assertThat(all.share(5_000).registrationsBusy()).isEqualTo(1);
+  }
+
+  @Test
+  void shouldCountWhatTheKernelDropsWhileTheLoopIsBusy() throws Exception {
+    Vertx nativeVertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
+    CountDownLatch busy = new CountDownLatch(1);
+    SimpleMeterRegistry own = new SimpleMeterRegistry();
+    UdpIngress small =
+        new UdpIngress(
+            new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 4_096, 1 << 16),
+            SECRET,
+            sink,
+            sink.profiles,
+            own);
+    try {
+      assumeTrue(nativeVertx.isNativeTransportEnabled(), "native transport");
+      Context one = nativeVertx.getOrCreateContext();
+      Await.completed(small.start(List.of(one)));
+      assertThat(own.get("phial_ingress_unread").functionCounter().count()).isZero();
+      one.runOnContext(
+          unused -> {
+            try {
+              busy.await();
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+            }
+          });
+      byte[] beat = BeatCodec.beat(KEY, SESSION, 1);
+      for (int i = 0; i < 500; i++) {
+        socket.send(
+            new DatagramPacket(beat, beat.length, InetAddress.getLoopbackAddress(), small.port()));
+      }
+      assertThat(own.get("phial_ingress_unread").functionCounter().count()).isBetween(1.0, 500.0);
+    } finally {
+      busy.countDown();
+      Await.completed(small.stop());
+      Await.completed(nativeVertx.close());
+    }
+  }
+
+  @Test
+  void shouldNotCountWhomTheSinkSendsAwayAtOnce() throws Exception {
+    start(new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 1 << 16, 1 << 16));
+    sink.full = true;
+    for (int i = 0; i < 5; i++) {
+      var refused = (RegistrationMessage.Refused) register("greedy/" + i);
+      assertThat(refused.reason()).isEqualTo("no room");
+    }
+    sink.full = false;
+    assertThat(register("modest/1")).isInstanceOf(RegistrationMessage.Welcome.class);
+  }
+
+  @Test
+  void shouldRefillTheRateEvenly() {
+    long now = Long.MAX_VALUE - 5;
+    RateLimit limit = new RateLimit(4, now);
+    int permitted = 0;
+    for (int i = 0; i < 10; i++) {
+      permitted += limit.permits(now) ? 1 : 0;
+    }
+    assertThat(permitted).isEqualTo(4);
+    assertThat(limit.permits(now + 249_999_999)).isFalse();
+    assertThat(limit.permits(now + 250_000_000)).isTrue();
+    assertThat(limit.permits(now + 250_000_001)).isFalse();
+  }
+
+  @Test
+  void shouldAnswerABeatBeforeTheHellosThatCameEarlier() throws Exception {
+    int hellos = 400;
+    sink.registerNanos = 1_000_000;
+    String address = "127.0.0.1 " + socket.getLocalPort();
+    CountDownLatch sent = new CountDownLatch(1);
+    loop.runOnContext(
+        unused -> {
+          try {
+            sent.await();
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
+    for (int i = 0; i < hellos; i++) {
+      String id = "crowd-" + i;
+      long cookie = SECRET.cookie(address, id, System.currentTimeMillis());
+      send(new RegistrationMessage.Hello(i + 1, cookie, 1, 0, id).encode());
+    }
+    send(BeatCodec.beat(KEY, SESSION, 1));
+    sent.countDown();
+    while (BeatCodec.session(receive()) != SESSION) {
+      // Skip welcome messages.
+    }
+    assertThat(sink.specs.size()).isLessThan(hellos / 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"goodbye", "announcement", "job"})
+  void shouldAcknowledgeAStatementOnlyOnceItIsConfirmed(String kind) throws Exception {
+    int session = kind.equals("job") ? SESSION | Integer.MIN_VALUE : SESSION;
+    SessionKey key = SECRET.keyOf(session);
+    sink.withholding = true;
+    for (int counter = 1; counter <= 4; counter++) {
+      send(
+          switch (kind) {
+            case "goodbye" -> BeatCodec.goodbye(key, session, counter);
+            case "announcement" -> BeatCodec.announcement(key, session, counter, 60_000);
+            default -> BeatCodec.beat(key, session, counter);
+          });
+    }
+    send(BeatCodec.beat(KEY, SESSION, 5));
+    assertThat(BeatCodec.readAck(KEY, 5, receive(), 10))
+        .as("a plain beat does not wait")
+        .isNotNull();
+
+    sink.reply(RecordingSink.NO_ROOM);
+    sink.reply(Reply.Status.OUTDATED);
+    sink.reply(Reply.Status.UNKNOWN);
+    assertThat(BeatCodec.readAck(key, 3, receive(), 10).registerAgain()).isTrue();
+    sink.reply(new Reply.Applied(0, 5_000));
+    BeatCodec.Ack ack = BeatCodec.readAck(key, 4, receive(), 10);
+    assertThat(ack.registerAgain()).isFalse();
+    assertThat(ack.intervalCode()).as("50 units of 100 ms").isEqualTo(0x132);
+  }
+
+  @Test
+  void shouldBoundTheStatementsThatWait() throws Exception {
+    sink.withholding = true;
+    for (int i = 0; i <= DatagramHandler.STATEMENTS_MAX; i++) {
+      send(BeatCodec.goodbye(KEY, SESSION, 1));
+      // The round trip keeps the kernel's buffer from overflowing.
+      if (i % 64 == 0) {
+        send(BeatCodec.beat(KEY, SESSION, 2));
+        receive();
+      }
+    }
+    assertThat(count("dropped")).isEqualTo(1);
+  }
+
+  private RegistrationMessage register(String id) throws IOException {
+    var hello = new RegistrationMessage.Hello(1, 0, 1, 0, id);
+    send(hello.encode());
+    var challenge = (RegistrationMessage.Challenge) receiveRegistration();
+    send(hello.withCookie(challenge.cookie()).encode());
+    return receiveRegistration();
+  }
+
+  private double count(String name) {
+    return meters.counter("phial_ingress_" + name, "transport", "udp").count();
+  }
+
+  private void send(byte[] data) throws IOException {
+    socket.send(
+        new DatagramPacket(data, data.length, InetAddress.getLoopbackAddress(), ingress.port()));
+  }
+
+  private byte[] receive() throws IOException {
+    DatagramPacket packet = new DatagramPacket(new byte[200], 200);
+    socket.receive(packet);
+    return Arrays.copyOf(packet.getData(), packet.getLength());
+  }
+
+  private RegistrationMessage receiveRegistration() throws IOException {
+    byte[] data = receive();
+    return RegistrationMessage.decode(data, data.length);
+  }
+}

@@ -1,0 +1,188 @@
+package io.phial.node.store;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Transport;
+import io.phial.core.registry.Verdict;
+import io.phial.core.wire.CurrentKeyRing;
+import io.phial.core.wire.Endpoint;
+import io.phial.core.wire.KeyRing;
+import io.phial.core.wire.NodeInfo;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/** Values, keys, ports and waiting for the tests of this package. */
+final class ClusterFixture {
+  static final int SLOTS = 4096;
+
+  /** The incarnation of every test node. */
+  static final long INCARNATION = 7;
+
+  static final String CLUSTER = "cluster: 00112233445566778899aabbccddeeff\n";
+  static final String KEY = "7: AAECAwQFBgcICQoLDA0ODw==\n";
+
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  /** The same key in all processes. */
+  static final CurrentKeyRing KEYS = keys(CLUSTER + KEY);
+
+  private ClusterFixture() {}
+
+  static CurrentKeyRing keys(String ring) {
+    return new CurrentKeyRing(KeyRing.parse(ring), RANDOM::nextLong);
+  }
+
+  /** Limits Hazelcast to warnings, because it logs every connection and migration. */
+  static void quiet() {
+    level("ROOT", Level.INFO);
+    level("com.hazelcast", Level.WARN);
+  }
+
+  private static void level(String logger, Level level) {
+    if (LoggerFactory.getLogger(logger) instanceof Logger known) {
+      known.setLevel(level);
+    }
+  }
+
+  static int slotOf(String id) {
+    return Slots.slotOf(id);
+  }
+
+  static View view(long epoch) {
+    Endpoint endpoint = new Endpoint("127.0.0.1", 7);
+    NodeInfo node = new NodeInfo("n1", "", endpoint, endpoint, endpoint, endpoint, 100);
+    return new View(epoch, List.of(node), new short[SLOTS]);
+  }
+
+  /** Builds a record for a connected client, or for a UDP client if the id starts with "udp". */
+  static ClientRecord record(String id, String home, long lastSeen) {
+    Transport transport = id.startsWith("udp") ? Transport.UDP : Transport.TCP;
+    ClientSpec spec = new ClientSpec(id, slotOf(id), 1, transport, 1_000_000_000L, false);
+    return new ClientRecord(spec, home, Verdict.ALIVE, lastSeen, new byte[40]);
+  }
+
+  static BitSet allSlots() {
+    BitSet slots = new BitSet(SLOTS);
+    slots.set(0, SLOTS);
+    return slots;
+  }
+
+  static int freePort() {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return socket.getLocalPort();
+    } catch (IOException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  static List<Integer> freePorts(int count) {
+    List<Integer> ports = new ArrayList<>();
+    while (ports.size() < count) {
+      int port = freePort();
+      if (!ports.contains(port)) {
+        ports.add(port);
+      }
+    }
+    return ports;
+  }
+
+  static List<String> members(List<Integer> ports) {
+    return ports.stream().map(port -> "127.0.0.1:" + port).toList();
+  }
+
+  static HazelcastCluster hazelcast(
+      String nodeId, String cluster, int port, List<Integer> ports, Vertx vertx) {
+    return hazelcast(nodeId, cluster, port, ports, vertx, KEYS, new SimpleMeterRegistry());
+  }
+
+  static HazelcastCluster hazelcast(
+      String nodeId,
+      String cluster,
+      int port,
+      List<Integer> ports,
+      Vertx vertx,
+      @Nullable CurrentKeyRing keys,
+      MeterRegistry meters) {
+    ClusterOptions options = options(nodeId, cluster, "127.0.0.1", port, members(ports));
+    return new HazelcastCluster(options, () -> INCARNATION, any -> true, vertx, keys, meters);
+  }
+
+  static <T> T await(Future<T> future) throws Exception {
+    return await(future, 60);
+  }
+
+  static <T> T await(Future<T> future, int seconds) throws Exception {
+    try {
+      return future.toCompletionStage().toCompletableFuture().get(seconds, TimeUnit.SECONDS);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof Exception cause ? cause : e;
+    }
+  }
+
+  /** Polls until the condition holds. A failed operation counts as "not yet". */
+  static long until(String what, int seconds, Callable<Boolean> holds) throws Exception {
+    long begun = System.nanoTime();
+    Throwable last = null;
+    while (System.nanoTime() - begun < TimeUnit.SECONDS.toNanos(seconds)) {
+      try {
+        if (holds.call()) {
+          return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+        }
+        last = null;
+      } catch (ClusterException e) {
+        last = e;
+      }
+      TimeUnit.MILLISECONDS.sleep(20);
+    }
+    TimeoutException late = new TimeoutException(what + " within " + seconds + " s");
+    if (last != null) {
+      late.initCause(last);
+    }
+    throw late;
+  }
+
+  static ClusterOptions options(
+      String nodeId, String cluster, String bind, int port, List<String> members) {
+    return new ClusterOptions(
+        nodeId,
+        cluster,
+        bind,
+        port,
+        0,
+        members,
+        Duration.ofSeconds(8),
+        Duration.ofSeconds(60),
+        16_384,
+        Duration.ofSeconds(1));
+  }
+
+  /** Reads one client's record through its slot. */
+  static Future<Optional<ClientRecord>> read(ClusterStore store, String id) {
+    BitSet slot = new BitSet();
+    slot.set(slotOf(id));
+    return store
+        .readRecords(slot)
+        .map(all -> all.stream().filter(record -> record.spec().id().equals(id)).findAny());
+  }
+}

@@ -1,0 +1,301 @@
+package io.phial.node.store;
+
+import static io.phial.node.store.ClusterFixture.CLUSTER;
+import static io.phial.node.store.ClusterFixture.KEY;
+import static io.phial.node.store.ClusterFixture.allSlots;
+import static io.phial.node.store.ClusterFixture.await;
+import static io.phial.node.store.ClusterFixture.freePorts;
+import static io.phial.node.store.ClusterFixture.record;
+import static io.phial.node.store.ClusterFixture.until;
+import static io.phial.node.store.ClusterFixture.view;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.hazelcast.core.HazelcastInstance;
+import com.hazelcast.map.IMap;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientRecord;
+import io.phial.core.wire.CurrentKeyRing;
+import io.phial.core.wire.KeyRing;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests key rotation and what a member with the wrong key can see. */
+@Timeout(240)
+final class HazelcastClusterKeysTest {
+  private static final String OTHER = "7: AQIDBAUGBwgJCgsMDQ4PEA==\n";
+  private static final String NEW = "8: AQIDBAUGBwgJCgsMDQ4PEA==\n";
+  private static final Duration LIMIT = Duration.ofSeconds(2);
+  private static final int RECORDS = 1_200;
+  private static final int EVENTS = 600;
+
+  private final List<Integer> ports = freePorts(3);
+  private final List<HazelcastCluster> nodes = new ArrayList<>();
+  private final List<CurrentKeyRing> keys = new ArrayList<>();
+  private final List<SimpleMeterRegistry> meters = new ArrayList<>();
+  private final List<String> heard = new CopyOnWriteArrayList<>();
+  private Vertx vertx;
+
+  @BeforeEach
+  void open() {
+    ClusterFixture.quiet();
+    vertx = Vertx.vertx();
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    for (HazelcastCluster node : nodes) {
+      await(node.stop());
+    }
+    await(vertx.close());
+  }
+
+  private HazelcastCluster start(String ring) throws Exception {
+    keys.add(ClusterFixture.keys(ring));
+    return start(keys.get(keys.size() - 1));
+  }
+
+  private HazelcastCluster start(@Nullable CurrentKeyRing own) throws Exception {
+    String id = "n" + (nodes.size() + 1);
+    SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    HazelcastCluster node =
+        ClusterFixture.hazelcast(
+            id, "keys-" + ports.get(0), ports.get(nodes.size()), ports, vertx, own, registry);
+    node.serve("echo", Future::succeededFuture);
+    node.listen("news", body -> heard.add(id + " " + body));
+    nodes.add(node);
+    meters.add(registry);
+    await(node.start());
+    return node;
+  }
+
+  private double count(int node, String name, String... tags) {
+    Counter counter = meters.get(node).find(name).tags(tags).counter();
+    return counter == null ? 0 : counter.count();
+  }
+
+  private static <V> IMap<String, V> map(HazelcastCluster node, String name) {
+    HazelcastInstance hazelcast = node.hazelcast();
+    assertThat(hazelcast).isNotNull();
+    return hazelcast.getMap(name);
+  }
+
+  private static Buffer ask(HazelcastCluster asker, String node) throws Exception {
+    return await(asker.request(node, "echo", Buffer.buffer("hello"), LIMIT));
+  }
+
+  @Test
+  void shouldNeitherTellNorBelieveAMemberWithAnotherKey() throws Exception {
+    HazelcastCluster first = start(CLUSTER + KEY);
+    HazelcastCluster second = start(CLUSTER + KEY);
+    HazelcastCluster stranger = start(CLUSTER + KEY);
+    until("three members", 60, () -> first.members() == 3);
+    // Only a member that loses the key after it has connected gets past the gate.
+    for (String node : List.of("n1", "n2")) {
+      assertThat(ask(stranger, node)).hasToString("hello");
+    }
+    keys.get(2).ring(KeyRing.parse(CLUSTER + OTHER));
+    assertThat(ask(first, "n2")).hasToString("hello");
+    assertThat(await(first.writeView(0, view(1)))).isTrue();
+    first.putRecords(List.of(record("ours", "n1", 1)));
+    await(first.writeMark("mark", 1, new byte[] {1}));
+    await(first.appendEvents(List.of("secret".getBytes(StandardCharsets.UTF_8))));
+    until("written", 20, () -> await(ClusterFixture.read(second, "ours")).isPresent());
+
+    // The member with the wrong key cannot read records or exchange messages.
+    assertThat(await(ClusterFixture.read(stranger, "ours"))).isEmpty();
+    assertThat(await(stranger.readRecords(allSlots()))).isEmpty();
+    assertThat(await(stranger.readMark("mark"))).isEmpty();
+    assertThat(await(stranger.readEvents(0, 10)).entries()).containsExactly(new byte[0]);
+    assertThatThrownBy(() -> await(stranger.readView())).isInstanceOf(ClusterException.class);
+    assertThat(count(2, "phial_cluster_records_malformed")).isPositive();
+    assertThatThrownBy(() -> ask(stranger, "n1")).hasMessageContaining("no answer within");
+    assertThatThrownBy(() -> ask(first, "n3")).hasMessageContaining("no answer within");
+    stranger.publish("news", Buffer.buffer("lies"));
+    until("dropped", 20, () -> dropped(0) == 2 && dropped(1) == 1);
+    assertThat(heard).containsExactly("n3 lies");
+
+    // The other members ignore its writes and keep working.
+    stranger.putRecords(List.of(record("theirs", "n1", 9), record("ours", "n3", 9)));
+    until("written", 20, () -> stranger.recordsWaiting() == 0);
+    assertThat(await(ClusterFixture.read(first, "theirs"))).isEmpty();
+    assertThat(await(first.readRecords(allSlots()))).isEmpty();
+    assertThat(await(stranger.writeView(0, view(7)))).isFalse();
+    assertThat(await(first.readView()).map(View::epoch)).contains(1L);
+    first.putRecords(List.of(record("ours", "n1", 10)));
+    until("healed", 20, () -> await(ClusterFixture.read(second, "ours")).isPresent());
+    // A scan still finds records stored on the member with the wrong key.
+    first.putRecords(IntStream.range(0, 60).mapToObj(i -> record("c" + i, "n2", i)).toList());
+    until("all", 20, () -> await(first.readRecords(allSlots())).size() == 61);
+  }
+
+  private double dropped(int node) {
+    return count(node, "phial_cluster_frames_dropped", "reason", "wrong_key");
+  }
+
+  @Test
+  void shouldShareInPlainTextWithoutKeys() throws Exception {
+    HazelcastCluster first = start((CurrentKeyRing) null);
+    HazelcastCluster second = start((CurrentKeyRing) null);
+    assertThat(ask(first, "n2")).hasToString("hello");
+    assertThatThrownBy(() -> await(first.request("n2", "none", Buffer.buffer(), LIMIT)))
+        .hasMessageContaining("none is not served here");
+    first.putRecords(List.of(record("ours", "n1", 1)));
+    until("written", 20, () -> await(ClusterFixture.read(second, "ours")).isPresent());
+    first.publish("news", Buffer.buffer("hello"));
+    until("heard", 20, () -> heard.size() == 2);
+  }
+
+  /** The cluster id is part of the Hazelcast cluster name, but of no other name. */
+  @Test
+  void shouldNotMeetAClusterWithAnotherId() throws Exception {
+    HazelcastCluster first = start(CLUSTER + KEY);
+    HazelcastCluster other = start(CLUSTER.replace('f', 'e') + KEY);
+    assertThat(other.members()).isEqualTo(1);
+    assertThat(first.members()).isEqualTo(1);
+    HazelcastInstance hazelcast = first.hazelcast();
+    assertThat(hazelcast).isNotNull();
+    assertThat(hazelcast.getConfig().getClusterName())
+        .isEqualTo("keys-" + ports.get(0) + "-00112233445566778899aabbccddeeff");
+    assertThat(Thread.getAllStackTraces().keySet())
+        .noneMatch(thread -> thread.getName().contains("00112233445566778899aabbccddeeff"));
+  }
+
+  @Test
+  void shouldRefuseValuesThatWereChangedOrMoved() throws Exception {
+    HazelcastCluster node = start(CLUSTER + KEY);
+    node.putRecords(List.of(record("a", "n1", 1), record("b", "n1", 2), record("c", "n1", 3)));
+    until("written", 20, () -> node.recordsWaiting() == 0);
+    IMap<String, byte[]> clients = map(node, HazelcastSettings.CLIENTS_MAP);
+    byte[] changed = clients.get("b");
+    changed[7] ^= 4; // the version
+    clients.set("b", changed);
+    clients.set("c", clients.get("a"));
+    clients.set("d", new byte[3]);
+    assertThat(await(ClusterFixture.read(node, "b"))).isEmpty();
+    assertThat(await(ClusterFixture.read(node, "c"))).isEmpty();
+    assertThat(await(node.readRecords(allSlots())))
+        .singleElement()
+        .extracting(record -> record.spec().id())
+        .isEqualTo("a");
+    assertThat(count(0, "phial_cluster_records_malformed")).isEqualTo(5);
+    await(node.writeMark("one", 1, new byte[] {1}));
+    IMap<String, byte[]> marks = map(node, HazelcastSettings.MARKS_MAP);
+    marks.set("two", marks.get("one"));
+    assertThat(await(node.readMark("two"))).isEmpty();
+  }
+
+  @Test
+  void shouldKeepEverythingWhileKeysChange() throws Exception {
+    for (int i = 0; i < 3; i++) {
+      start(CLUSTER + KEY);
+    }
+    HazelcastCluster first = nodes.get(0);
+    until("three members", 60, () -> first.members() == 3);
+    assertThat(await(first.writeView(0, view(1)))).isTrue();
+    first.putRecords(IntStream.range(0, RECORDS).mapToObj(i -> record("c" + i, "n1", i)).toList());
+    await(first.writeMark("mark", 1, new byte[] {1, 2}));
+    for (int i = 0; i < EVENTS; i += 100) {
+      await(first.appendEvents(events(i, i + 100)));
+    }
+    until("written", 60, () -> first.recordsWaiting() == 0);
+    IMap<String, byte[]> clients = map(first, HazelcastSettings.CLIENTS_MAP);
+    assertThat(clients.setTtl("c7", 1, TimeUnit.HOURS)).isTrue();
+    long expiry = clients.getEntryView("c7").getExpirationTime();
+
+    for (String ring : List.of(KEY + NEW, NEW + KEY)) {
+      for (CurrentKeyRing own : keys) {
+        own.ring(KeyRing.parse(CLUSTER + ring));
+        assertAllReadable();
+      }
+    }
+    assertThat(left()).isPositive();
+    until("nothing under the old key", 120, () -> left() == 0);
+    for (CurrentKeyRing own : keys) {
+      own.ring(KeyRing.parse(CLUSTER + NEW));
+      assertAllReadable();
+    }
+    assertThat(clients.getEntryView("c7").getExpirationTime()).isEqualTo(expiry);
+    for (int i = 0; i < 3; i++) {
+      assertThat(count(i, "phial_cluster_records_malformed")).isZero();
+      assertThat(dropped(i)).isZero();
+    }
+    // Backups are re-encrypted too.
+    await(nodes.remove(0).stop());
+    keys.remove(0);
+    assertAllReadable();
+  }
+
+  /** An idle node reads every 10 s and would otherwise report missed events. */
+  @Test
+  void shouldNotOverrunAReaderAtTheEndOfTheLogWhenKeysChange() throws Exception {
+    HazelcastCluster node = start(CLUSTER + KEY);
+    await(node.appendEvents(events(0, 10)));
+    keys.get(0).ring(KeyRing.parse(CLUSTER + NEW + KEY));
+    until("nothing under the old key", 120, () -> left() == 0);
+    assertThat(await(node.readEvents(10, 1)).first()).isEqualTo(10);
+  }
+
+  @Test
+  void shouldKeepOldEventsWhenNewOnesComeWhileKeysChange() throws Exception {
+    HazelcastCluster node = start(CLUSTER + KEY);
+    await(node.appendEvents(events(0, 10)));
+    keys.get(0).ring(KeyRing.parse(CLUSTER + NEW + KEY));
+    until("copying has begun", 120, () -> await(node.readEvents(0, 1)).end() > 10);
+    await(node.appendEvents(events(10, 15)));
+    until("nothing under the old key", 120, () -> left() == 0);
+    assertThat(log(node)).hasSize(15);
+  }
+
+  private double left() {
+    return meters.stream()
+        .mapToDouble(registry -> registry.get("phial_cluster_values_old_key").gauge().value())
+        .sum();
+  }
+
+  private static List<byte[]> events(int from, int until) {
+    return IntStream.range(from, until)
+        .mapToObj(i -> ("e" + i).getBytes(StandardCharsets.UTF_8))
+        .toList();
+  }
+
+  private void assertAllReadable() throws Exception {
+    for (HazelcastCluster node : nodes) {
+      assertThat(await(node.readView()).map(View::epoch)).contains(1L);
+      assertThat(await(node.readMark("mark")).orElseThrow()).containsExactly(1, 2);
+      assertThat(await(node.readRecords(allSlots()))).hasSize(RECORDS);
+      assertThat(await(ClusterFixture.read(node, "c1")).map(ClientRecord::home)).contains("n1");
+      assertThat(log(node))
+          .containsExactlyElementsOf(IntStream.range(0, EVENTS).mapToObj(i -> "e" + i).toList());
+      assertThat(ask(node, "n2")).hasToString("hello");
+    }
+  }
+
+  /** Reads the log like a newly started node, keeping the first occurrence of each event. */
+  private static Set<String> log(HazelcastCluster node) throws Exception {
+    Set<String> seen = new LinkedHashSet<>();
+    LogPage page = await(node.readEvents(0, SharedLog.PAGE_MAX));
+    while (!page.entries().isEmpty()) {
+      page.entries().forEach(entry -> seen.add(new String(entry, StandardCharsets.UTF_8)));
+      page = await(node.readEvents(page.next(), SharedLog.PAGE_MAX));
+    }
+    return seen;
+  }
+}

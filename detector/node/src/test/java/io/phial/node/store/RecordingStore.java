@@ -1,0 +1,216 @@
+package io.phial.node.store;
+
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
+import io.phial.core.registry.ClientRecord;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An in-memory store that the test controls. Operations complete immediately, wait for {@link
+ * #answer}, or fail while the store is away. Results reflect the state at request time.
+ */
+public final class RecordingStore implements ClusterStore {
+  public final Map<String, ClientRecord> records = new TreeMap<>();
+  public final List<View> written = new ArrayList<>();
+  public final List<byte[]> log = new ArrayList<>();
+
+  /** How many of the oldest log entries have been overwritten. */
+  public int overwritten;
+
+  public final List<List<byte[]>> appends = new ArrayList<>();
+  public final Map<String, byte[]> marks = new TreeMap<>();
+  public @Nullable View view;
+  public boolean away;
+
+  /** Makes operations fail while the store appears healthy. */
+  public volatile boolean failing;
+
+  public boolean holding;
+  public boolean lasting;
+  public boolean beaten;
+
+  public int viewReads;
+
+  /** How many nodes share the store. */
+  public int members = 1;
+
+  public Set<String> memberIds = Set.of();
+
+  /** The nodes that gossip declared dead, each with its last incarnation. */
+  public final List<String> dead = new ArrayList<>();
+
+  /** The number of unwritten records. Each query decrements it. */
+  public int waiting;
+
+  private final ArrayDeque<Runnable> held = new ArrayDeque<>();
+
+  /** Completes all held operations in order. */
+  public void answer() {
+    holding = false;
+    for (Runnable next = held.poll(); next != null; next = held.poll()) {
+      next.run();
+    }
+  }
+
+  private <T extends @Nullable Object> Future<T> operate(Supplier<? extends T> operation) {
+    Promise<T> promise = Promise.promise();
+    boolean fails = away || failing;
+
+    T value = fails ? null : operation.get();
+    Runnable end = fails ? () -> promise.fail("the store is away") : () -> promise.complete(value);
+    if (holding) {
+      held.add(end);
+    } else {
+      end.run();
+    }
+    return promise.future();
+  }
+
+  @Override
+  public Future<Void> start() {
+    return Future.succeededFuture();
+  }
+
+  @Override
+  public Future<Optional<View>> readView() {
+    viewReads++;
+    return operate(() -> Optional.ofNullable(view));
+  }
+
+  @Override
+  public long viewEpoch() {
+    return view == null ? 0 : view.epoch();
+  }
+
+  @Override
+  public Future<Boolean> writeView(long expectedEpoch, View next) {
+    return operate(
+        () -> {
+          long epoch = view == null ? 0 : view.epoch();
+          if (beaten || epoch != expectedEpoch) {
+            return false;
+          }
+          view = next;
+          written.add(next);
+          return true;
+        });
+  }
+
+  @Override
+  public void onViewHint(Runnable hint) {}
+
+  @Override
+  public void putRecords(Collection<ClientRecord> changed) {
+    changed.forEach(record -> records.put(record.spec().id(), record));
+  }
+
+  @Override
+  public void retireRecords(Collection<ClientRecord> over) {
+    putRecords(over);
+  }
+
+  @Override
+  public int recordsWaiting() {
+    return waiting > 0 ? waiting-- : 0;
+  }
+
+  @Override
+  public Future<Void> whenWritten(String id) {
+    return operate(() -> null);
+  }
+
+  @Override
+  public Future<Void> whenWritten(BitSet slots) {
+    return operate(() -> null);
+  }
+
+  @Override
+  public Future<List<ClientRecord>> readRecords(BitSet slots) {
+    return operate(
+        () ->
+            records.values().stream()
+                .filter(record -> slots.get(Slots.slotOf(record.spec().id())))
+                .toList());
+  }
+
+  @Override
+  public boolean isLasting() {
+    return lasting;
+  }
+
+  @Override
+  public Future<Void> appendEvents(List<byte[]> entries) {
+    appends.add(List.copyOf(entries));
+    return operate(
+        () -> {
+          log.addAll(entries);
+          return null;
+        });
+  }
+
+  @Override
+  public Future<LogPage> readEvents(long from, int max) {
+    return operate(
+        () -> {
+          int first = (int) Math.max(overwritten, Math.min(from, log.size()));
+          List<byte[]> page = log.subList(first, Math.min(log.size(), first + max));
+          return new LogPage(first, List.copyOf(page), overwritten, log.size());
+        });
+  }
+
+  @Override
+  public Future<Optional<byte[]>> readMark(String name) {
+    return operate(() -> Optional.ofNullable(marks.get(name)));
+  }
+
+  @Override
+  public Future<Void> writeMark(String name, long version, byte[] mark) {
+    return operate(
+        () -> {
+          marks.put(name, mark);
+          return null;
+        });
+  }
+
+  @Override
+  public void memberDead(String nodeId, long incarnation) {
+    dead.add(nodeId + " " + incarnation);
+  }
+
+  @Override
+  public Future<Void> rejoin() {
+    return Future.succeededFuture();
+  }
+
+  @Override
+  public Future<Void> stop() {
+    return Future.succeededFuture();
+  }
+
+  @Override
+  public Set<String> memberIds() {
+    return memberIds;
+  }
+
+  @Override
+  public int members() {
+    return members;
+  }
+
+  @Override
+  public boolean isUsable() {
+    return !away;
+  }
+}
