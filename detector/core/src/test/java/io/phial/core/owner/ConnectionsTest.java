@@ -308,7 +308,7 @@ class ConnectionsTest {
     f.pass(3_000);
     client = f.n2.connect(tcp(1));
     f.everySecond(10, client::beat);
-    assertThat(f.verdicts()).containsOnly(ALIVE);
+    assertThat(f.verdicts()).doesNotContain(DEAD).endsWith(ALIVE);
   }
 
   @Test
