@@ -123,6 +123,7 @@ public final class Takeover {
   private BitSet owned = new BitSet();
   private @Nullable View view;
   private long lastLoad;
+  private long releasedEpoch = -1;
 
   /**
    * Creates the takeover of a node whose slot s belongs to shard s modulo {@code shards}.
@@ -153,7 +154,7 @@ public final class Takeover {
     if (!gained.isEmpty()) {
       Load load = new Load(gained, nowNanos);
       loads.put(++lastLoad, load);
-      load.outageNanos = before == null ? 0 : outageNanos(gained, before);
+      load.outageNanos = outageNanos(gained, before, next);
       load.nodes = ids(next);
       load.awaited.addAll(possibleOwners(gained, before, next));
       for (String node : List.copyOf(load.awaited)) {
@@ -174,7 +175,11 @@ public final class Takeover {
     return view.nodes().stream().map(NodeInfo::id).collect(Collectors.toSet());
   }
 
-  private long outageNanos(BitSet gained, View before) {
+  private long outageNanos(BitSet gained, @Nullable View before, View next) {
+    if (before == null) {
+      // If the view has outlasted this node's death, nobody has judged its clients since then.
+      return next.epoch() == releasedEpoch ? Shard.FAILOVER_USED_NANOS_MAX : 0;
+    }
     return gained.stream()
         .mapToObj(slot -> before.owner(slot).id())
         .distinct()
@@ -209,6 +214,7 @@ public final class Takeover {
   public void releaseAll() {
     release(owned, false);
     owned = new BitSet();
+    releasedEpoch = view == null ? releasedEpoch : view.epoch();
     view = null;
   }
 
