@@ -79,6 +79,7 @@ final class ClusterFixture {
   final Map<String, Takeover.LastEvent> lastEvents = new HashMap<>();
   Store store = Store.UP;
   View view = FIRST_VIEW;
+  long silenceOfDeadNanos;
 
   /** The clock wraps during most tests. */
   long now = Long.MAX_VALUE - 9 * SECOND;
@@ -163,7 +164,7 @@ final class ClusterFixture {
                         1,
                         dead.contains(node.id()) ? MemberState.DEAD : MemberState.ALIVE,
                         0,
-                        0,
+                        dead.contains(node.id()) ? silenceOfDeadNanos : 0,
                         0,
                         true,
                         ""))

@@ -116,6 +116,17 @@ class EventLogTest {
   }
 
   @Test
+  void shouldLogWhatADeadNodeHasOnlyBroadcast() {
+    connected = true;
+    n1.say("a");
+    n2.follower.onJudgeDied("n1");
+    assertThat(n2.read()).containsExactly("a");
+    assertThat(new Side("n3", 8).read()).containsExactly("a");
+    assertThat(n2.read()).containsExactly("a");
+    assertThat(store.log).hasSize(1);
+  }
+
+  @Test
   void shouldTellAtOnceWhileTheLogIsAwayAndNotAgainWhenItIsBack() {
     connected = true;
     store.away = true;

@@ -93,6 +93,37 @@ class ViewCoordinatorTest {
   }
 
   @Test
+  void shouldGiveANodeThatWasDeadNoSlotsUntilItIsBackInTheStore() {
+    ViewCoordinator viewCoordinator = viewCoordinator("n1");
+    store.memberIds = Set.of("n1");
+    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.DEAD));
+    pass(viewCoordinator);
+    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    pass(viewCoordinator);
+    assertThat(nodes()).containsExactly("n1");
+    store.memberIds = Set.of("n1", "n2");
+    pass(viewCoordinator);
+    assertThat(nodes()).containsExactly("n1", "n2");
+  }
+
+  @Test
+  void shouldReuseTheViewAfterItsDeathWhenAllNodesShareTheStore() {
+    SlotOwners slots = new SlotOwners("n2");
+    ViewCoordinator viewCoordinator =
+        new ViewCoordinator(slots, store, () -> gossip, (previous, next) -> {}, () -> nowNanos);
+    store.view = ShardsFixture.view("n1", "n2");
+    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    pass(viewCoordinator);
+    slots.outdate();
+    store.memberIds = Set.of("n2");
+    pass(viewCoordinator);
+    assertThat(slots.isConfirmed()).isFalse();
+    store.memberIds = Set.of("n1", "n2");
+    pass(viewCoordinator);
+    assertThat(slots.isConfirmed()).isTrue();
+  }
+
+  @Test
   void shouldOnlyReadWhenAnotherNodeCoordinates() {
     gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
     ViewCoordinator viewCoordinator = viewCoordinator("n2");

@@ -1,0 +1,178 @@
+package io.phial.core.owner;
+
+import static io.phial.core.Nanos.SECOND;
+import static io.phial.core.owner.ClusterFixture.ID;
+import static io.phial.core.owner.ClusterFixture.goodbye;
+import static io.phial.core.owner.ClusterFixture.http;
+import static io.phial.core.owner.ClusterFixture.job;
+import static io.phial.core.owner.ClusterFixture.tcp;
+import static io.phial.core.owner.ClusterFixture.udp;
+import static io.phial.core.registry.Verdict.ALIVE;
+import static io.phial.core.registry.Verdict.DEAD;
+import static io.phial.core.registry.Verdict.LEFT;
+import static io.phial.core.registry.Verdict.SUSPECT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.phial.core.owner.ClusterFixture.Store;
+import io.phial.core.placement.Placement;
+import io.phial.core.report.Message.Delivery;
+import io.phial.core.report.Reply.Status;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Tests nodes that fail or return at the worst moment. The simulator has found each case. */
+class FailureTimingTest {
+  private final ClusterFixture f = new ClusterFixture();
+
+  @Test
+  void shouldPublishNothingFromAnOwnerThatWasReplacedWhileItStalled() {
+    f.n1.isFrozen = true;
+    f.n3.connect(tcp(1)).goodbye();
+    f.pass(5_000);
+    f.kill(f.n1);
+    f.pass(5_000);
+    f.n1.isFrozen = false;
+    f.pass(100);
+    f.n1.takeover.releaseAll();
+    f.pass(5_000);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+    assertThat(f.events).allMatch(event -> event.judge().equals("n2"));
+  }
+
+  @Test
+  void shouldPublishAfterAStallThatCostNoSlots() {
+    f.n1.isFrozen = true;
+    f.n3.connect(tcp(1));
+    f.pass(3_000);
+    f.n1.isFrozen = false;
+    f.pass(2_100);
+    assertThat(f.verdicts()).startsWith(ALIVE);
+  }
+
+  @Test
+  void shouldPublishTheLastVerdictOfAnOwnerThatIsBackFromTheDead() {
+    f.n3.request(http(udp(1)));
+    var logged = Map.copyOf(f.lastEvents);
+    f.n3.request(goodbye());
+    f.events.clear();
+    f.lastEvents.putAll(logged);
+    f.store = Store.SLOW;
+    f.kill(f.n1);
+    f.start("n1");
+    f.gossip();
+    f.store = Store.UP;
+    f.pass(100);
+    assertThat(f.verdicts()).containsExactly(LEFT);
+  }
+
+  @Test
+  void shouldNotExcuseAClientThatHasEndedItsSilence() {
+    int session = f.n3.register(udp(1));
+    f.n3.quiet(session, 1, 3_600_000);
+    f.n1.beat(session, 2);
+    f.kill(f.n1);
+    f.pass(11_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldStayLeftWhenAClientRepeatsAGoodbyeThatOnlyTheLogHas() {
+    var first = f.n3.connect(tcp(1));
+    f.store = Store.SLOW;
+    first.goodbye();
+    f.kill(f.n1);
+    f.store = Store.UP;
+    f.pass(100);
+    f.n2.connect(tcp(1)).goodbye();
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
+
+  @Test
+  void shouldIgnoreTheCopyOfAGoodbyeAfterARestartAndATakeover() {
+    f.n3.request(http(udp(1)));
+    Delivery copy = new Delivery("n3", 0, goodbye(), f.now + SECOND / 10, 0);
+    f.n3.request(goodbye());
+    f.pass(2_000);
+    f.n3.request(http(udp(2)));
+    f.kill(f.n1);
+    f.n2.owner.onDelivery(copy, f.now);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT, ALIVE);
+  }
+
+  @Test
+  void shouldIgnoreAJobsBeatThatMayPredateItsLastOne() {
+    f.n3.request(http(job(udp(1))));
+    f.pass(31_000);
+    assertThat(f.n2.request(http(job(udp(1))), 33 * SECOND)).containsExactly(Status.OUTDATED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, DEAD);
+  }
+
+  @Test
+  void shouldReportASilentConnectionWhoseRecordWasLost() {
+    f.store = Store.SLOW;
+    f.n3.connect(tcp(1));
+    f.n1.isFrozen = true;
+    f.pass(5_000);
+    f.kill(f.n1);
+    f.store = Store.UP;
+    f.pass(15_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldCountTheGraceFromTheFailureOfTheOwner() {
+    f.n3.register(udp(1));
+    f.n1.isFrozen = true;
+    f.pass(8_000);
+    f.silenceOfDeadNanos = 8 * SECOND;
+    f.kill(f.n1);
+    f.pass(4_900);
+    assertThat(f.verdicts()).as("5 s are always left").doesNotContain(DEAD);
+    f.pass(200);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldCountItsOwnOutageWhenANodeGetsItsSlotsBack() {
+    f.n3.register(udp(1));
+    f.n1.takeover.releaseAll();
+    f.pass(9_000);
+    f.n1.takeover.onView(f.view, f.now);
+    f.pass(5_500);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldNotRestartTheGraceOfASuspectWhenItsNextOwnerDies() {
+    f.n3.register(udp(1));
+    f.kill(f.n1);
+    f.pass(9_000);
+    assertThat(f.verdict()).isEqualTo(SUSPECT);
+    f.kill(f.n2);
+    f.pass(2_100);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldNotRestartTheGraceOfAJobWhenItsSlotMovesAgain() {
+    f.n3.request(http(udp(1).withSession(0, 8 * SECOND).withGrace(4 * SECOND)));
+    f.pass(9_000);
+    f.kill(f.n1);
+    f.pass(8_000);
+    f.adopt(Placement.giveUp(f.view, "n2", 0, Set.of("n3")));
+    f.pass(2_800);
+    assertThat(f.verdicts()).doesNotContain(DEAD);
+    f.pass(400);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldHoldNoVerdictForANodeWithoutAView() {
+    f.n3.register(udp(ClusterFixture.id(1), 1));
+    f.n2.register(udp(ID, 1));
+    f.n3.router.onOwnDeath();
+    f.pass(7_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+}
