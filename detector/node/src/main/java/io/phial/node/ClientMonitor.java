@@ -5,16 +5,13 @@ import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.report.Message;
 import io.phial.core.wire.SessionMasterSecret;
-import io.phial.node.access.udp.ClientSecrets;
-import io.phial.node.cluster.ClusterBackend;
-import io.phial.node.cluster.ClusterStore;
-import io.phial.node.cluster.NodeBus;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.events.EventLogService;
 import io.phial.node.events.StatusFeed;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.gossip.GossipLoop;
 import io.phial.node.gossip.GossipService;
+import io.phial.node.ingress.udp.ClientSecrets;
 import io.phial.node.owner.ArrivalRecorder;
 import io.phial.node.owner.RecordCheckpointer;
 import io.phial.node.owner.SavedNodeState;
@@ -25,6 +22,9 @@ import io.phial.node.owner.WarmRestart;
 import io.phial.node.query.ClusterQueries;
 import io.phial.node.query.ClusterStatusFeed;
 import io.phial.node.routing.Routing;
+import io.phial.node.store.ClusterBackend;
+import io.phial.node.store.ClusterStore;
+import io.phial.node.store.NodeBus;
 import io.phial.node.view.SlotOwners;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -210,6 +210,11 @@ final class ClientMonitor {
   /** While paused, no verdict gets worse. */
   void pauseJudging(boolean paused) {
     shards.command((shard, now) -> shard.owner().impaired(paused, now));
+  }
+
+  /** Drops all clients without a verdict, as if their records were lost. For tests. */
+  void forgetAll() {
+    shards.command((loop, now) -> loop.shard().forEachRow(loop.shard()::drop));
   }
 
   /** Whether any client beat within the given nanoseconds. Never fails. */

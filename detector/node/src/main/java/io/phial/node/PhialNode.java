@@ -9,7 +9,6 @@ import io.phial.node.api.HealthApi;
 import io.phial.node.api.HttpApi;
 import io.phial.node.auth.AccessControl;
 import io.phial.node.auth.Authenticator;
-import io.phial.node.cluster.ClusterBackend;
 import io.phial.node.config.EffectiveSetting;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.config.StartException;
@@ -17,6 +16,7 @@ import io.phial.node.events.EventJournal;
 import io.phial.node.events.EventLogService;
 import io.phial.node.gossip.GossipService;
 import io.phial.node.metrics.Metrics;
+import io.phial.node.store.ClusterBackend;
 import io.phial.node.view.ViewLifecycle;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -217,6 +217,6 @@ public final class PhialNode implements NodeHandle {
   }
 
   void forgetClients() {
-    clients.routing().releaseAll();
+    clients.forgetAll();
   }
 }

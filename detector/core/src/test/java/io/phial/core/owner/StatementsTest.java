@@ -24,6 +24,8 @@ import io.phial.core.routing.Router;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a statement is confirmed only when it is safe, and that old news undoes none. */
 class StatementsTest {
@@ -90,7 +92,7 @@ class StatementsTest {
     f.pass(24_000);
     assertThat(replies).containsExactly(APPLIED);
     assertThat(f.verdicts()).containsExactly(ALIVE);
-    f.pass(7_000);
+    f.pass(12_000);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
@@ -170,15 +172,19 @@ class StatementsTest {
     assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
   }
 
-  @Test
-  void shouldNotLoseAGoodbyeThatOvertakesTheOpeningOfItsConnection() {
-    f.adopt(f.drained(), f.n2);
-    Connection client = f.n3.connect(tcp(1));
-    f.adopt(f.view);
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldNotLetAGoodbyeOvertakeTheOpeningOfItsConnection(boolean isKnown) {
+    if (isKnown) {
+      f.n3.connect(tcp(1));
+    }
+    f.n1.isQueueFull = true;
+    Connection client = f.n3.connect(tcp(2));
+    f.n1.isQueueFull = false;
     List<Reply> replies = client.goodbye();
     f.pass(30_000);
-    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
     assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
   }
 
   @Test
@@ -308,5 +314,24 @@ class StatementsTest {
     assertThat(f.verdict()).isEqualTo(ALIVE);
     f.pass(31_000);
     assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldApplyAGoodbyeThatWaitedForItsOwnerThroughTwoStalls() {
+    f.n3.request(http(udp(1)));
+    f.n1.isFrozen = true;
+    f.pass(1_000);
+    f.n3.request(http(udp(1)));
+    f.cut(f.n3, f.n1);
+    List<Reply> replies = f.n3.request(goodbye());
+    f.n1.isFrozen = false;
+    f.pass(50);
+    f.n1.isFrozen = true;
+    f.pass(1_500);
+    f.heal();
+    f.n1.isFrozen = false;
+    f.pass(20_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
   }
 }

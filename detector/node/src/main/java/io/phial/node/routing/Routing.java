@@ -27,13 +27,13 @@ import io.phial.core.routing.StallWatch;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.NodeInfo;
 import io.phial.core.wire.StreamPacket;
-import io.phial.node.cluster.ClusterBackend;
-import io.phial.node.cluster.ClusterStore;
 import io.phial.node.config.NodeConfig;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
 import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.sockets.DedicatedEventLoop;
+import io.phial.node.store.ClusterBackend;
+import io.phial.node.store.ClusterStore;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -163,7 +163,7 @@ public final class Routing implements ReportSink {
 
   /** Starts the timers. */
   public void start() {
-    locked(this::wakeAt);
+    locked(nowNanos -> wakeAt(flushedNanos));
     vertx.setPeriodic(
         SWEEP_MILLIS,
         timer -> {
