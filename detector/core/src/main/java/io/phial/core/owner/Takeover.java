@@ -184,7 +184,11 @@ public final class Takeover {
     return gained.stream()
         .mapToObj(slot -> before.owner(slot).id())
         .distinct()
-        .mapToLong(router::silenceOfDeadNanos)
+        .mapToLong(
+            node ->
+                router.isRunning(node) && !next.contains(node)
+                    ? Shard.FAILOVER_USED_NANOS_MAX // It was declared dead, and is back already.
+                    : router.silenceOfDeadNanos(node))
         .min()
         .orElse(0);
   }
@@ -194,7 +198,10 @@ public final class Takeover {
     boolean isFromDeadNodes =
         before != null
             && next.epoch() - before.epoch() <= 1
-            && gained.stream().noneMatch(slot -> router.isRunning(before.owner(slot).id()));
+            && gained.stream()
+                .mapToObj(slot -> before.owner(slot).id())
+                .distinct()
+                .noneMatch(node -> router.isRunning(node) && next.contains(node));
     Set<String> nodes = new TreeSet<>();
     // A slot may have moved twice before its first owner has saved, so ask them all.
     Stream.concat(next.nodes().stream(), before == null ? Stream.of() : before.nodes().stream())

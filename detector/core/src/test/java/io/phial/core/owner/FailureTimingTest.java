@@ -144,6 +144,15 @@ class FailureTimingTest {
   }
 
   @Test
+  void shouldNotWaitForAnOwnerThatIsBackBeforeTheViewWithoutIt() {
+    f.n3.register(udp(1));
+    f.n1.takeover.releaseAll();
+    f.adopt(f.next("n2", "n3"), f.n1);
+    f.pass(5_500);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldNotRestartTheGraceOfASuspectWhenItsNextOwnerDies() {
     f.n3.register(udp(1));
     f.kill(f.n1);
@@ -168,11 +177,26 @@ class FailureTimingTest {
   }
 
   @Test
+  void shouldLearnNoLossFromTheFaultOfANode() {
+    int session = f.n3.register(udp(1));
+    for (int sequence = 1; sequence <= 20; sequence++) {
+      f.pass(990);
+      f.n3.beat(session, sequence);
+    }
+    f.pass(1_000);
+    f.n1.owner.shard().onCut(f.now);
+    f.pass(990);
+    f.n3.beat(session, 22);
+    assertThat(f.n1.snapshot().lossRate()).isZero();
+  }
+
+  @Test
   void shouldHoldNoVerdictForANodeWithoutAView() {
     f.n3.register(udp(ClusterFixture.id(1), 1));
-    f.n2.register(udp(ID, 1));
+    int session = f.n2.register(udp(ID, 1));
+    f.n2.beat(session, 1);
     f.n3.router.onOwnDeath();
-    f.pass(7_000);
+    f.pass(9_500);
     assertThat(f.verdict()).isEqualTo(DEAD);
   }
 }
