@@ -164,8 +164,10 @@ final class SimProcess {
       onOwnDeath();
       return;
     }
-    if (event.to() == MemberState.DEAD) {
+    if (event.to() == MemberState.DEAD || event.to() == MemberState.LEFT) {
       events.onJudgeDied(event.node().id());
+    }
+    if (event.to() == MemberState.DEAD) {
       store.memberDead(event.node().id(), event.incarnation());
     }
     viewLoop.post(views::step);

@@ -209,7 +209,7 @@ public final class EventLogService {
 
   /** Handles a locally observed change of a node's verdict. Thread-safe. */
   public void onNodeVerdict(VerdictEvent event) {
-    if (event.to().equals("DEAD")) {
+    if (event.to().equals("DEAD") || event.to().equals("LEFT")) {
       loop.runOnContext(v -> follower.onJudgeDied(event.id()));
     }
     if (nodes.isMine(event.id(), gossip.sharing().members())) {
