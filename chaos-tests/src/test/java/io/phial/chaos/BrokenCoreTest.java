@@ -14,8 +14,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Removes one safeguard from the core, and expects a shipped scenario to notice. */
+/** Removes one safeguard from the core, and expects a shipped scenario or the checker to notice. */
 class BrokenCoreTest {
+  private static final Duration LIMIT = Duration.ofMinutes(3);
+
   @ParameterizedTest(name = "{0}")
   @CsvSource(
       delimiter = '|',
@@ -35,6 +37,40 @@ class BrokenCoreTest {
       String failure,
       @TempDir Path classes)
       throws Exception {
+    Tool.Result result = runBroken(file, right, wrong, classes, List.of("run", scenario));
+    assertThat(result.output()).as(what).containsPattern(failure + ".* NO\n");
+    assertThat(result.exitCode()).isOne();
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seeds 4 --faults kill --loss 30 | statements
+          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seeds 8 --faults freeze | agreement
+          holds no verdicts | owner/Owner | lagNanos > OVERDUE_NANOS | false | --seeds 2 --faults none --loss 30 | accuracy
+          """)
+  void shouldBeCaughtByTheChecker(
+      String what,
+      String file,
+      String right,
+      String wrong,
+      String options,
+      String rule,
+      @TempDir Path classes)
+      throws Exception {
+    List<String> args = List.of(("check --sim --duration 90s " + options).split(" "));
+    Tool.Result result = runBroken(file, right, wrong, classes, args);
+    assertThat(result.output()).as(what).contains(", " + rule + ": ");
+    assertThat(result.exitCode()).isOne();
+
+    Tool.Result intact = Tool.attempt(LIMIT, Cluster.javaCommand(Main.class, args));
+    assertThat(intact.output()).as("the intact core").doesNotContain(", " + rule + ": ");
+  }
+
+  private static Tool.Result runBroken(
+      String file, String right, String wrong, Path classes, List<String> args) throws Exception {
     Path source = Path.of("../detector/core/src/main/java/io/phial/core", file + ".java");
     assertThat(source).content().containsOnlyOnce(right);
     Path broken = classes.resolve(source.getFileName());
@@ -42,10 +78,8 @@ class BrokenCoreTest {
     String[] options = {"-proc:none", "-d", classes.toString(), broken.toString()};
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, options)).isZero();
 
-    List<String> command = Cluster.javaCommand(Main.class, List.of("run", scenario));
+    List<String> command = Cluster.javaCommand(Main.class, args);
     command.set(2, classes + File.pathSeparator + command.get(2));
-    Tool.Result result = Tool.attempt(Duration.ofMinutes(3), command);
-    assertThat(result.output()).as(what).containsPattern(failure + ".* NO\n");
-    assertThat(result.exitCode()).isOne();
+    return Tool.attempt(LIMIT, command);
   }
 }
