@@ -79,7 +79,6 @@ class MainTest {
         "watch --count -1|--count must be 0 or more, was -1",
         "members -o xml|[table, json, yaml]",
         "check|ID",
-        "completion csh|[bash, zsh, fish]",
         "beat|--id",
         "beat --id a --interval 5|--interval must be a duration such as 500ms, was 5",
         "beat --id a --transport smoke|--transport must be udp or tcp, was smoke",
@@ -165,10 +164,9 @@ class MainTest {
     assertThat(phial.out.toString()).containsPattern("clients.dead-retention +5m +flag");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"bash", "zsh", "fish"})
-  void shouldCompleteCommandsOptionsAndValues(String shell) {
-    assertThat(phial.run("completion", shell)).isZero();
+  @Test
+  void shouldCompleteCommandsOptionsAndValues() {
+    assertThat(phial.run("completion")).isZero();
     assertThat(phial.out.toString()).contains("explain", "gossip-port", "yaml", "SUSPECT");
   }
 
