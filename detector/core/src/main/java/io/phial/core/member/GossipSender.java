@@ -1,5 +1,6 @@
 package io.phial.core.member;
 
+import io.phial.core.TokenBucket;
 import io.phial.core.wire.AccusationKind;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.Frame;
@@ -184,8 +185,8 @@ final class GossipSender {
       }
     }
     send(to, new Frame.JoinReply(speaker(), first));
-    if (next < peers.size() && joined.isOpen(nowNanos)) {
-      joined.take((double) (peers.size() - next) * AntiEntropy.ROW_BYTES);
+    if (next < peers.size() && joined.left(nowNanos) > 0) {
+      joined.spend((double) (peers.size() - next) * AntiEntropy.ROW_BYTES);
       sync(to, false, next);
     }
   }

@@ -1,5 +1,6 @@
 package io.phial.core.member;
 
+import io.phial.core.TokenBucket;
 import io.phial.core.wire.FrameCodec;
 import io.phial.core.wire.Rumour;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ final class UrgentRumourBroadcaster {
 
   /** Sends pending rumours if the budget allows. */
   void flush(long nowNanos) {
-    if (pending.isEmpty() || !allowance.isOpen(nowNanos)) {
+    if (pending.isEmpty() || allowance.left(nowNanos) <= 0) {
       return;
     }
     List<Rumour> told = fitting();
@@ -93,7 +94,7 @@ final class UrgentRumourBroadcaster {
       }
     }
     if (!forIt.isEmpty()) {
-      allowance.take(bytes);
+      allowance.spend(bytes);
       gossipSender.tell(peer.node.gossip(), forIt.toArray(Rumour[]::new));
     }
   }

@@ -1,5 +1,7 @@
 package io.phial.core.wire;
 
+import io.phial.core.TokenBucket;
+
 /**
  * Limits a node's outgoing membership traffic with a token bucket that holds one second's budget.
  * Not thread-safe.
@@ -19,12 +21,8 @@ public final class GossipBandwidthLimit {
     EXCHANGE
   }
 
-  private static final double NANOS_PER_SECOND = 1e9;
-
   private final double bytesPerSecond;
-  private double left;
-  private long filledNanos;
-  private boolean filled;
+  private final TokenBucket budget;
 
   /**
    * Creates a full bucket.
@@ -36,7 +34,7 @@ public final class GossipBandwidthLimit {
       throw new IllegalArgumentException("bytesPerSecond must be 1 or more, was " + bytesPerSecond);
     }
     this.bytesPerSecond = bytesPerSecond;
-    this.left = bytesPerSecond;
+    this.budget = new TokenBucket(this.bytesPerSecond, this.bytesPerSecond);
   }
 
   /** Returns a frame's traffic class. */
@@ -58,7 +56,7 @@ public final class GossipBandwidthLimit {
    * @return false if the frame must be dropped, in which case nothing is charged
    */
   public boolean take(Share share, int bytes, long nowNanos) {
-    refill(nowNanos);
+    double left = budget.left(nowNanos);
     boolean goes =
         switch (share) {
           case BEATS -> true;
@@ -67,15 +65,8 @@ public final class GossipBandwidthLimit {
           case EXCHANGE -> left - bytes >= bytesPerSecond / 2 || left >= bytesPerSecond;
         };
     if (goes) {
-      left -= bytes;
+      budget.spend(bytes);
     }
     return goes;
-  }
-
-  private void refill(long nowNanos) {
-    double seconds = filled ? Math.max(0, nowNanos - filledNanos) / NANOS_PER_SECOND : 0;
-    filled = true;
-    filledNanos = nowNanos;
-    left = Math.min(bytesPerSecond, left + seconds * bytesPerSecond);
   }
 }

@@ -1,6 +1,7 @@
 package io.phial.node.ingress;
 
 import io.micrometer.core.instrument.Counter;
+import io.phial.core.TokenBucket;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -13,7 +14,7 @@ final class SubjectAllowances {
   // Only subjects with a fast connection get an entry. The least recently used one goes first.
   private static final int SUBJECTS_MAX = 1_024;
 
-  private final Map<String, Allowance> bySubject = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, TokenBucket> bySubject = new LinkedHashMap<>(16, 0.75f, true);
   private final int connectionPerSecond;
   private final int subjectPerSecond;
   private final int subjectBurst;
@@ -45,12 +46,12 @@ final class SubjectAllowances {
    * Spends from a subject's allowance. Returns false, and spends nothing, if too little is left.
    */
   boolean take(String subject, int messages, long nowNanos) {
-    Allowance shared = bySubject.get(subject);
+    TokenBucket shared = bySubject.get(subject);
     if (shared == null) {
       if (bySubject.size() == SUBJECTS_MAX) {
         bySubject.remove(bySubject.keySet().iterator().next());
       }
-      shared = new Allowance(subjectBurst, subjectPerSecond, nowNanos);
+      shared = new TokenBucket(subjectBurst, subjectPerSecond);
       bySubject.put(subject, shared);
     }
     if (shared.left(nowNanos) < messages) {

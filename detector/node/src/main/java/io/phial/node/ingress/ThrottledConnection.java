@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.phial.core.TokenBucket;
 import io.phial.node.sockets.ConnectionCloser;
 import java.util.concurrent.TimeUnit;
 
@@ -24,7 +25,7 @@ final class ThrottledConnection extends ChannelDuplexHandler {
   String subject;
 
   private final SubjectAllowances subjects;
-  private final Allowance own;
+  private final TokenBucket own;
   private int prepaidMessages;
   private boolean isInDebt;
   private boolean isPaused;
@@ -32,7 +33,7 @@ final class ThrottledConnection extends ChannelDuplexHandler {
   ThrottledConnection(String subject, SubjectAllowances subjects) {
     this.subject = subject;
     this.subjects = subjects;
-    this.own = new Allowance(BURST_MESSAGES, subjects.connectionPerSecond(), System.nanoTime());
+    this.own = new TokenBucket(BURST_MESSAGES, subjects.connectionPerSecond());
   }
 
   /** Counts a message. Returns false if it must be dropped, because the connection was reset. */

@@ -8,6 +8,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.util.ReferenceCountUtil;
+import io.phial.core.TokenBucket;
 import io.phial.node.auth.Rights;
 import io.phial.node.sockets.ConnectionCloser;
 import io.phial.node.sockets.SourceAddress;
@@ -50,7 +51,7 @@ final class UntrustedConnection extends ChannelInboundHandlerAdapter {
   private final Channel channel;
   private final int baseBytes;
   private final long openedNanos = System.nanoTime();
-  private final Allowance input = new Allowance(BURST_BYTES, BYTES_PER_SECOND, openedNanos);
+  private final TokenBucket input = new TokenBucket(BURST_BYTES, BYTES_PER_SECOND);
   private long heardNanos = openedNanos;
   private @Nullable ByteBuf held;
   private @Nullable Long firstTurnNanos;

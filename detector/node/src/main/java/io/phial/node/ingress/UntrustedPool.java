@@ -2,6 +2,7 @@ package io.phial.node.ingress;
 
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.EventLoop;
+import io.phial.core.TokenBucket;
 import io.phial.node.sockets.AdmissionBacklog;
 import java.util.Collections;
 import java.util.Comparator;
@@ -45,7 +46,7 @@ final class UntrustedPool {
   private final LongSupplier connectionsMax;
   private final Counter expelled;
   private final AdmissionBacklog backlog;
-  private final Allowance time = new Allowance(SLICE_NANOS, NANOS_PER_SECOND, System.nanoTime());
+  private final TokenBucket time = new TokenBucket(SLICE_NANOS, NANOS_PER_SECOND);
   private final Map<String, NavigableSet<UntrustedConnection>> bySource = new HashMap<>();
   private final NavigableSet<NavigableSet<UntrustedConnection>> largestFirst =
       new TreeSet<>(
@@ -53,7 +54,7 @@ final class UntrustedPool {
               .thenComparingLong(group -> group.first().number));
   // Connections with unread input, in the order in which their addresses get a turn.
   private final Map<String, NavigableSet<UntrustedConnection>> waiting = new LinkedHashMap<>();
-  private final Map<String, Allowance> credits = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<String, TokenBucket> credits = new LinkedHashMap<>(16, 0.75f, true);
   private final Map<String, Long> bytesBySource = new HashMap<>();
   private long added;
   private long bytes;
@@ -178,7 +179,7 @@ final class UntrustedPool {
         // The cap keeps class loading or a pause of the JVM from blocking newcomers for long.
         long spentNanos = Math.min(CREDIT_NANOS, System.nanoTime() - nowNanos);
         time.spend((double) spentNanos);
-        Allowance credit = creditOf(next.source, nowNanos);
+        TokenBucket credit = creditOf(next.source, nowNanos);
         if (credit.left(nowNanos) > -CREDIT_NANOS) {
           credit.spend((double) spentNanos);
         }
@@ -211,12 +212,12 @@ final class UntrustedPool {
     return null;
   }
 
-  private Allowance creditOf(String source, long nowNanos) {
+  private TokenBucket creditOf(String source, long nowNanos) {
     if (credits.size() > CREDITS_MAX) {
       credits.remove(credits.keySet().iterator().next());
     }
     return credits.computeIfAbsent(
-        source, key -> new Allowance(CREDIT_NANOS, CREDIT_NANOS_PER_SECOND, nowNanos));
+        source, key -> new TokenBucket(CREDIT_NANOS, CREDIT_NANOS_PER_SECOND));
   }
 
   private UntrustedConnection takeTurn(String source) {

@@ -1,6 +1,6 @@
 package io.phial.node.ingress.tcp;
 
-import io.phial.node.ingress.Allowance;
+import io.phial.core.TokenBucket;
 import io.phial.node.ingress.Denial;
 import java.util.HashMap;
 import java.util.Map;
@@ -26,12 +26,12 @@ final class AnonymousQuota<T> {
 
   private static final class Share {
     final int max;
-    final Allowance arrivals;
+    final TokenBucket arrivals;
     int open;
 
     Share(int max, long nowNanos) {
       this.max = max;
-      this.arrivals = new Allowance(max, max / REFILL_SECONDS, nowNanos);
+      this.arrivals = new TokenBucket(max, max / REFILL_SECONDS);
     }
 
     boolean allows(int more, long nowNanos) {

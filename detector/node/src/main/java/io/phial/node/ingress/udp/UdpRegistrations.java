@@ -1,6 +1,7 @@
 package io.phial.node.ingress.udp;
 
 import io.netty.util.NetUtil;
+import io.phial.core.TokenBucket;
 import io.phial.core.wire.ClientIds;
 import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.RegistrationMessage.Challenge;
@@ -33,8 +34,8 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
   private final SingleUseCookies cookies;
   private final IngressCounters counters;
   private final BiConsumer<byte[], InetSocketAddress> answer;
-  private final RateLimit rate;
-  private final RateLimit refusalLog = new RateLimit(10, System.nanoTime());
+  private final TokenBucket rate;
+  private final TokenBucket refusalLog = new TokenBucket(10, 10);
   private final RegistrationQueue waiting;
   private int pending;
 
@@ -51,7 +52,8 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
     this.cookies = cookies;
     this.counters = counters;
     this.answer = answer;
-    this.rate = new RateLimit(options.registrationsPerSecondMax(), System.nanoTime());
+    this.rate =
+        new TokenBucket(options.registrationsPerSecondMax(), options.registrationsPerSecondMax());
     this.waiting =
         new RegistrationQueue(
             options.registrationsWaitingMax(),
@@ -127,7 +129,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
     counters.refused.increment();
     // Even a log line that is suppressed costs more than the rest of this refusal.
     long nowNanos = System.nanoTime();
-    if (refusalLog.permits(nowNanos)) {
+    if (refusalLog.tryTake(nowNanos)) {
       counters.logRefused(
           hello.id(), NetUtil.toSocketAddressString(sender), Refused.TOKEN_REQUIRED);
     }
@@ -153,7 +155,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
 
   private void admit(Request request) {
     try {
-      if (pending >= options.registrationsPendingMax() || !rate.permits(System.nanoTime())) {
+      if (pending >= options.registrationsPendingMax() || !rate.tryTake(System.nanoTime())) {
         finish(request, refusal(request, "busy"));
       } else {
         register(request);
@@ -170,7 +172,7 @@ final class UdpRegistrations implements RegistrationQueue.Sink {
         issuer.register(request.hello(), address, "", request.secret());
     if (decision.result() instanceof Refused refused) {
       // This rejection was cheap. Refund it, so that one tenant's burst cannot starve the others.
-      rate.giveBack();
+      rate.spend(-1);
       finish(request, refused);
       return;
     }

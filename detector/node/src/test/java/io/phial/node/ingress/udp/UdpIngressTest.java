@@ -340,20 +340,6 @@ class UdpIngressTest {
   }
 
   @Test
-  void shouldRefillTheRateEvenly() {
-    long now = Long.MAX_VALUE - 5;
-    RateLimit limit = new RateLimit(4, now);
-    int permitted = 0;
-    for (int i = 0; i < 10; i++) {
-      permitted += limit.permits(now) ? 1 : 0;
-    }
-    assertThat(permitted).isEqualTo(4);
-    assertThat(limit.permits(now + 249_999_999)).isFalse();
-    assertThat(limit.permits(now + 250_000_000)).isTrue();
-    assertThat(limit.permits(now + 250_000_001)).isFalse();
-  }
-
-  @Test
   void shouldAnswerABeatBeforeTheHellosThatCameEarlier() throws Exception {
     int hellos = 400;
     sink.registerNanos = 1_000_000;
