@@ -55,6 +55,7 @@ final class SimEvents {
 
   private long number;
   private long ticks;
+  private long tickedNanos;
   private int wholeTicks;
   private int position;
   private long flushedNanos;
@@ -203,7 +204,9 @@ final class SimEvents {
     }
     boolean isWhole =
         process.store.isUsable() && !process.gossip().impaired() && !process.isPartial(false);
-    wholeTicks = isWhole ? wholeTicks + 1 : 0;
+    boolean hasStalled = time.now() - tickedNanos > 2 * SECOND;
+    tickedNanos = time.now();
+    wholeTicks = isWhole && !hasStalled ? wholeTicks + 1 : 0;
     if (wholeTicks >= SETTLE_TICKS) {
       List.copyOf(unconfirmed.keySet()).forEach(this::repair);
     }

@@ -62,7 +62,9 @@ final class SimShard implements Owner.Actions {
         options.reconnectGraceNanos(),
         options.learnIntervalNanosMax(),
         // The checker expects every client in the final list, however long the run.
-        Long.MAX_VALUE / 8);
+        Long.MAX_VALUE / 8,
+        options.profiles(),
+        options.silenceNanosMax());
   }
 
   private void tick() {

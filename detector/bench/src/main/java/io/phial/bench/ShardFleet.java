@@ -43,7 +43,9 @@ final class ShardFleet implements Fleet {
             o.graceNanosMin(),
             o.reconnectGraceNanos(),
             o.learnIntervalNanosMax(),
-            o.deadRetentionNanos()),
+            o.deadRetentionNanos(),
+            o.profiles(),
+            o.silenceNanosMax()),
         sink,
         SECOND);
   }

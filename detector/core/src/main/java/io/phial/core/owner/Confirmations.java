@@ -81,6 +81,8 @@ final class Confirmations {
 
   /** Returns the statements of these slots to their access nodes, for the next owner. */
   void giveBack(IntPredicate slots) {
+    // The records of these slots are never saved, so nothing else might end the absence.
+    isStoreAway = false;
     for (Iterator<Waiting> all = waiting.values().iterator(); all.hasNext(); ) {
       Delivery delivery = all.next().delivery;
       if (slots.test(delivery.report().slot())) {

@@ -59,33 +59,6 @@ public record ShardOptions(
     check(deadRetentionNanos >= 0, "deadRetentionNanos", "0 or more", deadRetentionNanos);
   }
 
-  /** Creates options with only the default profile. */
-  public ShardOptions(
-      int clientsMax,
-      long tickNanos,
-      long stallNanos,
-      double suspectPhi,
-      double deadPhi,
-      double graceIntervals,
-      long graceNanosMin,
-      long reconnectGraceNanos,
-      long learnIntervalNanosMax,
-      long deadRetentionNanos) {
-    this(
-        clientsMax,
-        tickNanos,
-        stallNanos,
-        suspectPhi,
-        deadPhi,
-        graceIntervals,
-        graceNanosMin,
-        reconnectGraceNanos,
-        learnIntervalNanosMax,
-        deadRetentionNanos,
-        List.of(),
-        Profile.SILENCE_NANOS_MAX);
-  }
-
   /** Returns a copy with the given profiles. */
   public ShardOptions withProfiles(List<Profile> value) {
     return new ShardOptions(
@@ -136,6 +109,8 @@ public record ShardOptions(
         2 * SECOND,
         3 * SECOND,
         30 * SECOND,
-        600 * SECOND);
+        600 * SECOND,
+        List.of(),
+        Profile.SILENCE_NANOS_MAX);
   }
 }

@@ -238,6 +238,14 @@ final class PeerStream {
     sendWindow(nowNanos);
   }
 
+  /**
+   * Whether this packet may come from a restart of the peer with its clock set back. It could also
+   * be a recording, so it counts only while the run that we know is silent.
+   */
+  boolean isFromLowerRestart(StreamPacket packet, long nowNanos) {
+    return packet.fromRun() < peerRun && nowNanos - offsetAtNanos > 3 * RESEND_NANOS;
+  }
+
   private long offset(long nowNanos) {
     return offsetNanos + (nowNanos - offsetAtNanos) / DRIFT_PARTS;
   }

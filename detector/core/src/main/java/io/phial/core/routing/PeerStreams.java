@@ -96,7 +96,9 @@ final class PeerStreams implements PeerStream.Host {
     boolean isForUs = packet.to().equals(selfId);
     // A relay opens its own stream to the target too, which repairs the connection if it breaks.
     PeerStream stream = to(isForUs ? packet.from() : packet.to(), nowNanos);
-    if (stream != null && isForUs) {
+    if (stream != null && isForUs && stream.isFromLowerRestart(packet, nowNanos)) {
+      end(packet.from(), nowNanos);
+    } else if (stream != null && isForUs) {
       stream.onPacket(packet, nowNanos);
     } else if (stream != null && packet.relay() == null) {
       actions.count(Router.Outcome.RELAYED);

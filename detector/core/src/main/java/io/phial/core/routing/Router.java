@@ -301,9 +301,10 @@ public final class Router {
       request.answer(refusal);
     }
     if (refusal == null || report.isKept()) {
-      requests.put(request.delivery.request(), request);
       holdBehindOpening(request);
       transmit(request, nowNanos);
+      // Last, so that a report that cannot be encoded is not tried again and again.
+      requests.put(request.delivery.request(), request);
     }
   }
 
@@ -332,8 +333,8 @@ public final class Router {
   /** Asks one node. The handler gets a refusal if that node is gone or takes over 8 s. */
   public void ask(String node, Report.ForNode report, Consumer<Reply> handler, long nowNanos) {
     Request request = newRequest(report, 0, node, handler, nowNanos);
-    requests.put(request.delivery.request(), request);
     transmit(request, nowNanos);
+    requests.put(request.delivery.request(), request);
   }
 
   private Request newRequest(

@@ -74,6 +74,9 @@ final class ClusterFixture {
   /** A published verdict. */
   record Event(String judge, VerdictChange change, boolean isPartial) {}
 
+  /** How wrong the time of day is for the nodes that start from now on. */
+  long clockErrorMillis;
+
   final Map<String, ClientRecord> records = new TreeMap<>();
   final List<Event> events = new ArrayList<>();
   final Map<String, Takeover.LastEvent> lastEvents = new HashMap<>();
@@ -288,7 +291,8 @@ final class ClusterFixture {
 
     private Node(String id) {
       this.id = id;
-      router = new Router(id, epochMillisAt(now) * 1_000, 100, 1 << 20, this, now);
+      router =
+          new Router(id, (epochMillisAt(now) + clockErrorMillis) * 1_000, 100, 1 << 20, this, now);
       owner = new Owner(id, OPTIONS, SharedCapacity.OWN, new SplittableRandom(now), this, now);
       takeover = new Takeover(id, 1, 0, router, this);
     }

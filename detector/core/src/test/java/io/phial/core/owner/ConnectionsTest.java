@@ -308,12 +308,8 @@ class ConnectionsTest {
     f.pass(3_000);
     client = f.n2.connect(tcp(1));
     f.everySecond(10, client::beat);
-<<<<<<< Updated upstream
-    assertThat(f.verdicts()).doesNotContain(DEAD).endsWith(ALIVE);
-=======
     // Its time counts from the freeze, which was 8 s ago.
     assertThat(f.verdicts()).containsExactly(ALIVE, SUSPECT, ALIVE);
->>>>>>> Stashed changes
   }
 
   @Test

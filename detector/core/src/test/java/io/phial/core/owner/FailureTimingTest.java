@@ -147,6 +147,7 @@ class FailureTimingTest {
   void shouldNotWaitForAnOwnerThatIsBackBeforeTheViewWithoutIt() {
     f.n3.register(udp(1));
     f.n1.takeover.releaseAll();
+    f.pass(9_000);
     f.adopt(f.next("n2", "n3"), f.n1);
     f.pass(5_500);
     assertThat(f.verdict()).isEqualTo(DEAD);

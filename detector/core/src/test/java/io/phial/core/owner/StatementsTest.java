@@ -66,6 +66,18 @@ class StatementsTest {
   }
 
   @Test
+  void shouldHearANodeThatRestartedWithItsClockSetBack() {
+    assertThat(f.n3.request(http(udp(1)))).containsExactly(APPLIED);
+    f.clockErrorMillis = -3_600_000;
+    ClusterFixture.Node restarted = f.start("n3");
+    f.gossip();
+    f.adopt(f.view);
+    List<Reply> replies = restarted.request(goodbye());
+    f.pass(7_000);
+    assertThat(replies).containsExactly(APPLIED);
+  }
+
+  @Test
   void shouldTakeAGoodbyeToTheNextOwner() {
     int session = f.n3.register(udp(1));
     f.n1.isFrozen = true;

@@ -152,10 +152,10 @@ class AnnouncementTest {
     ShardFixture g = new ShardFixture(ShardFixture.OPTIONS, -SECOND);
     int there = g.shard.restore(record, 0, g.now, 1_020_000);
     g.pass(71 * SECOND);
-    assertThat(g.last().to()).isEqualTo(Verdict.UNKNOWN);
+    assertThat(g.shard.verdict(there)).isEqualTo(ALIVE);
     g.shard.onBeat(there, sequence, g.now);
     g.beat(there, sequence + 1, 10, SECOND);
-    assertThat(g.last().to()).isEqualTo(ALIVE);
+    assertThat(g.shard.verdict(there)).isEqualTo(ALIVE);
     g.pass(10 * SECOND);
     assertThat(g.last().to()).isEqualTo(DEAD);
   }

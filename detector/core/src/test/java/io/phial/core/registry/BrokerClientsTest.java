@@ -41,7 +41,9 @@ class BrokerClientsTest {
         o.graceNanosMin(),
         o.reconnectGraceNanos(),
         o.learnIntervalNanosMax(),
-        o.deadRetentionNanos());
+        o.deadRetentionNanos(),
+        o.profiles(),
+        o.silenceNanosMax());
   }
 
   /** Each round has an outage of ten seconds that begins at the given second. */

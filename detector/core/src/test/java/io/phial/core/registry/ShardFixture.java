@@ -38,7 +38,9 @@ final class ShardFixture {
         o.graceNanosMin(),
         o.reconnectGraceNanos(),
         o.learnIntervalNanosMax(),
-        o.deadRetentionNanos());
+        o.deadRetentionNanos(),
+        o.profiles(),
+        o.silenceNanosMax());
   }
 
   static ClientSpec udp(String id, int session) {

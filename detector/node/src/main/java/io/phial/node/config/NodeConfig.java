@@ -177,26 +177,6 @@ public record NodeConfig(
      * this is no common interval, and it exceeds the 60 to 600 s of load balancers.
      */
     public static final Duration IDLE_TIMEOUT = Duration.ofSeconds(620);
-
-    /** Creates settings that allow no other origin. */
-    public Http(
-        int port,
-        int tlsPort,
-        int connectionsMax,
-        Duration idleTimeout,
-        Duration queryTimeout,
-        int eventReadersMax,
-        Duration eventKeepAlive) {
-      this(
-          port,
-          tlsPort,
-          connectionsMax,
-          idleTimeout,
-          queryTimeout,
-          eventReadersMax,
-          eventKeepAlive,
-          List.of());
-    }
   }
 
   /**
@@ -279,11 +259,6 @@ public record NodeConfig(
     /** Longest retry delay sent to a client. */
     public Duration retryAfterMax() {
       return Duration.ofSeconds(60);
-    }
-
-    /** How many deferred clients are remembered. */
-    public int sentAwayMax() {
-      return DerivedLimits.tableSize(100_000);
     }
 
     /** Tasks that may wait for one event loop. */

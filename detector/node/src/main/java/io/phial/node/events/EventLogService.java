@@ -1,6 +1,7 @@
 package io.phial.node.events;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.Nanos;
 import io.phial.core.owner.Takeover;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
@@ -62,6 +63,7 @@ public final class EventLogService {
   private long flushedNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(GATHER_MILLIS);
   private boolean isReadDue;
   private boolean hasJoined;
+  private long tickedNanos = System.nanoTime();
   private int storeMembers;
 
   /** Creates the service without starting it. */
@@ -265,7 +267,10 @@ public final class EventLogService {
       nodes.reconcile(now.members(), System.nanoTime(), System.currentTimeMillis());
     }
 
-    repair.tick(isUsable && !now.impaired() && !isPartial(false));
+    // After a stall, this node may judge clients that have long had another owner.
+    boolean hasStalled = System.nanoTime() - tickedNanos > 2 * TICK_MILLIS * Nanos.MILLI;
+    tickedNanos = System.nanoTime();
+    repair.tick(isUsable && !hasStalled && !now.impaired() && !isPartial(false));
   }
 
   private boolean isCoordinator() {

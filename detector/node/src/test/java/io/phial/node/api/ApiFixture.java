@@ -16,13 +16,21 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Runs the API on a free loopback port. */
 public final class ApiFixture implements AutoCloseable {
   static final NodeConfig.Http SETTINGS =
       new NodeConfig.Http(
-          0, -1, 64, Duration.ofSeconds(30), Duration.ofSeconds(20), 2, Duration.ofMillis(100));
+          0,
+          -1,
+          64,
+          Duration.ofSeconds(30),
+          Duration.ofSeconds(20),
+          2,
+          Duration.ofMillis(100),
+          List.of());
 
   final FakeQueries queries = new FakeQueries();
   static final int EVENTS = 128;

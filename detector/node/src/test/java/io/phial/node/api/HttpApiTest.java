@@ -247,7 +247,14 @@ class HttpApiTest {
   void shouldAnswer503WhenTheNodeIsSilent() throws Exception {
     NodeConfig.Http impatient =
         new NodeConfig.Http(
-            0, -1, 64, Duration.ofSeconds(30), Duration.ofMillis(300), 2, Duration.ofSeconds(5));
+            0,
+            -1,
+            64,
+            Duration.ofSeconds(30),
+            Duration.ofMillis(300),
+            2,
+            Duration.ofSeconds(5),
+            List.of());
     try (ApiFixture silent = new ApiFixture(impatient)) {
       silent.queries.isSilent = true;
 

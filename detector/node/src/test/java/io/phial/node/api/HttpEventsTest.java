@@ -16,6 +16,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -296,7 +297,14 @@ class HttpEventsTest {
   void shouldCloseTheIdleConnectionForOneMore() throws Exception {
     NodeConfig.Http few =
         new NodeConfig.Http(
-            0, -1, 1, Duration.ofSeconds(30), Duration.ofSeconds(1), 2, Duration.ofSeconds(5));
+            0,
+            -1,
+            1,
+            Duration.ofSeconds(30),
+            Duration.ofSeconds(1),
+            2,
+            Duration.ofSeconds(5),
+            List.of());
     try (ApiFixture small = new ApiFixture(few)) {
       try (Socket idle = new Socket(InetAddress.getLoopbackAddress(), small.port)) {
         until(() -> small.gauge("phial.http.connections") == 1);
