@@ -28,8 +28,10 @@ import io.phial.core.wire.Tickets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntConsumer;
 import java.util.random.RandomGenerator;
@@ -137,6 +139,10 @@ public final class Owner {
   private final ArrayDeque<Delivery> queued = new ArrayDeque<>();
   private final ArrayDeque<VerdictChange> verdicts = new ArrayDeque<>();
   private final Set<String> changed = new LinkedHashSet<>();
+
+  /** The clients of the statements that are not yet queued for the store, by number. */
+  private final Map<Long, String> unsavedStatements = new LinkedHashMap<>();
+
   private final IntConsumer markChanged;
   private final int[] batchRows = new int[BEATS_PER_BATCH];
   private final int[] batchSessions = new int[BEATS_PER_BATCH];
@@ -216,8 +222,8 @@ public final class Owner {
     row = mayNeedStore ? reports.rowOf(report.from()) : Shard.NONE;
     if (row != Shard.NONE && (isStatement(report) || hasWoken || shard.jobs().contains(row))) {
       shard.jobs().takeUnsaved(markChanged);
-      changed.remove(shard.id(row));
-      actions.save(record(row, nowNanos), confirmations.add(delivery, reply, nowNanos));
+      unsavedStatements.put(confirmations.add(delivery, reply, nowNanos), shard.id(row));
+      saveChanges(nowNanos);
       confirm(nowNanos);
     } else {
       answer(delivery, reply);
@@ -312,7 +318,7 @@ public final class Owner {
   public void onTick(long lagNanos, long nowNanos) {
     if (nowNanos - tickNanos > FENCE_NANOS) {
       fencedUntilNanos = nowNanos + FENCE_NANOS;
-      confirmations.onStall(nowNanos);
+      confirmations.onStall(fencedUntilNanos);
     }
     tickNanos = nowNanos;
     isMissingReports = lagNanos > HOLD_NANOS_MAX;
@@ -396,9 +402,18 @@ public final class Owner {
   private void publishAndSave(long nowNanos) {
     publishVerdicts(nowNanos);
     shard.jobs().takeUnsaved(markChanged);
-    if (changed.isEmpty()) {
+    if (changed.isEmpty() && unsavedStatements.isEmpty()) {
       return;
     }
+    unsavedStatements.forEach(
+        (number, id) -> {
+          int row = shard.rowOf(id);
+          changed.remove(id);
+          if (row != Shard.NONE) {
+            actions.save(record(row, nowNanos), number);
+          }
+        });
+    unsavedStatements.clear();
     for (String id : changed) {
       int row = shard.rowOf(id);
       if (row != Shard.NONE && !id.startsWith(ClientIds.ANONYMOUS_PREFIX)) {

@@ -32,8 +32,10 @@ class FailureTimingTest {
     f.pass(5_000);
     f.kill(f.n1);
     f.pass(5_000);
+    int saves = f.n1.saves;
     f.n1.isFrozen = false;
     f.pass(100);
+    assertThat(f.n1.saves).isEqualTo(saves);
     f.n1.takeover.releaseAll();
     f.pass(5_000);
     assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
