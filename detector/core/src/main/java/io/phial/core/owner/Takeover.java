@@ -45,6 +45,9 @@ public final class Takeover {
   private static final long RETRY_NANOS = 500 * MILLI;
   private static final int RECORDS_PER_TASK = 256;
 
+  /** A job that was late before its owner failed gets this long to repeat a beat. */
+  private static final long JOB_RETRY_MILLIS = 3_000;
+
   /** Fewer records than this need only a part of the spread. */
   private static final int SPREAD_RECORDS = 1_000;
 
@@ -75,15 +78,19 @@ public final class Takeover {
       Set<String> handedOver, Set<String> running, long outageNanos, long spreadNanos) {
     /** Returns the part of a client's silence that the takeover does not excuse. */
     long silenceMillis(ClientRecord stored, Verdict verdict, long epochMillis) {
-      // Without a handover, the record's silence may be from an earlier move.
-      boolean isHandedOver = stored.silenceMillis() > 0 && handedOver.contains(stored.home());
-      if (stored.spec().isJob()) {
-        return isHandedOver ? stored.silenceMillis() : 0;
-      }
+      // Without a handover, the record's silence may be from an earlier move. But a node that
+      // stops may be gone before it has answered.
+      boolean hasStopped = outageNanos == 0 && !running.contains(stored.home());
+      boolean isHandedOver =
+          stored.silenceMillis() > 0 && (hasStopped || handedOver.contains(stored.home()));
       long lastMillis = Math.max(stored.lastSeenEpochMillis(), stored.quietUntilEpochMillis());
       long millis = Math.max(0, epochMillis - lastMillis);
       // A beat of a SUSPECT client would have changed its record.
-      return isHandedOver || (verdict == Verdict.SUSPECT && outageNanos > 0)
+      boolean wasSuspect = verdict == Verdict.SUSPECT && outageNanos > 0;
+      if (stored.spec().isJob()) {
+        return isHandedOver ? stored.silenceMillis() : wasSuspect ? millis + JOB_RETRY_MILLIS : 0;
+      }
+      return isHandedOver || wasSuspect
           ? millis
           : Math.min(millis, Math.min(outageNanos, Shard.FAILOVER_USED_NANOS_MAX) / MILLI);
     }

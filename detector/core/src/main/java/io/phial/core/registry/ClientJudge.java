@@ -367,7 +367,7 @@ final class ClientJudge {
       // The node that judged the client or forwarded its beats is gone. Allow time to notice the
       // failure and to reconnect.
       grace += options.reconnectGraceNanos();
-      last = sight.countsFrom(last, interval);
+      last = unheard ? last : sight.countsFrom(last, interval);
     }
     long due;
     if (verdict == Verdict.SUSPECT) {

@@ -167,6 +167,19 @@ class FailureTimingTest {
   }
 
   @Test
+  void shouldNotWaitAnotherIntervalForAJobThatWasLateBeforeTheFailure() {
+    f.n3.request(http(job(udp(1))));
+    f.pass(29_000);
+    f.n1.isFrozen = true;
+    f.pass(5_000);
+    f.kill(f.n1);
+    f.pass(2_900);
+    assertThat(f.verdict()).isEqualTo(SUSPECT);
+    f.pass(200);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldNotRestartTheGraceOfAJobWhenItsSlotMovesAgain() {
     f.n3.request(http(udp(1).withSession(0, 8 * SECOND).withGrace(4 * SECOND)));
     f.pass(9_000);
