@@ -63,6 +63,10 @@ public final class EventLogService {
   private long flushedNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(GATHER_MILLIS);
   private boolean isReadDue;
   private boolean hasJoined;
+
+  /** This node has just stalled, so what it knows of the cluster and its clients may be old. */
+  private boolean isStalled;
+
   private long tickedNanos = System.nanoTime();
   private int storeMembers;
 
@@ -196,7 +200,8 @@ public final class EventLogService {
     // A starting node accepts clients before it has a bus. Keep those events queued, or the other
     // nodes would get them only from the log, after newer ones.
     hasJoined = hasJoined || store.isUsable();
-    if (outbox.flush(flushedNanos) && hasJoined && broadcast.flush(this::onSent)) {
+    isStalled = !outbox.flush(flushedNanos);
+    if (!isStalled && hasJoined && broadcast.flush(this::onSent)) {
       flushSoon();
     }
   }
@@ -270,7 +275,7 @@ public final class EventLogService {
     // After a stall, this node may judge clients that have long had another owner.
     boolean hasStalled = System.nanoTime() - tickedNanos > 2 * TICK_MILLIS * Nanos.MILLI;
     tickedNanos = System.nanoTime();
-    repair.tick(isUsable && !hasStalled && !now.impaired() && !isPartial(false));
+    repair.tick(isUsable && !isStalled && !hasStalled && !now.impaired() && !isPartial(false));
   }
 
   private boolean isCoordinator() {
