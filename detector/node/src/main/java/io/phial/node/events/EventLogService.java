@@ -1,7 +1,6 @@
 package io.phial.node.events;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.phial.core.Nanos;
 import io.phial.core.owner.Takeover;
 import io.phial.core.registry.Evidence;
 import io.phial.core.registry.PastVerdict;
@@ -67,7 +66,6 @@ public final class EventLogService {
   /** This node has just stalled, so what it knows of the cluster and its clients may be old. */
   private boolean isStalled;
 
-  private long tickedNanos = System.nanoTime();
   private int storeMembers;
 
   /** Creates the service without starting it. */
@@ -272,10 +270,7 @@ public final class EventLogService {
       nodes.reconcile(now.members(), System.nanoTime(), System.currentTimeMillis());
     }
 
-    // After a stall, this node may judge clients that have long had another owner.
-    boolean hasStalled = System.nanoTime() - tickedNanos > 2 * TICK_MILLIS * Nanos.MILLI;
-    tickedNanos = System.nanoTime();
-    repair.tick(isUsable && !isStalled && !hasStalled && !now.impaired() && !isPartial(false));
+    repair.tick(isUsable && !isStalled && !now.impaired() && !isPartial(false));
   }
 
   private boolean isCoordinator() {

@@ -173,9 +173,10 @@ class HttpIngressTest {
 
   @Test
   void shouldCountTheTokenCheckTowardsTheAgeOfARequest() throws Exception {
+    long before = sink.sinceNanos;
     Authenticator slow =
         (token, tls, host) -> {
-          sink.sinceNanos++;
+          sink.sinceNanos = before + 1;
           return vertx.timer(1).map(Rights.ALL);
         };
     port = ApiFixture.serve(vertx, ingress(), slow, metrics);
