@@ -1,5 +1,6 @@
 package io.phial.chaos.clients;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.phial.chaos.job.Scrape;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -179,6 +181,56 @@ class CostClaims {
           "%",
           100 * own / bareRate(cluster, List.of(compileReceiver(cluster.logs()))));
     }
+  }
+
+  @Test
+  void shouldForwardHttpBeatsCheaply(Claims claims) throws Exception {
+    Program.assumeInstalled("wrk");
+    double single = microsPerHttpBeat(claims, 1);
+    claims.atMost(
+        "processor time of an HTTP beat in a cluster of three, relative to a single node",
+        1.5,
+        "times",
+        microsPerHttpBeat(claims, 3) / single);
+  }
+
+  /** Sends all beats to the first node, and adds up the processor time of all nodes. */
+  private static double microsPerHttpBeat(Claims claims, int nodes) throws Exception {
+    ClusterSpec spec = ClusterSpec.defaults().withNodes(nodes).withSeed(claims.seed());
+    try (DemoCluster cluster =
+        new DemoCluster(
+            spec.withJvmArgs(BUSY_JVM)
+                .withSettings(List.of("events.print=false", "log.level=warn")))) {
+      cluster.start();
+      Path script = cluster.logs().resolve("beats.lua");
+      Files.writeString(
+          script,
+          """
+          local n = 0
+          function request()
+            n = (n + 1) % 10000
+            return wrk.format("PUT", "/v1/clients/c" .. n .. "/beat?interval=30s", nil, "")
+          end
+          """);
+      String url = "http://" + NodePorts.HOST + ":" + cluster.nodes().get(0).ports().http();
+      LongSupplier usedNanos =
+          () -> cluster.nodes().stream().mapToLong(node -> cpuTime(node.process()).toNanos()).sum();
+      wrk(script, url, "60s"); // warm up
+      long beforeNanos = usedNanos.getAsLong();
+      String report = wrk(script, url, "10s");
+      double micros =
+          (usedNanos.getAsLong() - beforeNanos) / 1e3 / find("(\\d+) requests in", report);
+      // Refusals would be cheaper.
+      assertFalse(report.contains("Non-2xx"), report);
+      claims.note(String.format(Locale.ROOT, "%d nodes: %.1f µs per beat", nodes, micros));
+      return micros;
+    }
+  }
+
+  private static String wrk(Path script, String url, String duration) throws Exception {
+    List<String> command =
+        List.of("wrk", "-t1", "-c32", "-d" + duration, "-s", script.toString(), url);
+    return Tool.attempt(Duration.ofMinutes(2), command).output();
   }
 
   private static double nodeRate(DemoCluster cluster, String mode) throws Exception {
