@@ -1,7 +1,8 @@
 package io.phial.node.routing;
 
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.internal.ThreadExecutorMap;
 import io.phial.core.routing.StallWatch;
-import io.vertx.core.internal.ContextInternal;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -16,17 +17,16 @@ final class InputAge {
   private final ThreadLocal<StallWatch> ofThread = ThreadLocal.withInitial(this::watchThisThread);
 
   private StallWatch watchThisThread() {
-    ContextInternal context = ContextInternal.current();
-    if (context == null || !context.nettyEventLoop().inEventLoop()) {
+    // Not the Vert.x context, which is absent while a datagram port is read.
+    EventExecutor loop = ThreadExecutorMap.currentExecutor();
+    if (loop == null) {
       return process;
     }
     StallWatch watch = new StallWatch(System.nanoTime());
     long nanos = StallWatch.TICK_NANOS / 2;
     var unused =
-        context
-            .nettyEventLoop()
-            .scheduleWithFixedDelay(
-                () -> watch.onTick(System.nanoTime()), nanos, nanos, TimeUnit.NANOSECONDS);
+        loop.scheduleWithFixedDelay(
+            () -> watch.onTick(System.nanoTime()), nanos, nanos, TimeUnit.NANOSECONDS);
     loops.add(watch);
     return watch;
   }
