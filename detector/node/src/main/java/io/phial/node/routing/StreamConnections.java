@@ -262,8 +262,11 @@ final class StreamConnections {
           receiver.accept(packet);
         }
       } catch (MalformedFrameException e) {
-        refused.increment();
-        var unused = channel.close();
+        // An unknown frame may come from a newer node.
+        if (e.kind() != MalformedFrameException.Kind.UNKNOWN) {
+          refused.increment();
+          var unused = channel.close();
+        }
       }
     }
 
