@@ -5,12 +5,9 @@ package io.phial.core.wire;
  * level, and a node may write it only once the view has that level.
  *
  * @param lowest 1 or more
- * @param highest {@code lowest} to {@value #LEVEL_MAX}
+ * @param highest {@code lowest} to 255
  */
 public record FormatLevels(int lowest, int highest) {
-  /** A level takes one byte. */
-  public static final int LEVEL_MAX = 255;
-
   /** The levels of this version. Neighbouring releases must have one in common. */
   public static final FormatLevels SUPPORTED = new FormatLevels(1, 1);
 
