@@ -39,6 +39,7 @@ final class UntrustedPool {
   private static final long CREDIT_NANOS_PER_SECOND = 10_000_000;
   private static final long OVERDRAFT_NANOS = 100_000_000;
   private static final int CREDITS_MAX = 4_096;
+  private static final long PROOF_NANOS = 10_000_000_000L;
   // Enough for a TLS handshake and a token.
   private static final int OPENING_TURNS = 6;
 
@@ -56,6 +57,10 @@ final class UntrustedPool {
   private final Map<String, NavigableSet<UntrustedConnection>> waiting = new LinkedHashMap<>();
   private final Map<String, TokenBucket> credits = new LinkedHashMap<>(16, 0.75f, true);
   private final Map<String, Long> bytesBySource = new HashMap<>();
+
+  /** When each address last proved a right, for those that did within {@link #PROOF_NANOS}. */
+  private final Map<String, Long> provedNanos = new HashMap<>();
+
   private long added;
   private long bytes;
   private int size;
@@ -190,11 +195,21 @@ final class UntrustedPool {
       }
     } finally {
       isServing = false;
-      backlog.report(this, waiting.size());
+      backlog.report(this, isKeepingClientsWaiting(nowNanos) ? waiting.size() : 0);
       if (!waiting.isEmpty()) {
         serveAfter(PAUSE_MILLIS, loop);
       }
     }
+  }
+
+  /** A backlog holds verdicts, so an address that only wastes our time must not count as one. */
+  private boolean isKeepingClientsWaiting(long nowNanos) {
+    provedNanos.values().removeIf(nanos -> nowNanos - nanos > PROOF_NANOS);
+    return waiting.keySet().stream()
+        .anyMatch(
+            source ->
+                provedNanos.containsKey(source)
+                    || creditOf(source, nowNanos).left(nowNanos) > CREDIT_NANOS / 2);
   }
 
   private @Nullable UntrustedConnection next(long nowNanos) {
@@ -234,6 +249,9 @@ final class UntrustedPool {
   }
 
   void refund(UntrustedConnection connection) {
+    if (provedNanos.size() < CREDITS_MAX) {
+      provedNanos.put(connection.source, System.nanoTime());
+    }
     time.spend((double) -connection.spentNanos);
     creditOf(connection.source, System.nanoTime()).spend((double) -connection.spentNanos);
   }

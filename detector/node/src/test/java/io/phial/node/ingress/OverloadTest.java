@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * A guarded TLS port that has more work than time. Words stand in for its work: "hello" is a
- * handshake that takes more than a slice, "token" starts a check that never ends, and "stall" stops
- * the event loop.
+ * handshake that takes more than a slice, "waste" is one that fails, "token" starts a check that
+ * never ends, and "stall" stops the event loop.
  */
 @Timeout(60)
 class OverloadTest {
@@ -104,6 +104,7 @@ class OverloadTest {
         LockSupport.parkNanos(30_000_000);
         guard.trust(channel, "");
       }
+      case "waste" -> LockSupport.parkNanos(30_000_000);
       case "token" -> guard.authenticate(channel, word, checked -> {});
       case "stall" -> stallEnds.join();
       case "timer" -> timer.begin();
@@ -193,6 +194,16 @@ class OverloadTest {
     Await.isTrue(() -> waitingNanos() > 50_000_000);
     stallEnds.complete(true);
     Await.until(this::waitingNanos, 0L);
+  }
+
+  @Test
+  void shouldReportNoBacklogForAnAddressThatOnlyWastesTime() throws Exception {
+    int flood = 30;
+    for (Socket socket : connect(flood)) {
+      send(socket, "waste");
+    }
+    Await.isTrue(() -> handled.size() >= 5 && waitingNanos() == 0);
+    assertThat(handled).hasSizeLessThan(flood - 1);
   }
 
   @Test
