@@ -42,10 +42,16 @@ final class RecordQueue {
     return dropped;
   }
 
-  /** Completes when the id's latest change is written; never, if the queue is cleared first. */
+  /**
+   * Completes when the id's latest change is written; never, if the queue is cleared first, or if
+   * half of it is awaited already.
+   */
   synchronized CompletableFuture<Void> whenWritten(String id) {
     if (!waiting.containsKey(id) && !underWay.containsKey(id)) {
       return CompletableFuture.completedFuture(null);
+    }
+    if (awaited.size() >= capacity / 2 + 1 && !awaited.containsKey(id)) {
+      return new CompletableFuture<>();
     }
     return (waiting.containsKey(id) ? awaited : awaitedUnderWay)
         .computeIfAbsent(id, key -> new CompletableFuture<>());

@@ -71,6 +71,15 @@ final class ClusterRecordQueueTest {
   }
 
   @Test
+  void shouldStayBoundedWhenEveryChangeIsAwaited() {
+    for (int i = 0; i < 20; i++) {
+      queue.offer("c" + i, put("c" + i, 1));
+      assertThat(queue.whenWritten("c" + i)).isNotDone();
+    }
+    assertThat(queue.size()).isEqualTo(3);
+  }
+
+  @Test
   void shouldNotTakeAnEarlierWriteForTheAwaitedOne() {
     queue.offer("a", put("a", 1));
     queue.take(1);
