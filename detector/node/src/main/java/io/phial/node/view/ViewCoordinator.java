@@ -146,6 +146,9 @@ public final class ViewCoordinator extends VerticleBase {
 
   /** Runs periodic work. Call only on the coordinator's event loop. */
   public void step() {
+    long now = clock.getAsLong();
+    gossip.get().ids(MemberState.DEAD).forEach(node -> deadNanos.put(node, now));
+    deadNanos.values().removeIf(at -> now - at >= REJOIN_NANOS);
     if (isReadDue()) {
       read();
     } else {
@@ -462,12 +465,11 @@ public final class ViewCoordinator extends VerticleBase {
     }
     TreeMap<String, NodeInfo> wanted = new TreeMap<>();
     long now = clock.getAsLong();
-    deadNanos.values().removeIf(at -> now - at >= REJOIN_NANOS);
     for (Member member : members) {
       NodeInfo known = before.remove(member.node().id());
       switch (member.state()) {
         case ALIVE -> {
-          if (known != null || !isRejoining(member.node().id())) {
+          if (!isRejoining(member.node().id())) {
             wanted.put(member.node().id(), member.node());
           }
         }
@@ -476,8 +478,7 @@ public final class ViewCoordinator extends VerticleBase {
             wanted.put(known.id(), known);
           }
         }
-        case DEAD -> deadNanos.put(member.node().id(), now);
-        case LEFT -> {}
+        case DEAD, LEFT -> {}
       }
     }
     if (!waiting) {

@@ -107,6 +107,23 @@ class ViewCoordinatorTest {
   }
 
   @Test
+  void shouldMoveTheSlotsOfANodeThatIsBackBeforeTheStoreAnswers() {
+    ViewCoordinator viewCoordinator = viewCoordinator("n1");
+    GossipLoop.Snapshot both =
+        sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
+    gossip = both;
+    pass(viewCoordinator);
+    store.away = true;
+    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.DEAD));
+    pass(viewCoordinator);
+    store.away = false;
+    store.memberIds = Set.of("n1");
+    gossip = both;
+    pass(viewCoordinator);
+    assertThat(nodes()).containsExactly("n1");
+  }
+
+  @Test
   void shouldReuseTheViewAfterItsDeathWhenAllNodesShareTheStore() {
     SlotOwners slots = new SlotOwners("n2");
     ViewCoordinator viewCoordinator =
