@@ -1,7 +1,5 @@
 package io.phial.node.routing;
 
-import static io.phial.core.Nanos.MILLI;
-
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.wire.IntervalCode;
@@ -16,10 +14,11 @@ import java.util.concurrent.atomic.LongAdder;
  * <p>An entry is valid for only a few beats. A client can switch nodes, get a newer interval there
  * and return. A stale entry would then give it an interval that the owner does not expect.
  */
-final class PendingIntervals {
+public final class PendingIntervals {
   private static final int SESSIONS_MAX = 1 << 16;
   private static final int BEATS_MAX = 4;
   private static final int SEQUENCE_MASK = 0xFFFF;
+  private static final long MILLI = 1_000_000L;
   // Delivery waits for the next beat, which can be a full interval away.
   private static final long KEEP_NANOS = 2 * IntervalCode.MILLIS_MAX * MILLI;
 
@@ -35,8 +34,11 @@ final class PendingIntervals {
         .register(meters);
   }
 
+  /** Creates an empty table. */
+  public PendingIntervals() {}
+
   /** Stores the interval that the owner chose for the beat with this sequence number. */
-  void put(int session, int sequence, int millis, long nowNanos) {
+  public void put(int session, int sequence, int millis, long nowNanos) {
     if (waiting.size() < SESSIONS_MAX) {
       waiting.put(session, new Told(sequence, millis, nowNanos));
     } else {
@@ -45,7 +47,7 @@ final class PendingIntervals {
   }
 
   /** Removes and returns the interval for this beat's ack, in milliseconds; 0 for none. */
-  int take(int session, int sequence) {
+  public int take(int session, int sequence) {
     if (waiting.isEmpty()) {
       return 0;
     }
@@ -58,12 +60,12 @@ final class PendingIntervals {
   }
 
   /** Removes the entry of a client that registered again and got its interval that way. */
-  void remove(int session) {
+  public void remove(int session) {
     waiting.remove(session);
   }
 
   /** Removes expired entries. */
-  void sweep(long nowNanos) {
+  public void sweep(long nowNanos) {
     waiting.values().removeIf(told -> nowNanos - told.atNanos() > KEEP_NANOS);
   }
 }
