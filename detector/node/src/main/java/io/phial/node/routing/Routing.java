@@ -155,7 +155,8 @@ public final class Routing implements ReportSink {
           meters.counter("phial.routing", "outcome", outcome.name().toLowerCase(Locale.ROOT)));
     }
     Gauge.builder("phial.routing.requests.waiting", this::requestsWaiting).register(meters);
-    Gauge.builder("phial.verdicts.held.seconds", () -> (double) heldNanos() / SECOND)
+    Gauge.builder("phial.verdicts.held", () -> (double) heldNanos() / SECOND)
+        .baseUnit("seconds")
         .register(meters);
     reregistrations.meter(meters);
     intervals.meter(meters);
