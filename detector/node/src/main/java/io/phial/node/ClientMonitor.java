@@ -180,6 +180,7 @@ final class ClientMonitor {
 
   private void onRestored(boolean any) {
     if (any) {
+      routing.reload(); // at once, so that this node never starts with a list that seems whole
       bus.publish(RESTORED, Buffer.buffer(config.node().id()));
     }
 

@@ -123,7 +123,7 @@ public final class Owner {
     FOREIGN,
     /** Its records are on their way. Reports wait for them, in order. */
     LOADING,
-    /** The store is away. Reports are applied, but a client may be missing. */
+    /** The store is away or has more records. Reports are applied, but a client may be missing. */
     INCOMPLETE,
     /** All its clients are listed. */
     OWNED

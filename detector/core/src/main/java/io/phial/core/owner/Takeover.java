@@ -247,6 +247,8 @@ public final class Takeover {
         && loads.values().stream().allMatch(load -> load.isFirst || load.isReading)) {
       Load load = new Load((BitSet) owned.clone(), nowNanos);
       load.isFirst = false;
+      // Until then, a client that is not found may still exist.
+      setSlots(withoutFirstLoads(owned), SlotState.INCOMPLETE);
       loads.put(++lastLoad, load);
     }
   }
@@ -326,9 +328,7 @@ public final class Takeover {
             load.outageNanos,
             spreadNanos / SPREAD_RECORDS * Math.min(count, SPREAD_RECORDS));
     // While a first load is pending, an earlier read could hide its newer records.
-    loads.values().stream()
-        .filter(other -> other.isFirst)
-        .forEach(other -> load.slots.andNot(other.slots));
+    load.slots.and(withoutFirstLoads(owned));
     byShard.forEach(
         (shard, all) -> {
           for (int from = 0; from < all.size(); from += RECORDS_PER_TASK) {
@@ -387,6 +387,12 @@ public final class Takeover {
     }
     ClientRecord record = stored.with(verdict, history, statedMillis, silenceMillis);
     owner.restore(record, isUnpublished ? published : null, source.spreadNanos, nowNanos);
+  }
+
+  private BitSet withoutFirstLoads(BitSet slots) {
+    BitSet rest = (BitSet) slots.clone();
+    loads.values().stream().filter(load -> load.isFirst).forEach(load -> rest.andNot(load.slots));
+    return rest;
   }
 
   private void setSlots(BitSet slots, SlotState state) {

@@ -263,8 +263,13 @@ class TakeoverTest {
     for (String id : List.of(ID, other)) {
       f.records.put(id, new ClientRecord(udp(id, 1), "n2", SUSPECT, 1, new byte[0]));
     }
+    f.store = ClusterFixture.Store.SLOW;
     f.n1.takeover.reload(f.now);
     f.pass(100);
+    assertThat(f.n1.owner.isLoading()).isTrue();
+    f.store = ClusterFixture.Store.UP;
+    f.pass(100);
+    assertThat(f.n1.owner.isLoading()).isFalse();
     assertThat(f.verdicts()).containsExactly(ALIVE);
     assertThat(f.n1.verdict(other)).isEqualTo(UNKNOWN);
   }
