@@ -84,37 +84,6 @@ public record Profile(
         loadPriority);
   }
 
-  /** Creates a profile that any client may name and that allows every schedule. */
-  public Profile(
-      String name,
-      long intervalNanosMin,
-      long intervalNanosMax,
-      long detectionNanos,
-      double suspectPhi,
-      double deadPhi,
-      double missedBeatsMin,
-      long silenceNanosMin,
-      long backgroundNanos,
-      int payloadBytesMax,
-      int loadPriority,
-      List<String> idPrefixes) {
-    this(
-        name,
-        intervalNanosMin,
-        intervalNanosMax,
-        detectionNanos,
-        suspectPhi,
-        deadPhi,
-        missedBeatsMin,
-        silenceNanosMin,
-        backgroundNanos,
-        payloadBytesMax,
-        loadPriority,
-        idPrefixes,
-        SILENCE_NANOS_MAX,
-        false);
-  }
-
   /** Returns whether the text is a valid profile name. */
   public static boolean isName(String text) {
     return ClientTraits.isProfile(text);

@@ -60,7 +60,20 @@ final class ClusterFixture {
 
   private static final Profile ADAPTIVE =
       new Profile(
-          "adaptive", SECOND / 2, 10 * SECOND, 6 * SECOND, 4, 8, 4, SECOND, 0, 64, 1, List.of());
+          "adaptive",
+          SECOND / 2,
+          10 * SECOND,
+          6 * SECOND,
+          4,
+          8,
+          4,
+          SECOND,
+          0,
+          64,
+          1,
+          List.of(),
+          2 * ClientSpec.JOB_NANOS_MAX,
+          false);
   private static final ShardOptions OPTIONS =
       ShardOptions.defaults().withProfiles(List.of(ADAPTIVE));
 

@@ -15,7 +15,21 @@ import org.junit.jupiter.api.Test;
 /** Tests a client that accepts interval changes, on a path that loses beats and replies. */
 class IntervalAdjusterTest {
   private static final Profile SERVICE =
-      new Profile("s", SECOND / 10, 20 * SECOND, 6 * SECOND, 4, 8, 4, SECOND, 0, 64, 1, List.of());
+      new Profile(
+          "s",
+          SECOND / 10,
+          20 * SECOND,
+          6 * SECOND,
+          4,
+          8,
+          4,
+          SECOND,
+          0,
+          64,
+          1,
+          List.of(),
+          2 * ClientSpec.JOB_NANOS_MAX,
+          false);
   private static final IntervalPreferences FOLLOWS =
       new IntervalPreferences(true, true, 0, false, 0);
 

@@ -57,7 +57,20 @@ class OverloadTrackerTest {
   private double[] mostSteps(int loadPriority, boolean waits) {
     Profile profile =
         new Profile(
-            "p", SECOND, 7_200 * SECOND, 0, 4, 8, 4, SECOND, 0, 64, loadPriority, List.of());
+            "p",
+            SECOND,
+            7_200 * SECOND,
+            0,
+            4,
+            8,
+            4,
+            SECOND,
+            0,
+            64,
+            loadPriority,
+            List.of(),
+            2 * ClientSpec.JOB_NANOS_MAX,
+            false);
     ShardFixture f = new ShardFixture(ShardFixture.OPTIONS.withProfiles(List.of(profile)), 0);
     PriorityQueue<Beater> fleet = new PriorityQueue<>(Comparator.comparing(Beater::nextNanos));
     for (int i = 0; i < CLIENTS; i++) {

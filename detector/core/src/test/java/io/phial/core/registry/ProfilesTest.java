@@ -22,7 +22,9 @@ class ProfilesTest {
         120 * SECOND,
         64,
         0,
-        ids);
+        ids,
+        2 * ClientSpec.JOB_NANOS_MAX,
+        false);
   }
 
   @Test
