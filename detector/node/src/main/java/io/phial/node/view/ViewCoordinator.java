@@ -434,7 +434,8 @@ public final class ViewCoordinator extends VerticleBase {
       if (member.node().id().equals(slotOwners.selfId())) {
         return member.state() == MemberState.ALIVE ? rank : -1;
       }
-      rank += member.state() == MemberState.ALIVE ? 1 : 0;
+      // A node that is not yet back in the store cannot write, so nobody waits for it.
+      rank += member.state() == MemberState.ALIVE && !isRejoining(member.node().id()) ? 1 : 0;
     }
     return -1;
   }

@@ -108,19 +108,20 @@ class ViewCoordinatorTest {
 
   @Test
   void shouldMoveTheSlotsOfANodeThatIsBackBeforeTheStoreAnswers() {
-    ViewCoordinator viewCoordinator = viewCoordinator("n1");
+    store.view = ShardsFixture.view("n1", "n2");
+    ViewCoordinator viewCoordinator = viewCoordinator("n2");
     GossipLoop.Snapshot both =
         sees(member("n1", MemberState.ALIVE), member("n2", MemberState.ALIVE));
     gossip = both;
     pass(viewCoordinator);
     store.away = true;
-    gossip = sees(member("n1", MemberState.ALIVE), member("n2", MemberState.DEAD));
+    gossip = sees(member("n1", MemberState.DEAD), member("n2", MemberState.ALIVE));
     pass(viewCoordinator);
     store.away = false;
-    store.memberIds = Set.of("n1");
+    store.memberIds = Set.of("n2");
     gossip = both;
     pass(viewCoordinator);
-    assertThat(nodes()).containsExactly("n1");
+    assertThat(nodes()).containsExactly("n2");
   }
 
   @Test
