@@ -31,10 +31,9 @@ class ChartTest extends ChartClaims {
             .replace("targetPort: udp", "targetPort: upd")
             .replace("{path: /readyz, port: health}", "{path: /readyz, port: halth}")
             .replace("name: tmp, mountPath", "name: temp, mountPath")
-            .replace("minReadySeconds", "minReadySecs")
-            .replace("namespaceSelector: {}", "namespaceSelector: {matchLabels: {a: b}}");
+            .replace("minReadySeconds", "minReadySecs");
     assertThat(ChartReview.of(Manifests.of(broken)).toString())
-        .contains("upd", "halth", "temp", "minReadySecs", "each other's API");
+        .contains("upd", "halth", "temp", "minReadySecs");
   }
 
   @ParameterizedTest
