@@ -114,6 +114,9 @@ public final class Router {
 
     boolean isHeld;
 
+    /** Introduces the connection whose end this request reports. */
+    @Nullable Delivery reopening;
+
     Request(Delivery delivery, @Nullable String addressee, Consumer<Reply> handler) {
       this.delivery = delivery;
       this.addressee = addressee;
@@ -152,6 +155,7 @@ public final class Router {
   private long lastRequest;
   private long retryNanos;
   private long tickNanos;
+  private long movedNanos;
 
   /**
    * Creates a router without a view.
@@ -285,6 +289,8 @@ public final class Router {
    */
   public void request(Report report, long waitedNanos, Consumer<Reply> handler, long nowNanos) {
     RoutedConnection connection = connections.of(report.from());
+    Delivery reopening =
+        report instanceof Report.Closed && connection != null ? reopening(connection) : null;
     track(connection, report, nowNanos - waitedNanos);
     if (report instanceof Report.Closed && connection != null && connection.isReplaced()) {
       // A new owner would take it for the end of the client's present connection.
@@ -292,6 +298,7 @@ public final class Router {
       return;
     }
     Request request = newRequest(report, waitedNanos, null, handler, nowNanos);
+    request.reopening = reopening;
     Reply.Refused refusal = refusal(report, nowNanos);
     if (requests.size() >= requestsMax) {
       abandon(request, BUSY);
@@ -424,6 +431,10 @@ public final class Router {
   }
 
   private void transmit(Request request, long nowNanos) {
+    if (!request.isHeld && (request.wasSent || nowNanos - movedNanos < CONFIRMATION_NANOS)) {
+      // The last owner may not have saved the client, nor the next one have had its view in time.
+      repeatOpen(request.reopening, nowNanos);
+    }
     String node =
         request.addressee != null ? request.addressee : ownerOf(request.delivery.report());
     request.sentTo = !request.isHeld && offer(node, request.delivery, nowNanos) ? node : null;
@@ -445,6 +456,7 @@ public final class Router {
     }
     IntStream.range(0, Slots.COUNT).filter(slots).forEach(unannounced::set);
     connectionsToCheck = connections.bound();
+    movedNanos = nowNanos;
     retry(nowNanos);
   }
 
@@ -495,7 +507,7 @@ public final class Router {
     for (int left = REPEATED_OPENS_PER_TICK; left > 0 && connectionsToCheck > 0; ) {
       RoutedConnection connection = connections.at(--connectionsToCheck);
       if (connection != null && unannounced.get(Slots.slotOf(connection.spec().id()))) {
-        repeatOpen(connection, nowNanos);
+        repeatOpen(reopening(connection), nowNanos);
         left--;
       }
     }
@@ -504,13 +516,19 @@ public final class Router {
     }
   }
 
-  /** Carries the time of the connection's last beat. If it is lost, the next beat asks for it. */
-  private void repeatOpen(RoutedConnection connection, long nowNanos) {
+  /** Carries the time of the connection's last beat. Null while the client is quiet. */
+  private @Nullable Delivery reopening(RoutedConnection connection) {
     long openNanos = connection.beatAfterNanos();
-    if (openNanos >= 0) {
-      Report open = opening(connection, openNanos, true);
-      Delivery delivery = new Delivery(selfId, 0, open, connection.openedNanos + openNanos, 0);
-      offer(ownerOf(open), delivery, nowNanos);
+    long beatNanos = connection.openedNanos + openNanos;
+    return openNanos < 0
+        ? null
+        : new Delivery(selfId, 0, opening(connection, openNanos, true), beatNanos, 0);
+  }
+
+  /** If it is lost, the connection's next beat asks for it. */
+  private void repeatOpen(@Nullable Delivery reopening, long nowNanos) {
+    if (reopening != null) {
+      offer(ownerOf(reopening.report()), reopening, nowNanos);
     }
   }
 
@@ -570,7 +588,7 @@ public final class Router {
     } else if (reply instanceof Reply.Applied applied && applied.intervalMillis() > 0) {
       connection.listener.interval(connection.spec(), applied.intervalMillis());
     } else if (reply == Status.UNKNOWN) {
-      repeatOpen(connection, nowNanos);
+      repeatOpen(reopening(connection), nowNanos);
     } else if (reply == Status.REPLACED) {
       connection.onReplaced();
       connection.listener.replaced();

@@ -313,6 +313,18 @@ class ConnectionsTest {
   }
 
   @Test
+  void shouldReportAClientWhoseOwnerFailedBeforeSavingIt() {
+    Connection client = f.n3.connect(tcp(1));
+    f.n1.isFrozen = true;
+    f.records.clear();
+    f.everySecond(3, client::beat);
+    client.close();
+    f.kill(f.n1);
+    f.pass(12_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldReportAClientThatDiedWithItsAccessNode() {
     f.n3.connect(tcp(1));
     f.kill(f.n3);
