@@ -155,7 +155,6 @@ public final class Router {
   private long lastRequest;
   private long retryNanos;
   private long tickNanos;
-  private long movedNanos;
 
   /**
    * Creates a router without a view.
@@ -290,7 +289,11 @@ public final class Router {
   public void request(Report report, long waitedNanos, Consumer<Reply> handler, long nowNanos) {
     RoutedConnection connection = connections.of(report.from());
     Delivery reopening =
-        report instanceof Report.Closed && connection != null ? reopening(connection) : null;
+        report instanceof Report.Closed end
+                && end.cause() == Report.Closed.Cause.LOST
+                && connection != null
+            ? reopening(connection)
+            : null;
     track(connection, report, nowNanos - waitedNanos);
     if (report instanceof Report.Closed && connection != null && connection.isReplaced()) {
       // A new owner would take it for the end of the client's present connection.
@@ -431,10 +434,7 @@ public final class Router {
   }
 
   private void transmit(Request request, long nowNanos) {
-    if (!request.isHeld && (request.wasSent || nowNanos - movedNanos < CONFIRMATION_NANOS)) {
-      // The last owner may not have saved the client, nor the next one have had its view in time.
-      repeatOpen(request.reopening, nowNanos);
-    }
+
     String node =
         request.addressee != null ? request.addressee : ownerOf(request.delivery.report());
     request.sentTo = !request.isHeld && offer(node, request.delivery, nowNanos) ? node : null;
@@ -456,7 +456,7 @@ public final class Router {
     }
     IntStream.range(0, Slots.COUNT).filter(slots).forEach(unannounced::set);
     connectionsToCheck = connections.bound();
-    movedNanos = nowNanos;
+
     retry(nowNanos);
   }
 
@@ -567,6 +567,13 @@ public final class Router {
     }
     if (answer.reply() == Status.NOT_NOW) {
       request.sentTo = null;
+      return;
+    }
+    if (answer.reply() == Status.UNKNOWN && request.reopening != null) {
+      // The last owner failed before it saved the client, so nobody else would report it.
+      repeatOpen(request.reopening, nowNanos);
+      request.reopening = null;
+      transmit(request, nowNanos);
       return;
     }
     requests.remove(answer.request());
