@@ -184,7 +184,7 @@ final class UntrustedPool {
         // The cap keeps class loading or a pause of the JVM from blocking newcomers for long.
         long spentNanos = Math.min(CREDIT_NANOS, System.nanoTime() - nowNanos);
         time.spend((double) spentNanos);
-        TokenBucket credit = creditOf(next.source, nowNanos);
+        TokenBucket credit = creditOf(next.source);
         if (credit.left(nowNanos) > -CREDIT_NANOS) {
           credit.spend((double) spentNanos);
         }
@@ -209,7 +209,7 @@ final class UntrustedPool {
         .anyMatch(
             source ->
                 provedNanos.containsKey(source)
-                    || creditOf(source, nowNanos).left(nowNanos) > CREDIT_NANOS / 2);
+                    || creditOf(source).left(nowNanos) > CREDIT_NANOS / 2);
   }
 
   private @Nullable UntrustedConnection next(long nowNanos) {
@@ -220,14 +220,14 @@ final class UntrustedPool {
       long extra = first.turns > 0 && first.turns < OPENING_TURNS ? CREDIT_NANOS : 0;
       if (shared > 0
           || (shared + OVERDRAFT_NANOS + extra > 0
-              && creditOf(first.source, nowNanos).left(nowNanos) + extra > 0)) {
+              && creditOf(first.source).left(nowNanos) + extra > 0)) {
         return takeTurn(first.source);
       }
     }
     return null;
   }
 
-  private TokenBucket creditOf(String source, long nowNanos) {
+  private TokenBucket creditOf(String source) {
     if (credits.size() > CREDITS_MAX) {
       credits.remove(credits.keySet().iterator().next());
     }
@@ -253,6 +253,6 @@ final class UntrustedPool {
       provedNanos.put(connection.source, System.nanoTime());
     }
     time.spend((double) -connection.spentNanos);
-    creditOf(connection.source, System.nanoTime()).spend((double) -connection.spentNanos);
+    creditOf(connection.source).spend((double) -connection.spentNanos);
   }
 }
