@@ -29,7 +29,7 @@ final class AnonymousQuota<T> {
     final TokenBucket arrivals;
     int open;
 
-    Share(int max, long nowNanos) {
+    Share(int max) {
       this.max = max;
       this.arrivals = new TokenBucket(max, max / REFILL_SECONDS);
     }
@@ -45,7 +45,7 @@ final class AnonymousQuota<T> {
   }
 
   AnonymousQuota(int connectionsMax, long nowNanos) {
-    this.total = new Share(Math.min(TOTAL_MAX, connectionsMax), nowNanos);
+    this.total = new Share(Math.min(TOTAL_MAX, connectionsMax));
   }
 
   /** Counts a registration or a recovery. Returns null if it is within the quota. */
@@ -54,7 +54,7 @@ final class AnonymousQuota<T> {
     if (!total.allows(more, nowNanos)) {
       return usedUp("node");
     }
-    Share own = bySource.computeIfAbsent(source, key -> new Share(PER_SOURCE_MAX, nowNanos));
+    Share own = bySource.computeIfAbsent(source, key -> new Share(PER_SOURCE_MAX));
     if (!own.allows(more, nowNanos)) {
       return usedUp("address");
     }
