@@ -44,7 +44,7 @@ final class AnonymousQuota<T> {
     }
   }
 
-  AnonymousQuota(int connectionsMax, long nowNanos) {
+  AnonymousQuota(int connectionsMax) {
     this.total = new Share(Math.min(TOTAL_MAX, connectionsMax));
   }
 

@@ -101,7 +101,7 @@ public final class TcpIngress {
     this.guard =
         new ConnectionGuard(
             vertx, authenticator, options.connectionsMax(), sockets.tlsWeight(), counters);
-    this.anonymous = new AnonymousQuota<>(guard.untrustedMax(), System.nanoTime());
+    this.anonymous = new AnonymousQuota<>(guard.untrustedMax());
     this.ports =
         new PlainAndTlsListener(
             vertx, sockets, options.host(), counters, guard, this::onConnection);

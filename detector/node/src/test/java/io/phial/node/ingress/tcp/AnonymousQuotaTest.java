@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class AnonymousQuotaTest {
   private static final long HOUR = 3_600_000_000_000L;
-  private final AnonymousQuota<Integer> quota = new AnonymousQuota<>(1_000, 0);
+  private final AnonymousQuota<Integer> quota = new AnonymousQuota<>(1_000);
 
   @Test
   void shouldLimitNumberAndRatePerAddress() {
