@@ -51,7 +51,8 @@ final class ClientJudge {
     this.cohorts = new CohortModels(profiles, clients);
     this.probes = new ProbeFailures(clients, this::lastArrivalNanos);
     this.commonCause =
-        new CommonCauseDelays(profiles, clients, CROWD_GRACES * options.reconnectGraceNanos());
+        new CommonCauseDelays(
+            profiles, clients, CROWD_GRACES * options.reconnectGraceNanos(), heldNanos);
     this.broker = new BrokerVisibility(CROWD_GRACES * options.reconnectGraceNanos());
     this.traces = new ClientTraces(clock, clients, this);
   }
@@ -256,7 +257,9 @@ final class ClientJudge {
     }
     long held = impaired ? HELD_TICKS * options.tickNanos() : 0;
     if (held <= 0 && verdict == Verdict.SUSPECT) {
-      held = commonCause.delayNanos(row, intervalNanos(row), lastArrivalNanos(row), localNanos);
+      held =
+          commonCause.delayNanos(
+              row, intervalNanos(row), lastArrivalNanos(row), heldNanos, localNanos);
     }
     if (held > 0) {
       records.deadline(row, localNanos + held);
@@ -326,6 +329,7 @@ final class ClientJudge {
     if (!waits) {
       Verdict to = anonymous ? Verdict.DEAD : Verdict.SUSPECT;
       change(row, to, Evidence.CONNECTION_CLOSED, reason, localNanos, nowNanos);
+      commonCause.onClosed(row, intervalNanos(row), localNanos);
     } else {
       // The client is already SUSPECT, so use the earlier of the two deadlines.
       long grace = localNanos + options.reconnectGraceNanos();

@@ -1,5 +1,6 @@
 package io.phial.core.registry;
 
+import io.phial.core.Nanos;
 import io.phial.core.wire.ClientIds;
 
 /**
@@ -11,6 +12,9 @@ final class CommonCauseDelays {
   /** Tenants are counted by hash. Two that share a counter count as one. */
   private static final int TENANTS = 256;
 
+  /** A client of a crowd waits for a busy node for at most this many pauses. */
+  private static final int PAUSES_MAX = 4;
+
   private final CommonCauseDetector detector;
   private final Profiles profiles;
   private final ClientTable clients;
@@ -19,7 +23,11 @@ final class CommonCauseDelays {
   /** SUSPECT clients by group and tenant. A group's counters are allocated on first use. */
   private final int[][] silent = new int[CommonCauseDetector.GROUPS][0];
 
-  CommonCauseDelays(Profiles profiles, ClientTable clients, long returnNanos) {
+  /** When a connection last closed as one of a crowd. */
+  private long crowdNanos;
+
+  CommonCauseDelays(Profiles profiles, ClientTable clients, long returnNanos, long longAgoNanos) {
+    this.crowdNanos = longAgoNanos;
     this.detector = new CommonCauseDetector(profiles);
     this.profiles = profiles;
     this.clients = clients;
@@ -47,19 +55,46 @@ final class CommonCauseDelays {
     }
   }
 
-  /** Returns how long DEAD has to wait because many others are silent too. */
-  long delayNanos(int row, long intervalNanos, long lastNanos, long localNanos) {
-    Profile profile = profiles.of(RowFlags.profile(clients.records().flags(row)));
-    long leftNanos = profile.silenceNanosMax() - (localNanos - lastNanos);
-    double missed = Math.max(1, profile.missedBeatsMin());
-    double intervals = Math.max(missed, (double) profile.silenceNanosMin() / intervalNanos);
+  /** A client has become SUSPECT because its connection closed. */
+  void onClosed(int row, long intervalNanos, long localNanos) {
+    int group = detector.group(cohort(row), clients.zone(row));
+    if (detector.isCrowd(group, intervalsUntilDead(row, intervalNanos))) {
+      crowdNanos = localNanos;
+    }
+  }
+
+  /**
+   * Returns how long DEAD has to wait because many others are silent too.
+   *
+   * @param behindNanos when the nodes were last behind with their input
+   */
+  long delayNanos(int row, long intervalNanos, long lastNanos, long behindNanos, long localNanos) {
+    long silenceNanos = localNanos - lastNanos;
+    long leftNanos = profile(row).silenceNanosMax() - silenceNanos;
     if (leftNanos <= 0 || isExempt(row)) {
       return 0;
     }
     long reconnectNanos = clients.is(row, RowFlags.CLOSED) ? returnNanos : 0;
+    // The last of a crowd have given up on a busy node and backed off, so no queue shows them.
+    long backoffNanos = behindNanos + reconnectNanos - localNanos;
+    if (backoffNanos > 0
+        && crowdNanos - lastNanos >= 0
+        && silenceNanos < intervalNanos + PAUSES_MAX * returnNanos) {
+      return Math.min(leftNanos, Math.min(backoffNanos, Nanos.SECOND));
+    }
+    double intervals = intervalsUntilDead(row, intervalNanos);
     return Math.min(
         leftNanos,
         detector.delayNanos(cohort(row), clients.zone(row), intervals, reconnectNanos, localNanos));
+  }
+
+  private Profile profile(int row) {
+    return profiles.of(RowFlags.profile(clients.records().flags(row)));
+  }
+
+  private double intervalsUntilDead(int row, long intervalNanos) {
+    double missed = Math.max(1, profile(row).missedBeatsMin());
+    return Math.max(missed, (double) profile(row).silenceNanosMin() / intervalNanos);
   }
 
   /** Returns the suffix for a silent client's reason; empty unless it has to wait. */

@@ -16,7 +16,7 @@ import java.util.Arrays;
  * likely. The group's DEAD verdicts are then rate-limited until the count falls to half the bound.
  * The Kubernetes node controller treats zones similarly. SUSPECT is never delayed. If the clients'
  * connections closed together, DEAD verdicts first pause entirely, because many clients need longer
- * to reconnect than one. The pause is repeated once if part of the crowd has returned during it.
+ * to reconnect than one.
  *
  * <p>Holds {@value #GROUPS} groups. All operations take constant time.
  */
@@ -40,8 +40,6 @@ final class CommonCauseDetector {
   // A throttled group still declares this share of its clients DEAD per second.
   private static final double DEAD_SHARE_PER_SECOND = 0.01;
   private static final double DEAD_PER_SECOND_MIN = 1;
-  // If this share of a crowd has reconnected, the rest is probably on its way.
-  private static final double RETURNED_SHARE_MIN = 0.1;
 
   // Per group: the share of live clients that are suspected by chance.
   private final double[] mistakenShare = new double[GROUPS];
@@ -51,8 +49,7 @@ final class CommonCauseDetector {
   private final long[] nextNanos = new long[GROUPS];
   private final boolean[] returning = new boolean[GROUPS];
   private final long[] returnedNanos = new long[GROUPS];
-  // The most clients that were silent during the first pause; 0 outside of it.
-  private final int[] crowd = new int[GROUPS];
+
   private long episodes;
   private long heldBack;
 
@@ -97,6 +94,11 @@ final class CommonCauseDetector {
     return SILENT_MIN + mu + DEVIATIONS * Math.sqrt(mu);
   }
 
+  /** Whether more clients of a group are silent than chance explains. */
+  boolean isCrowd(int group, double intervals) {
+    return silent[group] > bound(group, intervals);
+  }
+
   /** Updates and returns whether a group is throttled. */
   private boolean isSlowed(int group, double intervals, long nowNanos) {
     double bound = bound(group, intervals);
@@ -130,10 +132,6 @@ final class CommonCauseDetector {
     if (episodes > before) {
       returning[group] = true;
       returnedNanos[group] = nowNanos + returnNanos;
-      crowd[group] = returnNanos > 0 ? silent[group] : 0;
-    }
-    if (crowd[group] > 0 && returnNanos > 0) {
-      extendPause(group, returnNanos, nowNanos);
     }
     // Keep waiting even when only a few clients have yet to reconnect.
     returning[group] &= returnedNanos[group] - nowNanos > 0;
@@ -148,18 +146,6 @@ final class CommonCauseDetector {
     }
     spend(group, nowNanos);
     return 0;
-  }
-
-  // Handshakes and token checks can make a storm outlast the first pause.
-  private void extendPause(int group, long returnNanos, long nowNanos) {
-    crowd[group] = Math.max(crowd[group], silent[group]);
-    if (returnedNanos[group] - nowNanos <= 0) {
-      if (slowed[group] && silent[group] <= (1 - RETURNED_SHARE_MIN) * crowd[group]) {
-        returning[group] = true;
-        returnedNanos[group] += returnNanos;
-      }
-      crowd[group] = 0;
-    }
   }
 
   private void spend(int group, long nowNanos) {

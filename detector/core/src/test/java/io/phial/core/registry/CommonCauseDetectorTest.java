@@ -13,6 +13,7 @@ class CommonCauseDetectorTest {
   private static final int CLIENTS = 1_000;
   private final ShardFixture f = new ShardFixture();
   private final int[] rows = new int[CLIENTS];
+  private long holdNanos;
 
   private void fleet(String zoneA, String zoneB) {
     for (int n = 0; n < CLIENTS; n++) {
@@ -159,19 +160,39 @@ class CommonCauseDetectorTest {
   }
 
   @Test
-  void shouldWaitOnceMoreForACrowdThatIsStillReturning() {
+  void shouldWaitForTheLastOfACrowdThatABusyNodeKeptWaiting() {
+    closeWhileBehind(50);
+    halfBeats(14, n -> n >= 50);
+    halfBeats(10, n -> n >= 5);
+    holdNanos = 0;
+    halfBeats(11, n -> n >= 5);
+    assertThat(f.shard.count(DEAD)).isZero();
+    halfBeats(3, n -> n >= 2);
+    assertThat(f.shard.count(DEAD)).isEqualTo(2);
+  }
+
+  @Test
+  void shouldConvictTheLastOfACrowdAlthoughTheNodeStaysBusy() {
+    closeWhileBehind(50);
+    halfBeats(70, n -> n >= 2);
+    assertThat(f.shard.count(DEAD)).isEqualTo(2);
+  }
+
+  @Test
+  void shouldNotWaitForAFewClosedConnections() {
+    closeWhileBehind(2);
+    halfBeats(19, n -> n >= 2);
+    assertThat(f.shard.count(DEAD)).isEqualTo(2);
+  }
+
+  private void closeWhileBehind(int connections) {
     for (int n = 0; n < 100; n++) {
       rows[n] = f.register(ShardFixture.tcp("c" + n, false, SECOND));
     }
-    for (int n = 0; n < 50; n++) {
+    for (int n = 0; n < connections; n++) {
       f.shard.onClosed(rows[n], f.now);
     }
-    halfBeats(10, n -> n >= 50);
-    halfBeats(10, n -> n >= 40);
-    halfBeats(6, n -> n >= 30);
-    assertThat(f.shard.count(DEAD)).isZero();
-    halfBeats(5, n -> n >= 30);
-    assertThat(f.shard.count(DEAD)).isPositive();
+    holdNanos = 15 * SECOND;
   }
 
   @Test
@@ -190,6 +211,7 @@ class CommonCauseDetectorTest {
 
   private void halfBeats(int seconds, IntPredicate who) {
     for (int step = 0; step < 2 * seconds; step++) {
+      f.shard.holdVerdicts(holdNanos);
       f.pass(SECOND / 2);
       for (int n = 0; n < 100; n++) {
         if (who.test(n)) {
