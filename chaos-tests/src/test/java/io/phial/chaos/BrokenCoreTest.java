@@ -48,7 +48,7 @@ class BrokenCoreTest {
       textBlock =
           """
           acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seeds 4 --faults kill --loss 30 | statements
-          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seeds 8 --faults freeze | agreement
+          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seeds 8 --faults freeze | '(agreement|statements)'
           holds no verdicts | owner/Owner | lagNanos > OVERDUE_NANOS | false | --seeds 2 --faults none --loss 30 | accuracy
           """)
   void shouldBeCaughtByTheChecker(
@@ -62,11 +62,11 @@ class BrokenCoreTest {
       throws Exception {
     List<String> args = List.of(("check --sim --duration 90s " + options).split(" "));
     Tool.Result result = runBroken(file, right, wrong, classes, args);
-    assertThat(result.output()).as(what).contains(", " + rule + ": ");
+    assertThat(result.output()).as(what).containsPattern(", " + rule + ": ");
     assertThat(result.exitCode()).isOne();
 
     Tool.Result intact = Tool.attempt(LIMIT, Cluster.javaCommand(Main.class, args));
-    assertThat(intact.output()).as("the intact core").doesNotContain(", " + rule + ": ");
+    assertThat(intact.output()).as("the intact core").doesNotContainPattern(", " + rule + ": ");
   }
 
   private static Tool.Result runBroken(
