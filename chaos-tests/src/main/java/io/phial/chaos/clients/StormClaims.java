@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -144,6 +145,13 @@ public final class StormClaims {
             + suffix,
         "clients",
         sumOnSurvivors(cluster, DEAD) - dead);
+    for (DemoNode node : cluster.nodes().subList(0, KILLED)) {
+      try (Stream<String> log = Files.lines(cluster.logs().resolve(node.id() + ".log"))) {
+        log.filter(line -> line.matches(".* client verdict .* to=DEAD .*"))
+            .limit(5)
+            .forEach(claims::note);
+      }
+    }
     long alive = cluster.nodes().get(0).api().count("ALIVE").orElse(0);
     claims.none(
         "clients not ALIVE 90 s after a reconnect storm, including 200 bystanders" + suffix,
