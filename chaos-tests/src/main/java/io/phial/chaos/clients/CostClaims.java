@@ -28,6 +28,7 @@ import java.util.concurrent.Callable;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -186,51 +187,68 @@ class CostClaims {
   @Test
   void shouldForwardHttpBeatsCheaply(Claims claims) throws Exception {
     Program.assumeInstalled("wrk");
-    double single = microsPerHttpBeat(claims, 1);
-    claims.atMost(
-        "processor time of an HTTP beat in a cluster of three, relative to a single node",
-        1.5,
-        "times",
-        microsPerHttpBeat(claims, 3) / single);
+    ClusterSpec spec =
+        ClusterSpec.defaults()
+            .withSeed(claims.seed())
+            .withSettings(List.of("events.print=false", "log.level=warn"));
+    try (DemoCluster one = new DemoCluster(spec.withNodes(1));
+        DemoCluster three = new DemoCluster(spec.withNodes(3))) {
+      HttpLoad single = new HttpLoad(one);
+      HttpLoad cluster = new HttpLoad(three);
+      one.start();
+      three.start();
+      // The machine's speed drifts, so the two take turns. The first half warms up.
+      double[] ratios = new double[30];
+      for (int i = 0; i < ratios.length; i++) {
+        boolean isWarm = i >= ratios.length / 2;
+        double micros = single.microsPerBeat("1s", isWarm);
+        ratios[i] = cluster.microsPerBeat("2s", isWarm) / micros;
+        claims.note(
+            String.format(Locale.ROOT, "%.0f and %.0f µs per beat", micros, micros * ratios[i]));
+      }
+      claims.atMost(
+          "processor time of an HTTP beat in a cluster of three, relative to a single node",
+          1.5,
+          "times",
+          Claims.median(DoubleStream.of(ratios).skip(ratios.length / 2)));
+    }
   }
 
-  /** Sends all beats to the first node, and adds up the processor time of all nodes. */
-  private static double microsPerHttpBeat(Claims claims, int nodes) throws Exception {
-    ClusterSpec spec = ClusterSpec.defaults().withNodes(nodes).withSeed(claims.seed());
-    try (DemoCluster cluster =
-        new DemoCluster(
-            spec.withJvmArgs(BUSY_JVM)
-                .withSettings(List.of("events.print=false", "log.level=warn")))) {
-      cluster.start();
+  /** Sends the beats of 10,000 clients in turn to the first node. */
+  private static final class HttpLoad {
+    private final DemoCluster cluster;
+    private long sent;
+
+    HttpLoad(DemoCluster cluster) {
+      this.cluster = cluster;
+    }
+
+    /** Adds up the processor time of all nodes. */
+    double microsPerBeat(String duration, boolean isWarm) throws Exception {
       Path script = cluster.logs().resolve("beats.lua");
       Files.writeString(
           script,
           """
-          local n = 0
+          local n = %s
           function request()
-            n = (n + 1) % 10000
+            n = (n + 1) %% 10000
             return wrk.format("PUT", "/v1/clients/c" .. n .. "/beat?interval=30s", nil, "")
           end
-          """);
+          """
+              .formatted(sent));
       String url = "http://" + NodePorts.HOST + ":" + cluster.nodes().get(0).ports().http();
       LongSupplier usedNanos =
           () -> cluster.nodes().stream().mapToLong(node -> cpuTime(node.process()).toNanos()).sum();
-      wrk(script, url, "60s"); // warm up
       long beforeNanos = usedNanos.getAsLong();
-      String report = wrk(script, url, "10s");
-      double micros =
-          (usedNanos.getAsLong() - beforeNanos) / 1e3 / find("(\\d+) requests in", report);
+      List<String> wrk =
+          List.of("wrk", "-t1", "-c32", "-d" + duration, "-s", script.toString(), url);
+      String report = Tool.attempt(Duration.ofMinutes(2), wrk).output();
       // Refusals would be cheaper.
-      assertFalse(report.contains("Non-2xx"), report);
-      claims.note(String.format(Locale.ROOT, "%d nodes: %.1f µs per beat", nodes, micros));
-      return micros;
+      assertFalse(isWarm && report.contains("Non-2xx"), report);
+      long beats = find("(\\d+) requests in", report);
+      sent += beats;
+      return (usedNanos.getAsLong() - beforeNanos) / 1e3 / beats;
     }
-  }
-
-  private static String wrk(Path script, String url, String duration) throws Exception {
-    List<String> command =
-        List.of("wrk", "-t1", "-c32", "-d" + duration, "-s", script.toString(), url);
-    return Tool.attempt(Duration.ofMinutes(2), command).output();
   }
 
   private static double nodeRate(DemoCluster cluster, String mode) throws Exception {
