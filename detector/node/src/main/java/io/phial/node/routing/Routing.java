@@ -67,8 +67,8 @@ import org.slf4j.LoggerFactory;
 public final class Routing implements ReportSink {
   static final byte[] NO_PAYLOAD = {};
 
-  /** The least time between two flushes, so that requests and replies travel in batches. */
-  private static final long REQUEST_GAP_NANOS = 2 * MILLI;
+  /** The least time between two flushes, so that requests travel in batches. */
+  private static final long REQUEST_GAP_NANOS = 5 * MILLI;
 
   private static final long BEAT_GAP_NANOS = 10 * MILLI;
   private static final long SWEEP_MILLIS = 5_000;
@@ -345,7 +345,10 @@ public final class Routing implements ReportSink {
     locked(
         nowNanos -> {
           router.reply(node, message, nowNanos);
-          isFlushWanted |= !node.equals(selfId);
+          if (!node.equals(selfId)) {
+            // The replies to one batch come from several shards, and should share a packet.
+            wakeAt(nowNanos + MILLI);
+          }
         });
   }
 
