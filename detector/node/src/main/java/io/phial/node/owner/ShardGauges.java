@@ -5,9 +5,12 @@ import io.phial.core.registry.BeatStatistics;
 import io.phial.core.registry.Shard;
 import io.phial.core.registry.Verdict;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,17 +22,15 @@ final class ShardGauges {
 
   private volatile int sizeSeen;
   private volatile boolean isStoreAwaySeen;
-  private volatile long droppedSeen;
-  private volatile long heldBackSeen;
-  private volatile long commonCausesSeen;
-  private volatile long repeatedSeen;
+
   private volatile int loadStepsSeen;
   private volatile double busySeen;
-  private volatile long intervalsChangedSeen;
+
   private volatile BeatStatistics statisticsSeen = BeatStatistics.NONE;
   private volatile double beatsPerSecondSeen;
-  private volatile long tracesEvictedSeen;
+
   private final Map<Verdict, AtomicInteger> countsSeen = new EnumMap<>(Verdict.class);
+  private final Map<ToLongFunction<Owner>, AtomicLong> copies = new HashMap<>();
   private long secondNanos = System.nanoTime();
   private @Nullable EventLoopLoad load;
 
@@ -58,29 +59,9 @@ final class ShardGauges {
     return beatsPerSecondSeen;
   }
 
-  /** Requested traces that made room for others, updated every second. Thread-safe. */
-  long tracesEvictedSeen() {
-    return tracesEvictedSeen;
-  }
-
   /** Number of clients at the last tick. Thread-safe. */
   int sizeSeen() {
     return sizeSeen;
-  }
-
-  /** DEAD verdicts deferred for a common cause, as of the last tick. Thread-safe. */
-  long heldBackSeen() {
-    return heldBackSeen;
-  }
-
-  /** How often many clients fell silent together, as of the last tick. Thread-safe. */
-  long commonCausesSeen() {
-    return commonCausesSeen;
-  }
-
-  /** Datagrams rejected for a reused sequence number, as of the last tick. Thread-safe. */
-  long repeatedSeen() {
-    return repeatedSeen;
   }
 
   /** Overload level of this event loop. Thread-safe. */
@@ -91,11 +72,6 @@ final class ShardGauges {
   /** Fraction of the last second that this event loop was busy. Thread-safe. */
   double busySeen() {
     return busySeen;
-  }
-
-  /** Number of interval changes, updated every second. Thread-safe. */
-  long intervalsChangedSeen() {
-    return intervalsChangedSeen;
   }
 
   /** Makes the shard lengthen client intervals under overload. Call before the start. */
@@ -114,22 +90,20 @@ final class ShardGauges {
     return isStoreAwaySeen;
   }
 
-  /** Plain beats that the owner could not apply, as of the last tick. Thread-safe. */
-  long droppedSeen() {
-    return droppedSeen;
+  /** Returns a copy of a count, which every tick updates. Call before the start. */
+  AtomicLong copyOf(ToLongFunction<Owner> count) {
+    return copies.computeIfAbsent(count, key -> new AtomicLong());
   }
 
   void onTick(Owner owner) {
+    copies.forEach((count, copy) -> copy.lazySet(count.applyAsLong(owner)));
     Shard shard = owner.shard();
     isStoreAwaySeen = owner.isStoreAway();
-    droppedSeen = owner.dropped();
+
     sizeSeen = shard.size();
     for (Verdict verdict : VERDICTS) {
       counter(verdict).lazySet(shard.count(verdict));
     }
-    heldBackSeen = shard.deadHeldBack();
-    commonCausesSeen = shard.commonCauses();
-    repeatedSeen = shard.repeated();
   }
 
   void onSecond(Shard shard, long nowNanos) {
@@ -147,8 +121,7 @@ final class ShardGauges {
       loadStepsSeen = steps;
       busySeen = own.busy();
     }
-    intervalsChangedSeen = shard.pacing().changes();
-    tracesEvictedSeen = shard.traces().evicted();
+
     BeatStatistics statistics = shard.statistics();
     beatsPerSecondSeen =
         (statistics.beats() - statisticsSeen.beats()) * 1e9 / (nowNanos - secondNanos);

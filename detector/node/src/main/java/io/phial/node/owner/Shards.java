@@ -3,6 +3,7 @@ package io.phial.node.owner;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.phial.core.owner.Owner;
 import io.phial.core.placement.Slots;
 import io.phial.core.registry.BeatStatistics;
 import io.phial.core.registry.ClientRecord;
@@ -19,7 +20,9 @@ import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
 
 /** The shards of this node. A client's slot determines its shard, so no lookup is needed. */
 public final class Shards {
@@ -171,17 +174,7 @@ public final class Shards {
   }
 
   private void meter(MeterRegistry meters) {
-    FunctionCounter.builder(
-            "phial.reports.unapplied",
-            this,
-            c -> c.shards.stream().mapToLong(s -> s.gauges().droppedSeen()).sum())
-        .register(meters);
     meterVerdicts(meters);
-    FunctionCounter.builder(
-            "phial.traces.evicted",
-            this,
-            c -> c.shards.stream().mapToLong(s -> s.gauges().tracesEvictedSeen()).sum())
-        .register(meters);
     Gauge.builder("phial.clients", this, Shards::size).register(meters);
     Gauge.builder(
             "phial.load.steps",
@@ -193,26 +186,21 @@ public final class Shards {
             this,
             c -> c.shards.stream().mapToDouble(s -> s.gauges().busySeen()).max().orElse(0))
         .register(meters);
-    FunctionCounter.builder(
-            "phial.intervals.changed",
-            this,
-            c -> c.shards.stream().mapToLong(s -> s.gauges().intervalsChangedSeen()).sum())
+    sum("phial.reports.unapplied", Owner::dropped).register(meters);
+    sum("phial.traces.evicted", own -> own.shard().traces().evicted()).register(meters);
+    sum("phial.intervals.changed", own -> own.shard().pacing().changes()).register(meters);
+    sum("phial.beats.repeated", own -> own.shard().repeated()).register(meters);
+    sum("phial.verdicts.common.cause.episodes", own -> own.shard().commonCauses()).register(meters);
+    sum("phial.verdicts.common.cause.held", own -> own.shard().deadHeldBack()).register(meters);
+    sum("phial_table_full", own -> own.shard().zonesRefused())
+        .tag("table", "zones")
         .register(meters);
-    FunctionCounter.builder(
-            "phial.beats.repeated",
-            this,
-            c -> c.shards.stream().mapToLong(s -> s.gauges().repeatedSeen()).sum())
-        .register(meters);
-    FunctionCounter.builder(
-            "phial.verdicts.common.cause.episodes",
-            this,
-            c -> c.shards.stream().mapToLong(s -> s.gauges().commonCausesSeen()).sum())
-        .register(meters);
-    FunctionCounter.builder(
-            "phial.verdicts.common.cause.held",
-            this,
-            c -> c.shards.stream().mapToLong(s -> s.gauges().heldBackSeen()).sum())
-        .register(meters);
+  }
+
+  private FunctionCounter.Builder<Shards> sum(String name, ToLongFunction<Owner> count) {
+    List<AtomicLong> copies = shards.stream().map(shard -> shard.gauges().copyOf(count)).toList();
+    return FunctionCounter.builder(
+        name, this, all -> copies.stream().mapToLong(AtomicLong::get).sum());
   }
 
   /** Returns all shards. */
