@@ -44,10 +44,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The servers that receive sink, profiles, one for each protocol in use. Opens, drains and closes
- * them.
- */
+/** The servers that receive beats, one for each protocol in use. Opens, drains and closes them. */
 final class Ingresses {
   private static final Logger LOG = LoggerFactory.getLogger(Ingresses.class);
 
@@ -57,6 +54,10 @@ final class Ingresses {
   private static final Duration ASK = Duration.ofMillis(500);
   private static final long BEAT_GAP_NANOS = 2_000_000;
   private static final int OTHERS_MAX = 8;
+  private static final Duration TCP_IDLE = Duration.ofHours(25);
+  private static final int TCP_ERRORS_MAX = 8;
+  private static final int UDP_RETRY_MILLIS = 2_000;
+  private static final int UDP_UNSENT_BYTES_MAX = 1 << 20;
 
   /** The ratio of queued registrations to registrations in progress. */
   private static final int WAITING_PER_PENDING = 8;
@@ -298,29 +299,27 @@ final class Ingresses {
   }
 
   private TcpIngressOptions tcpOptions() {
-    TcpIngressOptions plain = TcpIngressOptions.of(bind, config.tcp().port());
     return new TcpIngressOptions(
-        plain.host(),
-        plain.port(),
+        bind,
+        config.tcp().port(),
         config.clients().connectionsMax(),
-        plain.idleMillisMax(),
+        TCP_IDLE.toMillis(),
         config.tcp().firstBeatTimeout().toMillis(),
-        plain.errorsMax(),
-        plain.beatGapNanosMin(),
+        TCP_ERRORS_MAX,
+        BEAT_GAP_NANOS,
         config.clients().redirect());
   }
 
   private UdpIngressOptions udpOptions() {
-    UdpIngressOptions datagrams = UdpIngressOptions.of(bind, config.udp().port());
     return new UdpIngressOptions(
-        datagrams.host(),
-        datagrams.port(),
+        bind,
+        config.udp().port(),
         config.udp().registrationsWaitingMax() / WAITING_PER_PENDING,
         config.udp().registrationsWaitingMax(),
         config.udp().registrationsPerSecondMax(),
-        datagrams.retryAfterMillis(),
+        UDP_RETRY_MILLIS,
         config.udp().receiveBufferBytes(),
-        datagrams.unsentBytesMax());
+        UDP_UNSENT_BYTES_MAX);
   }
 
   private WebSocketIngressOptions options(ClientProtocolSettings.WebSocket ws) {

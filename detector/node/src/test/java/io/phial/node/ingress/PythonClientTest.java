@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.ingress.udp.UdpIngress;
-import io.phial.node.ingress.udp.UdpIngressOptions;
 import io.vertx.core.Vertx;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -31,11 +30,10 @@ class PythonClientTest {
     Vertx vertx = Vertx.vertx();
     RecordingSink sink = new RecordingSink();
     UdpIngress ingress =
-        new UdpIngress(
-            UdpIngressOptions.of("127.0.0.1", 0),
+        OpenIngress.udp(
+            OpenIngress.udpOptions(0),
             SessionMasterSecret.of(new byte[16]),
             sink,
-            sink.profiles,
             new SimpleMeterRegistry());
     Await.completed(ingress.start(java.util.List.of(vertx.getOrCreateContext())));
     Process client =

@@ -9,9 +9,7 @@ import io.phial.core.registry.Transport;
 import io.phial.core.wire.Endpoint;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.ingress.tcp.TcpIngress;
-import io.phial.node.ingress.tcp.TcpIngressOptions;
 import io.phial.node.ingress.udp.UdpIngress;
-import io.phial.node.ingress.udp.UdpIngressOptions;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,10 +30,8 @@ class SdkIngressTest {
   /** One node's ingresses. */
   private final class Node {
     final RecordingSink sink = new RecordingSink();
-    final TcpIngress tcp =
-        new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, sink.profiles, meters);
-    final UdpIngress udp =
-        new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), SECRET, sink, sink.profiles, meters);
+    final TcpIngress tcp = OpenIngress.tcp(vertx, OpenIngress.tcpOptions(0), sink, meters);
+    final UdpIngress udp = OpenIngress.udp(OpenIngress.udpOptions(0), SECRET, sink, meters);
 
     void start() throws Exception {
       Await.completed(tcp.start());

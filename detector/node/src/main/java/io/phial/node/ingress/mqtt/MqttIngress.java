@@ -46,24 +46,6 @@ public final class MqttIngress {
   private @Nullable Context context;
   private final TimerOnDemand turns;
 
-  /** Creates an ingress without TLS or access control. Does not open the port. */
-  public MqttIngress(
-      Vertx vertx,
-      MqttIngressOptions options,
-      ReportSink sink,
-      ClientProfiles profiles,
-      MeterRegistry meters) {
-    this(
-        vertx,
-        options,
-        ServerSocketSetup.plain(),
-        ClientProtocolSettings.OFF,
-        Authenticator.OPEN,
-        sink,
-        profiles,
-        meters);
-  }
-
   /**
    * Creates the ingress without opening its ports.
    *

@@ -59,24 +59,6 @@ public final class TcpIngress {
   private long sweepTimer = -1;
   private final TimerOnDemand turns;
 
-  /** Creates an ingress without TLS or access control. Does not open the port. */
-  public TcpIngress(
-      Vertx vertx,
-      TcpIngressOptions options,
-      ReportSink sink,
-      ClientProfiles profiles,
-      MeterRegistry meters) {
-    this(
-        vertx,
-        options,
-        ServerSocketSetup.plain(),
-        ClientProtocolSettings.OFF,
-        Authenticator.OPEN,
-        sink,
-        profiles,
-        meters);
-  }
-
   /**
    * Creates the ingress without opening its ports.
    *

@@ -3,12 +3,10 @@ package io.phial.node.ingress.udp;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.phial.core.placement.Slots;
-import io.phial.core.wire.SessionMasterSecret;
 import io.phial.core.wire.SignedRegistration;
 import io.phial.node.datagram.DatagramPort;
 import io.phial.node.datagram.KernelDrops;
 import io.phial.node.datagram.PortOptions;
-import io.phial.node.ingress.ClientProfiles;
 import io.phial.node.ingress.IngressCounters;
 import io.phial.node.routing.ReportSink;
 import io.vertx.core.Context;
@@ -41,16 +39,6 @@ public final class UdpIngress {
   private final List<DatagramHandler> sockets = new CopyOnWriteArrayList<>();
   private volatile int port;
   private volatile boolean draining;
-
-  /** Creates an ingress without access control, and does not open the port. */
-  public UdpIngress(
-      UdpIngressOptions options,
-      SessionMasterSecret fixed,
-      ReportSink sink,
-      ClientProfiles profiles,
-      MeterRegistry meters) {
-    this(options, new SessionIssuer(() -> fixed, true, false, 0, sink, profiles), sink, meters);
-  }
 
   /** Creates the ingress without opening the port. */
   public UdpIngress(

@@ -1,7 +1,5 @@
 package io.phial.node.ingress.udp;
 
-import static io.phial.node.ingress.tcp.TcpIngressOptions.check;
-
 /**
  * Limits of the datagram ingress.
  *
@@ -26,25 +24,6 @@ public record UdpIngressOptions(
     int receiveBufferBytes,
     int unsentBytesMax) {
   private static final int BUSY_MAX = 1_024;
-
-  /** Checks the bounds. */
-  public UdpIngressOptions {
-    check("port", port, 0, 65_535);
-    check("registrationsPendingMax", registrationsPendingMax, 1, 1_000_000);
-    check("registrationsWaitingMax", registrationsWaitingMax, 1, 1_000_000);
-    check("registrationsPerSecondMax", registrationsPerSecondMax, 1, 1_000_000);
-    check("retryAfterMillis", retryAfterMillis, 1, 3_600_000);
-    check("receiveBufferBytes", receiveBufferBytes, 4_096, 1 << 30);
-    check("unsentBytesMax", unsentBytesMax, 1_024, 1 << 30);
-  }
-
-  /**
-   * Returns the defaults: 4,096 pending registrations, 16,384 queued, 20,000 per second, a 2 s
-   * retry delay, a 4 MiB receive buffer and a 1 MiB send buffer.
-   */
-  public static UdpIngressOptions of(String host, int port) {
-    return new UdpIngressOptions(host, port, 4_096, 16_384, 20_000, 2_000, 4 << 20, 1 << 20);
-  }
 
   /**
    * Returns the number of pending registrations at which the queue slows down. Those beyond {@link

@@ -86,25 +86,6 @@ public final class WebSocketIngress {
   private boolean leaving;
   private final TimerOnDemand turns;
 
-  /** Creates an ingress without TLS or access control. Does not open the port. */
-  public WebSocketIngress(
-      Vertx vertx,
-      WebSocketIngressOptions options,
-      ReportSink sink,
-      ClientProfiles profiles,
-      MeterRegistry meters) {
-    this(
-        vertx,
-        options,
-        ServerSocketSetup.plain(),
-        ClientProtocolSettings.OFF,
-        Authenticator.OPEN,
-        new OriginPolicy(options.host(), List.of(), List::of),
-        sink,
-        profiles,
-        meters);
-  }
-
   /**
    * Creates the ingress without opening its ports.
    *

@@ -13,6 +13,7 @@ import io.phial.core.report.Reply;
 import io.phial.node.ingress.AlternativeEndpoints;
 import io.phial.node.ingress.Await;
 import io.phial.node.ingress.DeafPeer;
+import io.phial.node.ingress.OpenIngress;
 import io.phial.node.ingress.RecordingSink;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -43,7 +44,7 @@ class MqttIngressTest {
   @BeforeEach
   void start() throws Exception {
     MqttIngressOptions options = new MqttIngressOptions("127.0.0.1", 0, 8, 300, 1024, 16, 0);
-    ingress = new MqttIngress(vertx, options, sink, sink.profiles, meters);
+    ingress = OpenIngress.mqtt(vertx, options, sink, meters);
     Await.completed(ingress.start());
   }
 

@@ -7,6 +7,7 @@ import io.phial.core.report.Reply;
 import io.phial.node.ingress.AlternativeEndpoints;
 import io.phial.node.ingress.Await;
 import io.phial.node.ingress.DeafPeer;
+import io.phial.node.ingress.OpenIngress;
 import io.phial.node.ingress.RecordingSink;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -36,14 +37,14 @@ class TcpIngressTest {
 
   @BeforeEach
   void start() throws Exception {
-    start(TcpIngressOptions.of("127.0.0.1", 0));
+    start(OpenIngress.tcpOptions(0));
   }
 
   private void start(TcpIngressOptions options) throws Exception {
     if (ingress != null) {
       Await.completed(ingress.stop());
     }
-    ingress = new TcpIngress(vertx, options, sink, sink.profiles, meters);
+    ingress = OpenIngress.tcp(vertx, options, sink, meters);
     Await.completed(ingress.start());
   }
 
@@ -73,10 +74,8 @@ class TcpIngressTest {
 
   @Test
   void shouldNotShareItsLoopWithWhoeverIsStartedBesideIt() throws Exception {
-    TcpIngress first =
-        new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, sink.profiles, meters);
-    TcpIngress second =
-        new TcpIngress(vertx, TcpIngressOptions.of("127.0.0.1", 0), sink, sink.profiles, meters);
+    TcpIngress first = OpenIngress.tcp(vertx, OpenIngress.tcpOptions(0), sink, meters);
+    TcpIngress second = OpenIngress.tcp(vertx, OpenIngress.tcpOptions(0), sink, meters);
     Promise<Void> started = Promise.promise();
     vertx.runOnContext(
         unused -> Future.all(first.start(), second.start()).<Void>mapEmpty().onComplete(started));

@@ -16,6 +16,7 @@ import io.phial.core.wire.Tickets;
 import io.phial.node.NodeFixture;
 import io.phial.node.config.ConfigLoader;
 import io.phial.node.ingress.Await;
+import io.phial.node.ingress.OpenIngress;
 import io.phial.node.ingress.RecordingSink;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -61,7 +62,7 @@ class UdpAccessControlTest {
   }
 
   private void listen(SessionIssuer issuer) throws Exception {
-    ingress = new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), issuer, sink, meters);
+    ingress = new UdpIngress(OpenIngress.udpOptions(0), issuer, sink, meters);
     NodeFixture.await(ingress.start(List.of(vertx.getOrCreateContext())));
     socket = new DatagramSocket(0, InetAddress.getLoopbackAddress());
     socket.connect(InetAddress.getLoopbackAddress(), ingress.port());

@@ -10,6 +10,7 @@ import io.phial.core.wire.RegistrationMessage;
 import io.phial.core.wire.SessionKey;
 import io.phial.core.wire.SessionMasterSecret;
 import io.phial.node.ingress.Await;
+import io.phial.node.ingress.OpenIngress;
 import io.phial.node.ingress.RecordingSink;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -46,7 +47,7 @@ class UdpIngressTest {
 
   @BeforeEach
   void start() throws Exception {
-    start(UdpIngressOptions.of("127.0.0.1", 0));
+    start(OpenIngress.udpOptions(0));
     socket = new DatagramSocket(0, InetAddress.getLoopbackAddress());
     socket.setSoTimeout(20_000);
   }
@@ -55,7 +56,7 @@ class UdpIngressTest {
     if (ingress != null) {
       Await.completed(ingress.stop());
     }
-    ingress = new UdpIngress(options, SECRET, sink, sink.profiles, meters);
+    ingress = OpenIngress.udp(options, SECRET, sink, meters);
     Await.completed(ingress.start(List.of(loop)));
   }
 
@@ -129,8 +130,7 @@ class UdpIngressTest {
     Await.completed(ingress.stop());
     byte[] other = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
     SessionMasterSecret changed = SessionMasterSecret.of(other).beside(List.of(SECRET));
-    ingress =
-        new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), changed, sink, sink.profiles, meters);
+    ingress = OpenIngress.udp(OpenIngress.udpOptions(0), changed, sink, meters);
     Await.completed(ingress.start(List.of(loop)));
     int asked = 0;
     for (int i = 1; i <= 32; i++) {
@@ -218,8 +218,7 @@ class UdpIngressTest {
   @Test
   void shouldShareThePortAmongLoops() throws Exception {
     Vertx nativeVertx = Vertx.vertx(new VertxOptions().setPreferNativeTransport(true));
-    UdpIngress shared =
-        new UdpIngress(UdpIngressOptions.of("127.0.0.1", 0), SECRET, sink, sink.profiles, meters);
+    UdpIngress shared = OpenIngress.udp(OpenIngress.udpOptions(0), SECRET, sink, meters);
     try {
       List<Context> loops = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
@@ -241,12 +240,7 @@ class UdpIngressTest {
       }
       assertThat(sink.beats.get()).isEqualTo(20);
       UdpIngress second =
-          new UdpIngress(
-              UdpIngressOptions.of("127.0.0.1", shared.port()),
-              SECRET,
-              sink,
-              sink.profiles,
-              meters);
+          OpenIngress.udp(OpenIngress.udpOptions(shared.port()), SECRET, sink, meters);
       assertThat(Await.failure(second.start(loops))).hasMessageContaining("in use");
     } finally {
       Await.completed(shared.stop());
@@ -280,7 +274,7 @@ class UdpIngressTest {
 
   @Test
   void shouldLetHellosWaitBeforeAnyIsRefusedHoweverManySocketsShareTheBound() {
-    UdpIngressOptions all = UdpIngressOptions.of("127.0.0.1", 0);
+    UdpIngressOptions all = OpenIngress.udpOptions(0);
     assertThat(all.registrationsBusy()).isEqualTo(1_024);
     for (int sockets : new int[] {2, 4, 16, 64}) {
       UdpIngressOptions one = all.share(sockets);
@@ -295,11 +289,10 @@ class UdpIngressTest {
     CountDownLatch busy = new CountDownLatch(1);
     SimpleMeterRegistry own = new SimpleMeterRegistry();
     UdpIngress small =
-        new UdpIngress(
+        OpenIngress.udp(
             new UdpIngressOptions("127.0.0.1", 0, 10, 100, 1, 700, 4_096, 1 << 16),
             SECRET,
             sink,
-            sink.profiles,
             own);
     try {
       assumeTrue(nativeVertx.isNativeTransportEnabled(), "native transport");

@@ -8,6 +8,7 @@ import io.phial.core.report.Reply;
 import io.phial.node.ingress.AlternativeEndpoints;
 import io.phial.node.ingress.Await;
 import io.phial.node.ingress.DeafPeer;
+import io.phial.node.ingress.OpenIngress;
 import io.phial.node.ingress.RecordingSink;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
@@ -50,11 +51,10 @@ class WebSocketIngressTest {
 
   private void start(int connectionsMax) throws Exception {
     ingress =
-        new WebSocketIngress(
+        OpenIngress.webSocket(
             vertx,
             new WebSocketIngressOptions("127.0.0.1", 0, connectionsMax, 15_000_000_000L, 16, 0),
             sink,
-            sink.profiles,
             meters);
     Await.completed(ingress.start());
   }
