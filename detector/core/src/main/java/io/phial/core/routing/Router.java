@@ -303,7 +303,7 @@ public final class Router {
     Request request = newRequest(report, waitedNanos, null, handler, nowNanos);
     request.reopening = reopening;
     Reply.Refused refusal = refusal(report, nowNanos);
-    if (requests.size() >= requestsMax) {
+    if (isFull(report)) {
       abandon(request, BUSY);
       return;
     }
@@ -316,6 +316,16 @@ public final class Router {
       // Last, so that a report that cannot be encoded is not tried again and again.
       requests.put(request.delivery.request(), request);
     }
+  }
+
+  /** The last quarter is for statements. Silence or the next beat makes up for the others. */
+  private boolean isFull(Report report) {
+    boolean isSpare =
+        !report.isKept()
+            || report instanceof Report.Open
+            || report instanceof Report.Closed
+            || (report instanceof Report.BrokerMessage message && !message.spec().isJob());
+    return requests.size() >= (isSpare ? requestsMax - requestsMax / 4 : requestsMax);
   }
 
   private void holdBehindOpening(Request request) {
@@ -369,7 +379,7 @@ public final class Router {
     }
     connection.declare(spec);
     Report open = opening(connection, nowNanos - waitedNanos - connection.openedNanos, false);
-    Reply.Refused refusal = requests.size() >= requestsMax ? BUSY : refusal(open, nowNanos);
+    Reply.Refused refusal = isFull(open) ? BUSY : refusal(open, nowNanos);
     if (refusal == null) {
       request(open, waitedNanos, handler, nowNanos);
     } else {

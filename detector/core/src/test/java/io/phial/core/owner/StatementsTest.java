@@ -142,6 +142,18 @@ class StatementsTest {
   }
 
   @Test
+  void shouldKeepRoomForAGoodbyeWhileBeatsPileUp() {
+    f.n3.request(http(udp(1)));
+    f.n1.isFrozen = true;
+    for (int i = 0; i < 100; i++) {
+      f.n3.request(new Report.BrokerMessage(udp(ClusterFixture.id(1), 0), true));
+      f.n3.request(http(udp(ClusterFixture.id(2), 0)));
+      f.n3.connect(tcp(1));
+    }
+    assertThat(f.n3.request(goodbye())).isEmpty();
+  }
+
+  @Test
   void shouldPublishOnceWhenTheOwnerDiesBeforeItConfirms() {
     int session = f.n3.register(udp(1));
     f.store = Store.SLOW;
