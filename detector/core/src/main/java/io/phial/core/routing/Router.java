@@ -288,12 +288,11 @@ public final class Router {
    */
   public void request(Report report, long waitedNanos, Consumer<Reply> handler, long nowNanos) {
     RoutedConnection connection = connections.of(report.from());
+    boolean isDeath =
+        report instanceof Report.Failure
+            || (report instanceof Report.Closed end && end.cause() == Report.Closed.Cause.LOST);
     Delivery reopening =
-        report instanceof Report.Closed end
-                && end.cause() == Report.Closed.Cause.LOST
-                && connection != null
-            ? reopening(connection)
-            : null;
+        isDeath && connection != null && !connection.isReplaced() ? reopening(connection) : null;
     track(connection, report, nowNanos - waitedNanos);
     if (report instanceof Report.Closed && connection != null && connection.isReplaced()) {
       // A new owner would take it for the end of the client's present connection.
@@ -591,7 +590,12 @@ public final class Router {
     if (request.delivery.report().from() instanceof Sender.Connected from) {
       onNotice(from, answer.reply(), nowNanos);
     }
-    request.answer(answer.reply());
+    // An unknown client's goodbye leaves nothing to confirm, but nobody has heard of this failure.
+    boolean isUnheard =
+        answer.reply() == Status.UNKNOWN
+            && request.delivery.report() instanceof Report.Failure failure
+            && failure.from() instanceof Sender.Connected;
+    request.answer(isUnheard ? NOT_REACHED : answer.reply());
   }
 
   private void onNotice(Sender to, Reply reply, long nowNanos) {

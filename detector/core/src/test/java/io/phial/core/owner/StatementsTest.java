@@ -154,6 +154,18 @@ class StatementsTest {
   }
 
   @Test
+  void shouldReportTheFailureOfAClientWhoseOwnerDiedBeforeItSavedIt() {
+    Connection client = f.n3.connect(tcp(1));
+    f.records.clear();
+    f.n1.isFrozen = true;
+    List<Reply> replies = client.fail();
+    f.kill(f.n1);
+    f.pass(1_000);
+    assertThat(replies).containsExactly(APPLIED);
+    assertThat(f.verdict()).isEqualTo(DEAD);
+  }
+
+  @Test
   void shouldPublishOnceWhenTheOwnerDiesBeforeItConfirms() {
     int session = f.n3.register(udp(1));
     f.store = Store.SLOW;
