@@ -60,7 +60,7 @@ public final class Owner {
   private static final long FENCE_NANOS = 2 * SECOND;
 
   private static final int QUEUED_MAX = 1 << 16;
-  private static final int BEATS_PER_BATCH = 64;
+  private static final int BEATS_PER_BATCH = Long.SIZE;
   private static final byte[] NO_PAYLOAD = {};
 
   /** What an owner asks its node to do. No method may call the owner. */
@@ -278,14 +278,16 @@ public final class Owner {
       System.arraycopy(sessions, from, batchSessions, 0, size);
       shard.rowsOfSessions(batchSessions, batchRows, size);
       int known = 0;
+      long others = 0;
       for (int i = 0; i < size; i++) {
         int session = sessions[from + i];
         long ticket = tickets[from + i];
-        int row = ticket == Tickets.NONE ? batchRows[i] : reports.rowOf(session, ticket);
+        int row =
+            ticket == Tickets.NONE || batchRows[i] == Shard.NONE
+                ? batchRows[i]
+                : reports.rowOf(session, ticket);
         if (row == Shard.NONE) {
-          onDelivery(
-              localBeat(new Sender.Datagram(session, ticket, sequences[from + i]), nowNanos),
-              nowNanos);
+          others |= 1L << i;
         } else {
           batchRows[known] = row;
           batchSessions[known] = session;
@@ -300,6 +302,13 @@ public final class Owner {
               localBeat(new Sender.Datagram(batchSessions[i], 0, batchSequences[i]), nowNanos),
               reply);
         }
+      }
+      // These come last, because a new session's counter must not continue from the old one's.
+      for (; others != 0; others &= others - 1) {
+        int i = from + Long.numberOfTrailingZeros(others);
+        onDelivery(
+            localBeat(new Sender.Datagram(sessions[i], tickets[i], sequences[i]), nowNanos),
+            nowNanos);
       }
     }
     saveChanges(nowNanos);

@@ -17,8 +17,12 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Reply.Status;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
+import io.phial.core.wire.Tickets;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the sessions of datagram clients, across restarts and takeovers. */
 class DatagramsTest {
@@ -38,6 +42,24 @@ class DatagramsTest {
     assertThat(Slots.slotOfSession(session)).isEqualTo(Slots.slotOf(ID));
     assertThat(f.n1.register(udp(1))).isEqualTo(session);
     assertThat(f.records.get(ID).spec().session()).isEqualTo(session);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldCountTheBeatsOfANewSessionThatBeginsInTheBatchOfTheOldOne(boolean hasTickets) {
+    int old = beats(f.n1.register(udp(1)), 100);
+    int[] sessions = {old, f.n1.register(udp(1))};
+    long[] tickets =
+        IntStream.of(sessions)
+            .mapToLong(
+                session -> hasTickets ? ClusterFixture.SECRET.ticket(ID, session) : Tickets.NONE)
+            .toArray();
+    f.n1.owner.onLocalBeats(sessions, tickets, new int[] {101, 1}, 2, f.now);
+    for (int sequence = 2; sequence < 30; sequence++) {
+      f.pass(990);
+      f.n1.beat(sessions[1], sequence);
+    }
+    assertThat(f.verdicts()).containsExactly(ALIVE);
   }
 
   @Test
