@@ -329,7 +329,7 @@ final class ClientJudge {
     if (!waits) {
       Verdict to = anonymous ? Verdict.DEAD : Verdict.SUSPECT;
       change(row, to, Evidence.CONNECTION_CLOSED, reason, localNanos, nowNanos);
-      commonCause.onClosed(row, intervalNanos(row), localNanos);
+
     } else {
       // The client is already SUSPECT, so use the earlier of the two deadlines.
       long grace = localNanos + options.reconnectGraceNanos();
@@ -441,6 +441,9 @@ final class ClientJudge {
             ? numbers(row, localNanos).phi()
             : model.phi(records.page(row), records.at(row), localNanos);
     become(row, to, evidence);
+    if (to == Verdict.SUSPECT) {
+      commonCause.onSuspected(row, intervalNanos(row), localNanos);
+    }
     if (to.isOver()) {
       retire(row, localNanos);
     } else if (to == Verdict.SUSPECT && evidence == Evidence.CONNECTION_CLOSED) {

@@ -1,7 +1,7 @@
 package io.phial.core.registry;
 
-import io.phial.core.Nanos;
 import io.phial.core.wire.ClientIds;
+import java.util.Arrays;
 
 /**
  * Applies the {@link CommonCauseDetector} to a shard's clients, except for jobs. If one tenant
@@ -23,11 +23,11 @@ final class CommonCauseDelays {
   /** SUSPECT clients by group and tenant. A group's counters are allocated on first use. */
   private final int[][] silent = new int[CommonCauseDetector.GROUPS][0];
 
-  /** When a connection last closed as one of a crowd. */
-  private long crowdNanos;
+  /** When each group last lost a client as one of a crowd. */
+  private final long[] crowdNanos = new long[CommonCauseDetector.GROUPS];
 
   CommonCauseDelays(Profiles profiles, ClientTable clients, long returnNanos, long longAgoNanos) {
-    this.crowdNanos = longAgoNanos;
+    Arrays.fill(crowdNanos, longAgoNanos);
     this.detector = new CommonCauseDetector(profiles);
     this.profiles = profiles;
     this.clients = clients;
@@ -55,12 +55,21 @@ final class CommonCauseDelays {
     }
   }
 
-  /** A client has become SUSPECT because its connection closed. */
-  void onClosed(int row, long intervalNanos, long localNanos) {
-    int group = detector.group(cohort(row), clients.zone(row));
-    if (detector.isCrowd(group, intervalsUntilDead(row, intervalNanos))) {
-      crowdNanos = localNanos;
+  /** A client has become SUSPECT. */
+  void onSuspected(int row, long intervalNanos, long localNanos) {
+    if (mustReconnect(row)
+        && detector.isCrowd(group(row), intervalsUntilDead(row, intervalNanos))) {
+      crowdNanos[group(row)] = localNanos;
     }
+  }
+
+  /** Whether a client has lost its connection or its node. */
+  private boolean mustReconnect(int row) {
+    return clients.is(row, RowFlags.CLOSED) || clients.is(row, RowFlags.UNHEARD);
+  }
+
+  private int group(int row) {
+    return detector.group(cohort(row), clients.zone(row));
   }
 
   /**
@@ -76,11 +85,11 @@ final class CommonCauseDelays {
     }
     long reconnectNanos = clients.is(row, RowFlags.CLOSED) ? returnNanos : 0;
     // The last of a crowd have given up on a busy node and backed off, so no queue shows them.
-    long backoffNanos = behindNanos + reconnectNanos - localNanos;
-    if (backoffNanos > 0
-        && crowdNanos - lastNanos >= 0
+    if (mustReconnect(row)
+        && localNanos - behindNanos < returnNanos
+        && crowdNanos[group(row)] - lastNanos >= 0
         && silenceNanos < intervalNanos + PAUSES_MAX * returnNanos) {
-      return Math.min(leftNanos, Math.min(backoffNanos, Nanos.SECOND));
+      return Math.min(leftNanos, detector.held(group(row)));
     }
     double intervals = intervalsUntilDead(row, intervalNanos);
     return Math.min(
@@ -108,7 +117,7 @@ final class CommonCauseDelays {
     if (clients.jobs().contains(row)) {
       return true;
     }
-    int group = detector.group(cohort(row), clients.zone(row));
+    int group = group(row);
     int[] counts = silentIn(group);
     int all = 0;
     int largest = 0;

@@ -158,7 +158,8 @@ final class CommonCauseDetector {
     return Math.max(DEAD_PER_SECOND_MIN, DEAD_SHARE_PER_SECOND * living[group]);
   }
 
-  private long held(int group) {
+  /** Counts a postponed verdict, and returns when to look at it again. */
+  long held(int group) {
     heldBack++;
     double nanos = SECOND_NANOS * silent[group] / deadPerSecond(group) / LOOKS_PER_DEATH;
     return (long) Math.max(HOLD_NANOS_MIN, Math.min(HOLD_NANOS_MAX, nanos));

@@ -185,6 +185,30 @@ class CommonCauseDetectorTest {
     assertThat(f.shard.count(DEAD)).isEqualTo(2);
   }
 
+  @Test
+  void shouldNotWaitForTheCrowdOfAnotherGroup() {
+    int lone = f.register(ShardFixture.udp("lone", 1));
+    f.shard.onClosed(lone, f.now);
+    closeWhileBehind(50);
+    halfBeats(19, n -> true);
+    assertThat(f.shard.verdict(lone)).isEqualTo(DEAD);
+  }
+
+  @Test
+  void shouldWaitForTheLastClientsOfALostNode() {
+    closeWhileBehind(0);
+    for (int n = 0; n < 50; n++) {
+      f.shard.onAccessNodeLost(rows[n], "n2", f.now);
+    }
+    holdNanos = SECOND;
+    halfBeats(8, n -> n >= 50);
+    halfBeats(20, n -> n >= 5);
+    assertThat(f.shard.count(DEAD)).isZero();
+    holdNanos = 0;
+    halfBeats(14, n -> n >= 2);
+    assertThat(f.shard.count(DEAD)).isEqualTo(2);
+  }
+
   private void closeWhileBehind(int connections) {
     for (int n = 0; n < 100; n++) {
       rows[n] = f.register(ShardFixture.tcp("c" + n, false, SECOND));
