@@ -191,7 +191,7 @@ final class SimConnection implements ConnectionListener {
         report,
         socket,
         reply -> {
-          if (reply == Reply.Status.OUTDATED) {
+          if (reply == Reply.Status.OUTDATED && report.isKept()) {
             socket.later(HTTP_REPEAT_NANOS, () -> repeat(message));
             return;
           }

@@ -142,7 +142,7 @@ public final class HttpIngress {
     sink.request(report, sinceNanos)
         .onSuccess(
             reply -> {
-              if (reply == Reply.Status.OUTDATED && repeatsLeft > 0) {
+              if (reply == Reply.Status.OUTDATED && report.isKept() && repeatsLeft > 0) {
                 own.runOnContext(unused -> repeat(request, id, report, repeatsLeft - 1));
               } else {
                 own.runOnContext(unused -> answer(request, id, report, reply));
@@ -151,8 +151,10 @@ public final class HttpIngress {
   }
 
   /**
-   * Repeats a request that may have waited in a stall. If its connection is still open after the
-   * loop has caught up, the client is still waiting, so the request is as good as new.
+   * Repeats a statement that may have waited in a stall. If its connection is still open after the
+   * loop has caught up, the client is still waiting, so the statement is as good as new. A plain
+   * beat is not worth the risk that a proxy has kept the connection open for a client that has
+   * left.
    */
   private void repeat(HttpServerRequest request, String id, Report report, int repeatsLeft) {
     vertx.setTimer(

@@ -152,9 +152,17 @@ class HttpIngressTest {
   }
 
   @Test
-  void shouldRepeatAnOutdatedRequestOnlyWhileItsClientWaits() throws Exception {
+  void shouldNotRepeatAnOutdatedPlainBeat() throws Exception {
     sink.withholding = true;
     var waiting = start("PUT", "/v1/clients/a/beat", "");
+    sink.reply(Reply.Status.OUTDATED);
+    assertThat(waiting.get().statusCode()).isEqualTo(503);
+  }
+
+  @Test
+  void shouldRepeatAnOutdatedStatementOnlyWhileItsClientWaits() throws Exception {
+    sink.withholding = true;
+    var waiting = start("DELETE", "/v1/clients/a/beat", "");
     sink.awaitWithheld(1);
     sink.sinceNanos = 7;
     sink.reply(Reply.Status.OUTDATED);
@@ -163,7 +171,7 @@ class HttpIngressTest {
 
     try (Socket left = new Socket(InetAddress.getLoopbackAddress(), port)) {
       left.getOutputStream()
-          .write("PUT /v1/clients/b/beat HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+          .write("DELETE /v1/clients/b/beat HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
     }
     sink.reply(Reply.Status.OUTDATED);
     var dropped = metrics.registry().counter("phial_ingress_dropped", "transport", "http");
