@@ -42,8 +42,8 @@ enum Dialect {
       return switch (message.kind()) {
         case BEAT -> Exchange.of(beat, "ACK\n");
         case QUIET -> Exchange.of(beat + "PING\n", "ACK\nPONG\n");
-        case GOODBYE -> new Exchange("BYE\n", null);
-        case FAILURE -> new Exchange("GONE " + Link.FAILURE_REASON + "\n", null);
+        case GOODBYE -> Exchange.of("BYE\n", "OK\n");
+        case FAILURE -> Exchange.of("GONE " + Link.FAILURE_REASON + "\n", "OK\n");
       };
     }
   },
@@ -65,7 +65,7 @@ enum Dialect {
       return switch (message.kind()) {
         case BEAT -> new Exchange(frame("HEARTBEAT"), ACK_FRAME);
         case QUIET -> new Exchange(frame("QUIET " + message.quietMillis() + "ms"), ACK_FRAME);
-        case GOODBYE, FAILURE -> new Exchange(frame("BYE"), null);
+        case GOODBYE, FAILURE -> new Exchange(frame("BYE"), NORMAL_CLOSE_FRAME);
       };
     }
 
@@ -100,6 +100,7 @@ enum Dialect {
   };
 
   private static final Exchange NOTHING = Exchange.of("", "");
+  private static final Pattern NORMAL_CLOSE_FRAME = Pattern.compile("(?s)\\x88.\\x03\\xE8"); // 1000
   private static final Pattern ACK_FRAME = Pattern.compile("\\x81\\x03ACK");
 
   /**
