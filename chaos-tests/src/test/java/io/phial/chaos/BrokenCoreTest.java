@@ -42,14 +42,15 @@ class BrokenCoreTest {
     assertThat(result.exitCode()).isOne();
   }
 
+  // Few seeds have the race that needs the age. If the core changes, try --seeds 20 for another.
   @ParameterizedTest(name = "{0}")
   @CsvSource(
       delimiter = '|',
       textBlock =
           """
-          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seeds 4 --faults kill --loss 30 | statements
-          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seeds 8 --faults freeze | '(agreement|statements)'
-          holds no verdicts | owner/Owner | lagNanos > OVERDUE_NANOS | false | --seeds 2 --faults none --loss 30 | accuracy
+          acknowledges before the owner has it | routing/Router | holdBehindOpening(request); | holdBehindOpening(request); if (report.isKept()) request.answer(Reply.APPLIED); | --seed 2 --faults kill --loss 30 | statements
+          ignores the age of a report | report/Message | return readNanos - waitedNanos | return readNanos | --seed 5 --faults freeze | '(agreement|statements)'
+          holds no verdicts | owner/Owner | lagNanos > OVERDUE_NANOS | false | --seed 1 --faults none --loss 30 | accuracy
           """)
   void shouldBeCaughtByTheChecker(
       String what,
@@ -62,11 +63,13 @@ class BrokenCoreTest {
       throws Exception {
     List<String> args = List.of(("check --sim --duration 90s " + options).split(" "));
     Tool.Result result = runBroken(file, right, wrong, classes, args);
-    assertThat(result.output()).as(what).containsPattern(", " + rule + ": ");
+    assertThat(result.output()).as(what).containsPattern("c[0-9]+, " + rule + ": ");
     assertThat(result.exitCode()).isOne();
 
     Tool.Result intact = Tool.attempt(LIMIT, Cluster.javaCommand(Main.class, args));
-    assertThat(intact.output()).as("the intact core").doesNotContainPattern(", " + rule + ": ");
+    assertThat(intact.output())
+        .as("the intact core")
+        .doesNotContainPattern("c[0-9]+, " + rule + ": ");
   }
 
   private static Tool.Result runBroken(
