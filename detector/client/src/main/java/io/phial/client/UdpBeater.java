@@ -53,6 +53,7 @@ final class UdpBeater implements Beater {
 
   private boolean pending;
   private boolean repeated;
+  private boolean hasWaitedTwice;
   private int pendingNode;
   // The newest beat that requests an ack. On a slow network several can be in flight.
   private int asked;
@@ -201,6 +202,7 @@ final class UdpBeater implements Beater {
     }
     pending = pending && sentCounter[slot] != asked;
     if (pending && !repeated && from == tally.node()) {
+      hasWaitedTwice = false;
       ackDueNanos = sentNanos[asked & (SENT - 1)] + ackTimeoutNanos();
     }
     tickets.onAck(from);
@@ -301,7 +303,8 @@ final class UdpBeater implements Beater {
     int next = tally.after(repeated ? pendingNode : tally.node());
     if (!repeated && !isClosing()) {
       tally.silent();
-      if (tally.unanswered() >= 2) {
+      // After slow acks the timeout may span two beats. Then both have been missed.
+      if (tally.unanswered() >= 2 || hasWaitedTwice) {
         tally.redirect(next);
       }
     }
@@ -348,6 +351,7 @@ final class UdpBeater implements Beater {
       carriers |= 1 << (counter & (SENT - 1));
     }
     boolean waits = pending && !repeated;
+    hasWaitedTwice = waits;
     repeated = false;
     pendingNode = tally.node();
     pending = waits || asksForAnswer();

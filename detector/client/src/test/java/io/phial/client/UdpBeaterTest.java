@@ -222,6 +222,19 @@ class UdpBeaterTest {
   }
 
   @Test
+  void shouldMoveOnAtOnceIfTheTimeoutSpannedTwoBeats() {
+    register();
+    passTime();
+    int slow = nextBeat(0);
+    now += 450_000_000; // The next timeout is three times as long.
+    ack(0, slow, 0, 0);
+    passUntilBeat(0);
+    passUntilBeat(0);
+    passUntilBeat(1); // the retry
+    passUntilBeat(1);
+  }
+
+  @Test
   void shouldRegisterAgainWhenTold() {
     register();
     passTime();
