@@ -45,6 +45,11 @@ public class RoutedConnection {
     return new Sender.Connected(spec.id(), number);
   }
 
+  /** Returns for how long the connection may have been open. Thread-safe. */
+  public final long ageNanos(long nowNanos) {
+    return nowNanos - openedNanos;
+  }
+
   /** Notes a beat that does not pass the router. Thread-safe. */
   public final void onBeat(long nowNanos) {
     beatTime = (int) (Math.max(0, nowNanos - openedNanos) >> TIME_SHIFT);

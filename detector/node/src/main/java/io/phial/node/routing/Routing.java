@@ -74,6 +74,10 @@ public final class Routing implements ReportSink {
   private static final long SWEEP_MILLIS = 5_000;
   private static final long STOP_NANOS_MAX = 2 * SECOND;
   private static final long PROBLEM_NANOS = 600 * SECOND;
+
+  /** A client may give up after waiting this long to be admitted. */
+  private static final long PATIENCE_NANOS = 2 * SECOND;
+
   private static final int REQUESTS_MAX = 1 << 16;
   private static final ClientSpec UNDECLARED = new ClientSpec("", 0, 0, Transport.TCP, 0, true);
 
@@ -92,6 +96,7 @@ public final class Routing implements ReportSink {
   private final Map<Router.Outcome, Counter> outcomes = new EnumMap<>(Router.Outcome.class);
   private final AdmissionBacklog admissions;
   private volatile long horizonNanos = System.nanoTime();
+  private volatile long slowAdmissionNanos = horizonNanos - 2 * PATIENCE_NANOS;
 
   // Copies for callers without the lock.
   private volatile @Nullable View view;
@@ -234,6 +239,9 @@ public final class Routing implements ReportSink {
         nowNanos
             + (router.isIdle() && takeover.isIdle() ? StallWatch.TICK_NANOS : Router.TICK_NANOS));
     inputAge.onTick(nowNanos);
+    if (admissions.waitingNanos(nowNanos) > PATIENCE_NANOS) {
+      slowAdmissionNanos = nowNanos;
+    }
     long backlogNanos = backlogNanos(nowNanos);
     router.flush(backlogNanos, nowNanos);
     takeover.onTick(nowNanos);
@@ -507,7 +515,23 @@ public final class Routing implements ReportSink {
       Sender.Connected from = sender();
       return from.number() == 0
           ? Future.succeededFuture(Router.NOT_REACHED)
-          : Routing.this.request(report.apply(from));
+          : Routing.this.request(unlessAbandoned(report.apply(from)));
+    }
+
+    /**
+     * A connection that closes right after a slow admission is an attempt that its client gave up.
+     */
+    private Report unlessAbandoned(Report report) {
+      long nowNanos = System.nanoTime();
+      boolean isAbandoned =
+          report instanceof Report.Closed end
+              && end.cause() == Report.Closed.Cause.LOST
+              && !spec().anonymous()
+              && ageNanos(nowNanos) < PATIENCE_NANOS
+              && nowNanos - slowAdmissionNanos < 2 * PATIENCE_NANOS;
+      return isAbandoned
+          ? new Report.Closed(report.from(), Report.Closed.Cause.REDIRECTED)
+          : report;
     }
   }
 

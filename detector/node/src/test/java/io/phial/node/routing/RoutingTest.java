@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.registry.ClientSpec;
+import io.phial.core.registry.Verdict;
 import io.phial.core.report.Caller;
 import io.phial.core.report.Message;
 import io.phial.core.report.Reply;
@@ -23,6 +24,7 @@ import io.phial.node.config.NodeConfig;
 import io.phial.node.events.VerdictEvent;
 import io.phial.node.owner.Shards;
 import io.phial.node.owner.ShardsFixture;
+import io.phial.node.sockets.AdmissionBacklog;
 import io.phial.node.store.ClusterBackend;
 import io.phial.node.store.RecordingBus;
 import io.phial.node.store.RecordingStore;
@@ -31,6 +33,7 @@ import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -97,6 +100,25 @@ class RoutingTest {
     assertThat(refusals).last().isEqualTo(reply);
     until("the suspicion ends", () -> verdicts.size() == 3);
     assertThat(verdicts).endsWith("ALIVE");
+  }
+
+  @Test
+  void shouldNotAccuseAClientThatGaveUpWhileItWaitedToBeAdmitted() throws Exception {
+    start(1_000);
+    AdmissionBacklog.of(vertx).report(this, 1);
+    // A stall of this test makes a connection look old, so try until one is fresh.
+    AtomicInteger attempts = new AtomicInteger();
+    until(
+        "a close is not held against its client",
+        () -> {
+          String id = "pump-" + attempts.incrementAndGet();
+          ReportSink.Connection connection = routing.connection(new Listener());
+          await(connection.declare(ShardsFixture.tcp(id).withSession(0, 3_600 * SECOND)));
+          await(connection.request(from -> new Report.Closed(from, Report.Closed.Cause.LOST)));
+          return await(
+                  shards.ofId(id).ask((loop, now) -> loop.shard().verdict(loop.shard().rowOf(id))))
+              == Verdict.ALIVE;
+        });
   }
 
   @Test
