@@ -99,9 +99,11 @@ public final class Takeover {
   private static final class Load {
     final BitSet slots;
     final Set<String> awaited = new TreeSet<>();
+    final Set<String> asked = new HashSet<>();
     final Set<String> handedOver = new HashSet<>();
     long startNanos;
     long readAtNanos;
+    long epoch;
     boolean isReading;
 
     /** The nodes of the view that moved the slots. Any other may have dropped its last events. */
@@ -164,13 +166,7 @@ public final class Takeover {
       load.outageNanos = outageNanos(gained, before, next);
       load.nodes = ids(next);
       load.awaited.addAll(possibleOwners(gained, before, next));
-      for (String node : List.copyOf(load.awaited)) {
-        router.ask(
-            node,
-            new Report.Handover(next.epoch()),
-            reply -> onHandover(load, node, reply),
-            nowNanos);
-      }
+      load.epoch = next.epoch();
     }
     List<Delivery> early = List.copyOf(earlyRequests);
     earlyRequests.clear();
@@ -200,7 +196,7 @@ public final class Takeover {
         .orElse(0);
   }
 
-  /** Returns the running nodes that may have unsaved changes in these slots. */
+  /** Returns the nodes that may have unsaved changes in these slots. */
   private Set<String> possibleOwners(BitSet gained, @Nullable View before, View next) {
     boolean isFromDeadNodes =
         before != null
@@ -213,9 +209,23 @@ public final class Takeover {
     // A slot may have moved twice before its first owner has saved, so ask them all.
     Stream.concat(next.nodes().stream(), before == null ? Stream.of() : before.nodes().stream())
         .map(NodeInfo::id)
-        .filter(node -> !isFromDeadNodes && !node.equals(selfId) && router.isRunning(node))
+        .filter(node -> !isFromDeadNodes && !node.equals(selfId))
+        // A node that starts may read the view before gossip has listed the others.
+        .filter(node -> router.isRunning(node) || (before == null && !router.isListed(node)))
         .forEach(nodes::add);
     return nodes;
+  }
+
+  private void askForHandovers(Load load, long nowNanos) {
+    for (String node : List.copyOf(load.awaited)) {
+      if (router.isListed(node) && load.asked.add(node)) {
+        router.ask(
+            node,
+            new Report.Handover(load.epoch),
+            reply -> onHandover(load, node, reply),
+            nowNanos);
+      }
+    }
   }
 
   private static void onHandover(Load load, String node, Reply reply) {
@@ -274,6 +284,7 @@ public final class Takeover {
     loads.forEach(
         (number, load) -> {
           if (!load.awaited.isEmpty() && nowNanos - load.startNanos < HANDOVER_NANOS_MAX) {
+            askForHandovers(load, nowNanos);
             return;
           }
           if (!load.isReading && nowNanos - load.readAtNanos >= 0) {

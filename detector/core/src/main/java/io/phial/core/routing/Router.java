@@ -232,6 +232,11 @@ public final class Router {
     return node.equals(selfId) || peers().contains(node);
   }
 
+  /** Returns whether gossip lists a node, in any state. */
+  public boolean isListed(String node) {
+    return members.stream().anyMatch(member -> member.node().id().equals(node));
+  }
+
   /** Returns for how long gossip had not heard a node that has died; 0 for any other node. */
   public long silenceOfDeadNanos(String node) {
     return members.stream()

@@ -16,11 +16,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.phial.core.owner.ClusterFixture.Connection;
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.placement.Placement;
+import io.phial.core.placement.Slots;
+import io.phial.core.placement.View;
 import io.phial.core.registry.ClientRecord;
 import io.phial.core.report.Reply.Status;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests slots that move, as planned or after a failure. */
@@ -133,6 +136,26 @@ class TakeoverTest {
     assertThat(f.n2.verdict(ClusterFixture.id(1))).isEqualTo(UNKNOWN);
     assertThat(f.n1.verdict(ID)).isNull();
     assertThat(f.verdicts()).containsExactly(ALIVE);
+  }
+
+  @Test
+  void shouldAwaitAHandoverFromNodesThatGossipHasNotListedYet() {
+    ClusterFixture.Node n4 = f.start("n4");
+    View joined = f.next("n1", "n2", "n3", "n4");
+    String id =
+        IntStream.range(0, 99)
+            .mapToObj(ClusterFixture::id)
+            .filter(any -> joined.owner(Slots.slotOf(any)).id().equals("n4"))
+            .findFirst()
+            .orElseThrow();
+    f.n3.register(udp(id, 1));
+    n4.takeover.onView(joined, f.now);
+    f.pass(500);
+    assertThat(n4.verdict(id)).isNull();
+    f.gossip();
+    f.adopt(joined, n4);
+    f.pass(500);
+    assertThat(n4.verdict(id)).isEqualTo(UNKNOWN);
   }
 
   @Test
