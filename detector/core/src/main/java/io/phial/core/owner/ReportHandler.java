@@ -37,6 +37,9 @@ final class ReportHandler {
   /** The connection that speaks for a client. Attached to the client's row. */
   private record Holder(String node, int number, long openedNanos, ConnectionDetails details) {}
 
+  /** Attached instead if a datagram client has also beaten outside its session. */
+  private static final Object OUTSIDE_SESSION = new Object();
+
   private final Shard shard;
   private final Profiles profiles;
   private final SessionAllocator sessions;
@@ -123,7 +126,7 @@ final class ReportHandler {
   }
 
   private @Nullable Holder holder(int row) {
-    return row == Shard.NONE ? null : (Holder) shard.attachment(row);
+    return row != Shard.NONE && shard.attachment(row) instanceof Holder holder ? holder : null;
   }
 
   @Nullable ConnectionDetails connection(int row) {
@@ -159,7 +162,9 @@ final class ReportHandler {
       return true;
     }
     boolean isInOrder =
-        delivery.report().from() instanceof Sender.Datagram || isFromHolder(delivery, row);
+        delivery.report().from() instanceof Sender.Datagram
+            ? shard.attachment(row) != OUTSIDE_SESSION
+            : isFromHolder(delivery, row);
     return weight != Weight.BEAT
         && !isInOrder
         && Precedence.mayPredateBeat(delivery, silenceNanos, nowNanos);
@@ -440,8 +445,8 @@ final class ReportHandler {
       actions.onReplacedSender(spec, by, before.details.caller(), known.incarnation(), nowNanos);
       Sender to = new Sender.Connected(spec.id(), before.number);
       actions.send(before.node, new Message.Notice(to, Status.REPLACED));
-      shard.attach(shard.rowOf(spec.id()), null);
     }
+    shard.attach(shard.rowOf(spec.id()), null);
   }
 
   private Reply onRegister(
@@ -488,7 +493,7 @@ final class ReportHandler {
     Reply reply = Reply.APPLIED;
     if (isListed) {
       // The client may have left its connection. If not, the next beat there attaches it again.
-      shard.attach(row, null);
+      shard.attach(row, shard.spec(row).session() == 0 ? null : OUTSIDE_SESSION);
       countBeat(delivery, row, nowNanos);
       reply = afterBeat(row);
     } else {

@@ -247,4 +247,15 @@ class DatagramsTest {
     }
     assertThat(f.verdict()).as("recorded beats hide no death").isEqualTo(DEAD);
   }
+
+  @Test
+  void shouldNotEndAClientByALateGoodbyeThatItsHttpBeatsMayHaveOvertaken() {
+    int session = f.n3.register(udp(1));
+    f.everySecond(3, () -> f.n2.request(ClusterFixture.http(udp(0))));
+    Report goodbye = new Report.Goodbye(new Sender.Datagram(session, Tickets.NONE, 1), "");
+    f.n3.request(goodbye, 2 * SECOND);
+    assertThat(f.verdicts()).containsExactly(ALIVE);
+    f.n3.request(goodbye);
+    assertThat(f.verdicts()).containsExactly(ALIVE, LEFT);
+  }
 }
