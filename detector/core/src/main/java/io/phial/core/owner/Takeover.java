@@ -159,11 +159,13 @@ public final class Takeover {
     release(without(owned, now), next.contains(selfId));
     owned = now;
     setSlots(gained, SlotState.LOADING);
+    // First, because the router forgets an UNREACHABLE node that the view has dropped.
+    long outageNanos = outageNanos(gained, before, next);
     router.onView(next, nowNanos);
     if (!gained.isEmpty()) {
       Load load = new Load(gained, nowNanos);
       loads.put(++lastLoad, load);
-      load.outageNanos = outageNanos(gained, before, next);
+      load.outageNanos = outageNanos;
       load.nodes = ids(next);
       load.awaited.addAll(possibleOwners(gained, before, next));
       load.epoch = next.epoch();
@@ -190,7 +192,7 @@ public final class Takeover {
         .mapToLong(
             node ->
                 router.isRunning(node) && !next.contains(node)
-                    ? Shard.FAILOVER_USED_NANOS_MAX // It was declared dead, and is back already.
+                    ? Shard.FAILOVER_USED_NANOS_MAX // It is back already, or the news is late.
                     : router.silenceOfDeadNanos(node))
         .min()
         .orElse(0);

@@ -103,6 +103,10 @@ final class ClusterFixture {
   private final long startNanos = now;
   private final Map<String, Node> nodes = new TreeMap<>();
   private final Set<String> dead = new HashSet<>();
+
+  /** What gossip says about the nodes that were killed. */
+  MemberState stateOfDead = MemberState.DEAD;
+
   private final Set<List<String>> cuts = new HashSet<>();
 
   final Node n1 = start("n1");
@@ -178,7 +182,7 @@ final class ClusterFixture {
                     new Member(
                         node,
                         1,
-                        dead.contains(node.id()) ? MemberState.DEAD : MemberState.ALIVE,
+                        dead.contains(node.id()) ? stateOfDead : MemberState.ALIVE,
                         0,
                         dead.contains(node.id()) ? silenceOfDeadNanos : 0,
                         0,

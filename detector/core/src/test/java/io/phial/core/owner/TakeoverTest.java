@@ -13,6 +13,7 @@ import static io.phial.core.registry.Verdict.UNKNOWN;
 import static io.phial.core.report.Reply.APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.phial.core.member.MemberState;
 import io.phial.core.owner.ClusterFixture.Connection;
 import io.phial.core.owner.ClusterFixture.Store;
 import io.phial.core.placement.Placement;
@@ -156,6 +157,17 @@ class TakeoverTest {
     f.adopt(joined, n4);
     f.pass(500);
     assertThat(n4.verdict(id)).isEqualTo(UNKNOWN);
+  }
+
+  @Test
+  void shouldGoOnCountingASuspicionWhenTheViewOvertakesTheNewsOfTheDeath() {
+    f.n3.connect(tcp(1)).close();
+    f.n1.isFrozen = true;
+    f.pass(5_000);
+    f.stateOfDead = MemberState.UNREACHABLE;
+    f.kill(f.n1);
+    f.pass(6_000);
+    assertThat(f.verdict()).isEqualTo(DEAD);
   }
 
   @Test
