@@ -127,7 +127,14 @@ final class ShardHost implements Owner.Actions {
   // The tasks of a batch share one timestamp, so the present time would shift a job's deadline.
   @Override
   public long epochMillisAt(long nowNanos) {
-    return System.currentTimeMillis() - Math.max(0, System.nanoTime() - nowNanos) / MILLI;
+    // A pause between the two clocks would move a job's deadline.
+    while (true) {
+      long beforeNanos = System.nanoTime();
+      long millis = System.currentTimeMillis();
+      if (System.nanoTime() - beforeNanos < MILLI) {
+        return millis - Math.max(0, beforeNanos - nowNanos) / MILLI;
+      }
+    }
   }
 
   @Override

@@ -37,9 +37,6 @@ public final class ShardLoop extends VerticleBase {
    */
   private static final long TURN_NANOS_MAX = 50_000_000L;
 
-  /** Tasks per clock check. One task can hold a frame of beats that each change a verdict. */
-  private static final int LOOK_AT_CLOCK = 8;
-
   /** After this long, judging resumes even though queued tasks may hold beats. */
   private static final long BEHIND_NANOS_MAX = 5_000_000_000L;
 
@@ -51,7 +48,7 @@ public final class ShardLoop extends VerticleBase {
   /** Work that runs on the shard's thread. */
   @FunctionalInterface
   public interface Task {
-    /** Runs the task. All tasks of a batch get the same time. */
+    /** Runs the task, with a time that is not before it was queued. */
     void run(ShardLoop clients, long nowNanos);
   }
 
@@ -200,7 +197,7 @@ public final class ShardLoop extends VerticleBase {
 
   private void schedule() {
     if (started && scheduled.compareAndSet(false, true)) {
-      context.runOnContext(v -> drain(System.nanoTime(), TURN_NANOS_MAX));
+      context.runOnContext(v -> drain(System::nanoTime, TURN_NANOS_MAX));
     }
   }
 
@@ -208,34 +205,31 @@ public final class ShardLoop extends VerticleBase {
     return !inbox.isEmpty() || !commands.isEmpty();
   }
 
-  /** Runs the queued tasks, all with the same timestamp. Shard thread only. */
-  void drain(long nowNanos) {
-    drain(nowNanos, Long.MAX_VALUE);
-  }
-
   /** Runs queued tasks for a limited time. The rest runs after the next socket poll. */
-  void drain(long nowNanos, long turnNanosMax) {
+  void drain(LongSupplier clock, long turnNanosMax) {
     try {
-      runWaiting(nowNanos, turnNanosMax);
+      runWaiting(clock, turnNanosMax);
     } finally {
       // If the flag were cleared earlier, a newly offered task would run before the socket poll.
       scheduled.set(false);
       if (hasTasks() && started && scheduled.compareAndSet(false, true)) {
-        EventLoopYield.run(context, () -> drain(System.nanoTime(), TURN_NANOS_MAX));
+        EventLoopYield.run(context, () -> drain(System::nanoTime, TURN_NANOS_MAX));
       }
     }
   }
 
-  private void runWaiting(long nowNanos, long turnNanosMax) {
-    long begunNanos = System.nanoTime();
+  private void runWaiting(LongSupplier clock, long turnNanosMax) {
+    long begunNanos = clock.getAsLong();
     for (int i = 1; i <= DRAIN_MAX; i++) {
       Task task = commands.isEmpty() ? inbox.poll() : commands.poll();
       if (task == null) {
         behind = false;
         return;
       }
+      // With the time of the batch, a beat behind a slow task would count from before it was sent.
+      long nowNanos = clock.getAsLong();
       run(task, nowNanos);
-      if (i % LOOK_AT_CLOCK == 0 && System.nanoTime() - begunNanos > turnNanosMax) {
+      if (nowNanos - begunNanos > turnNanosMax) {
         behind = true;
         return;
       }
@@ -243,11 +237,11 @@ public final class ShardLoop extends VerticleBase {
   }
 
   /** Runs queued tasks for one turn and returns whether the queue is empty. */
-  private boolean isDrained(long nowNanos) {
-    long begunNanos = System.nanoTime();
+  private boolean isDrained(LongSupplier clock) {
+    long begunNanos = clock.getAsLong();
     for (long left = TURN_NANOS_MAX; left > 0 && hasTasks(); ) {
-      drain(nowNanos, left);
-      left = TURN_NANOS_MAX - (System.nanoTime() - begunNanos);
+      drain(clock, left);
+      left = TURN_NANOS_MAX - (clock.getAsLong() - begunNanos);
     }
     return !hasTasks();
   }
@@ -305,7 +299,7 @@ public final class ShardLoop extends VerticleBase {
 
   private void tickAndArm() {
     try {
-      tick(System.nanoTime());
+      tick(System::nanoTime);
     } finally {
       armTick();
     }
@@ -316,8 +310,10 @@ public final class ShardLoop extends VerticleBase {
    * ticks count as a stall, not as client silence. After a stall, the whole queue is drained first
    * so that every queued beat counts before the stall ends. Shard thread only.
    */
-  void tick(long nowNanos) {
-    if (!behind && (!shard.isSettling() || isDrained(nowNanos))) {
+  void tick(LongSupplier clock) {
+    boolean isCurrent = !behind && (!shard.isSettling() || isDrained(clock));
+    long nowNanos = clock.getAsLong();
+    if (isCurrent) {
       nothingWaitedNanos = nowNanos;
     } else if (nowNanos - nothingWaitedNanos < BEHIND_NANOS_MAX) {
       return;

@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -47,13 +46,13 @@ class ShardLoopTest {
     for (int i = 0; i < TASKS; i++) {
       shard.offer((clients, now) -> {});
     }
-    shard.drain(parts.nowNanos, -1);
+    shard.drain(() -> parts.nowNanos, -1);
   }
 
   private void tick(Duration time) {
     for (long ends = parts.nowNanos + time.toNanos(); parts.nowNanos < ends; ) {
       parts.nowNanos += TICK;
-      shard.tick(parts.nowNanos);
+      shard.tick(() -> parts.nowNanos);
     }
   }
 
@@ -65,7 +64,7 @@ class ShardLoopTest {
     fresh.adopt(own);
     for (long left = Duration.ofMinutes(1).toNanos(); left > 0; left -= restingTickNanos) {
       fresh.nowNanos += restingTickNanos;
-      fresh.shards.all().forEach(all -> all.tick(fresh.nowNanos));
+      fresh.shards.all().forEach(all -> all.tick(() -> fresh.nowNanos));
     }
     // The last possible moment before the next tick.
     fresh.nowNanos += restingTickNanos - 1;
@@ -144,7 +143,7 @@ class ShardLoopTest {
       shard.offer(
           (clients, now) -> {
             ran[0]++;
-            LockSupport.parkNanos(5_000_000L);
+            parts.nowNanos += 5_000_000L;
           });
     }
     // The first tick detects the delay.
@@ -177,5 +176,18 @@ class ShardLoopTest {
     parts.turn();
     assertThat(ran).containsExactly(1, 2);
     assertThat(parts.count("phial.shard.inbox.overflow")).isEqualTo(1);
+  }
+
+  @Test
+  void shouldNotGiveATaskATimeFromBeforeItWasQueued() {
+    ShardLoop shard = parts.shards.all().get(0);
+    List<Long> times = new ArrayList<>();
+    shard.offer(
+        (slow, begunNanos) -> {
+          parts.nowNanos += 500_000_000;
+          shard.offer((next, nowNanos) -> times.add(nowNanos));
+        });
+    shard.drain(() -> parts.nowNanos, Long.MAX_VALUE);
+    assertThat(times).containsExactly(parts.nowNanos);
   }
 }

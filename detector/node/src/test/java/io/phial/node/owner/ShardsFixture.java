@@ -175,7 +175,7 @@ public final class ShardsFixture {
       reads.remove().run();
     }
     for (int i = 0; i < 4; i++) {
-      shards.all().forEach(shard -> shard.drain(nowNanos));
+      shards.all().forEach(shard -> shard.drain(() -> nowNanos, Long.MAX_VALUE));
     }
   }
 
@@ -183,7 +183,7 @@ public final class ShardsFixture {
   public void pass(Duration time) {
     for (long ends = nowNanos + time.toNanos(); nowNanos - ends < 0; ) {
       nowNanos += ShardOptions.defaults().tickNanos();
-      shards.all().forEach(shard -> shard.tick(nowNanos));
+      shards.all().forEach(shard -> shard.tick(() -> nowNanos));
       turn();
     }
   }
