@@ -48,8 +48,12 @@ public final class JavaCommand {
 
   /** Any main class with this heap and these arguments. */
   public static List<String> of(String main, int heapMegabytes, List<String> args) {
-    String compiler = "-XX:TieredStopAtLevel=" + (heapMegabytes >= LARGE_MEGABYTES ? 4 : 1);
-    return command(HOME, List.of("-Xmx" + heapMegabytes + "m", compiler), main, args);
+    String heap = heapMegabytes + "m";
+    // A heap that grows, or a large young generation, silences a load generator for 0.4 to 4 s.
+    List<String> large =
+        List.of("-Xmx" + heap, "-Xms" + heap, "-Xmn32m", "-XX:TieredStopAtLevel=4");
+    return command(
+        HOME, heapMegabytes >= LARGE_MEGABYTES ? large : List.of("-Xmx" + heap), main, args);
   }
 
   private static List<String> command(
