@@ -2,6 +2,8 @@ package io.phial.node.owner;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.phial.core.Nanos;
+import io.phial.core.member.Member;
+import io.phial.core.member.MemberState;
 import io.phial.core.owner.Owner;
 import io.phial.core.owner.Takeover;
 import io.phial.core.placement.Placement;
@@ -82,8 +84,14 @@ public final class ShardsFixture {
     shards = new Shards(config(all), new Outputs(), meters);
     nowNanos = System.nanoTime();
     Wiring wiring = new Wiring();
-    takeover =
-        new Takeover(id, shards.all().size(), 0, new Router(id, 1, 1, 1, wiring, nowNanos), wiring);
+    Router router = new Router(id, 1, 1, 1, wiring, nowNanos);
+    // A takeover would wait for a handover from any node that gossip has not listed yet.
+    router.onMembers(
+        Stream.of("n1", "n2", "n3", "n4")
+            .map(other -> new Member(node(other), 1, MemberState.LEFT, 0, 0, 0, true, ""))
+            .toList(),
+        nowNanos);
+    takeover = new Takeover(id, shards.all().size(), 0, router, wiring);
   }
 
   private final class Outputs implements Shards.Outputs {
