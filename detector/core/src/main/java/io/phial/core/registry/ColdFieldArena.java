@@ -205,9 +205,8 @@ final class ColdFieldArena {
   }
 
   String id(int reference) {
-    byte[] bytes = new byte[length(reference)];
-    page(reference).get(offset(reference) + HEADER, bytes);
-    return new String(bytes, StandardCharsets.UTF_8);
+    int at = offset(reference) + HEADER;
+    return new String(page(reference).array(), at, length(reference), StandardCharsets.UTF_8);
   }
 
   /** The hash of an id, under a seed; equal to that of {@link #hash(int, int)}. */

@@ -26,6 +26,7 @@ import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -97,6 +98,7 @@ public final class HttpApi {
     routes.add("listNodes", (request, none, rights) -> nodes(request));
     routes.add("getView", (request, none, rights) -> answers.json(request, 200, queries.view()));
     routes.add("listClients", this::clients);
+    routes.add("listGroups", this::groups);
     routes.add("getClient", (request, parameters, rights) -> client(request, parameters));
     routes.add("getSummary", (request, none, rights) -> summary(request, rights));
     routes.add("getTrace", (request, parameters, rights) -> trace(request, parameters));
@@ -208,19 +210,29 @@ public final class HttpApi {
                 parameters.getOrDefault("prefix", ""))
             .withSearch(parameters.getOrDefault("search", ""))
             .within(rights);
+    list(request, rights, () -> queries.clients(query).compose(this::clientsJson));
+  }
+
+  private void groups(HttpServerRequest request, Map<String, String> parameters, Rights rights) {
+    String prefix = parameters.getOrDefault("prefix", "");
+    int limit = Integer.parseInt(parameters.get("limit"));
+    list(
+        request,
+        rights,
+        () -> queries.groups(prefix, limit, rights).map(Json::encode).map(Buffer::buffer));
+  }
+
+  private void list(HttpServerRequest request, Rights rights, Supplier<Future<Buffer>> scan) {
     if (!rights.subject().isEmpty() && lists.placesOf(rights.subject()) >= LISTS_PER_SUBJECT_MAX) {
       request.response().putHeader("retry-after", "1");
       answers.error(request, 503, "too many lists are running for this subject, try again");
       return;
     }
     Context own = vertx.getOrCreateContext();
-    Future<ClientsAnswer> found = queries.clients(query);
+    Future<Buffer> found = scan.get();
     lists.add(request, rights.subject());
     found.onComplete(done -> own.runOnContext(nothing -> lists.remove(request)));
-    answers.later(
-        request,
-        found.compose(this::clientsJson),
-        json -> answers.send(request, 200, HttpResponses.JSON, json));
+    answers.later(request, found, json -> answers.send(request, 200, HttpResponses.JSON, json));
   }
 
   private Future<Buffer> clientsJson(ClientsAnswer answer) {

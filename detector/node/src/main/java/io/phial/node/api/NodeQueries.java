@@ -35,6 +35,12 @@ public interface NodeQueries {
    */
   Future<SummaryAnswer> summary(Rights rights);
 
+  /**
+   * Counts the readable clients under a prefix, and lists at most {@code limit} groups of the next
+   * level. Nodes that do not answer make the answer partial, not failed.
+   */
+  Future<GroupsAnswer> groups(String prefix, int limit, Rights rights);
+
   /** Returns a client's recent beats and phi. The result is empty for an unknown client. */
   Future<Optional<TraceAnswer>> trace(String id);
 

@@ -71,6 +71,11 @@ final class ApiOptions {
     return get("/v1/clients/" + encoded(id));
   }
 
+  Fields groups(String prefix, int limit) throws IOException {
+    String filter = prefix.isEmpty() ? "" : "&prefix=" + encoded(prefix);
+    return list("/v1/groups?limit=" + limit + filter, "groups");
+  }
+
   /** Gets an answer that must have a list with this name. */
   Fields list(String path, String name) throws IOException {
     Fields answer = get(path);

@@ -4,23 +4,27 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** Turns a verdict into an exit code. */
 @Command(
     name = "check",
-    description = "Report the verdict of a client or node as an exit code.",
+    description = "Report the verdict of a client, node or group as an exit code.",
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:ALIVE",
+      "0:ALIVE, or a group with enough live members",
       "1:Could not ask: the node did not answer, or answered with an error",
       "2:Invalid usage",
       "3:SUSPECT, or an UNREACHABLE node",
-      "4:DEAD",
+      "4:DEAD, or a group with too few live members",
       "5:LEFT",
-      "6:UNKNOWN, or no reachable node knows the id"
+      "6:UNKNOWN, or no reachable node knows the id, or too few members in an incomplete count"
     })
 final class CheckCommand implements Callable<Integer> {
   @Mixin private SubjectOptions wanted = new SubjectOptions();
@@ -32,12 +36,23 @@ final class CheckCommand implements Callable<Integer> {
       description = "Print only errors.")
   private boolean isQuiet;
 
+  @Option(
+      names = "--min",
+      paramLabel = "N",
+      description = "Take ID as a group, such as shop/web, that needs this many live members.")
+  private @Nullable Integer min;
+
+  @Spec private CommandSpec spec;
+
   CheckCommand(Map<String, String> environment) {
     api = new ApiOptions(environment);
   }
 
   @Override
   public Integer call() throws IOException {
+    if (min != null) {
+      return checkGroup(min);
+    }
     Optional<Subject> subject = wanted.find(api);
     Fields summary = subject.map(Subject::summary).orElseGet(wanted::missing);
     if (!isQuiet) {
@@ -55,5 +70,36 @@ final class CheckCommand implements Callable<Integer> {
       case "LEFT" -> 5;
       default -> 6;
     };
+  }
+
+  private int checkGroup(int needed) throws IOException {
+    if (needed < 1) {
+      throw new ParameterException(spec.commandLine(), "--min must be 1 or more, was " + needed);
+    }
+    // An unset variable in a script must not count the whole cluster.
+    if (wanted.id().isEmpty() || spec.commandLine().getParseResult().hasMatchedOption("--kind")) {
+      throw new ParameterException(spec.commandLine(), "--min needs a group as ID, and no --kind");
+    }
+    Fields answer = api.groups(wanted.id(), 0);
+    long live = (long) answer.object("total").number("live");
+    boolean isPartial = answer.is("partial");
+    if (!isQuiet) {
+      output.print(
+          answer
+              .object("total")
+              .with("id", wanted.id())
+              .with("min", needed)
+              .with("met", live >= needed)
+              .with("partial", isPartial),
+          terminal ->
+              "Group "
+                  + terminal.bold(wanted.id())
+                  + " has "
+                  + live
+                  + " live and needs "
+                  + needed
+                  + (isPartial ? " (the count may be incomplete)\n" : "\n"));
+    }
+    return live >= needed ? Main.OK : isPartial ? 6 : 4;
   }
 }

@@ -96,6 +96,7 @@ public final class Main {
     commands.put("members", () -> new MembersCommand(environment));
     commands.put("format-level", () -> new FormatLevelCommand(environment));
     commands.put("clients", () -> new ClientsCommand(environment));
+    commands.put("groups", () -> new GroupsCommand(environment));
     commands.put("explain", () -> new ExplainCommand(environment));
     commands.put("check", () -> new CheckCommand(environment));
     commands.put("watch", () -> new WatchCommand(environment));

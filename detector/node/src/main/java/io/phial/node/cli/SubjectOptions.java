@@ -17,6 +17,10 @@ final class SubjectOptions {
       description = "Look only for a client or only for a node (default: a node, then a client).")
   private Subject.@Nullable Kind kind;
 
+  String id() {
+    return id;
+  }
+
   Optional<Subject> find(ApiOptions api) throws IOException {
     // This also proves that a later 404 comes from Phial and not from some other server.
     Fields cluster = api.list("/v1/nodes", "nodes");

@@ -9,6 +9,7 @@ import io.phial.core.report.ConnectionDetails;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.GroupsAnswer;
 import io.phial.node.owner.LatestPayloads;
 import io.phial.node.owner.ShardLoop;
 import io.phial.node.owner.Shards;
@@ -17,16 +18,14 @@ import io.vertx.core.Promise;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the clients that this node judges. Each shard first finds the ids of the page, then builds
- * their rows. Both steps run in short chunks so that the event loop keeps handling beats. A page is
- * therefore not a consistent snapshot. Thread-safe.
+ * Lists and counts the clients that this node judges. Each shard first finds the ids of the page,
+ * then builds their rows. Both steps run in short chunks so that the event loop keeps handling
+ * beats. A page is therefore not a consistent snapshot. Thread-safe.
  */
 final class ClientPages {
   /** Rows scanned per chunk. Takes well under a millisecond after JIT compilation. */
@@ -53,26 +52,23 @@ final class ClientPages {
 
   /** Returns one page, sorted by id. Fails if a shard is overloaded. */
   Future<ClientsAnswer> page(ClientsQuery query) {
-    List<Search> searches = clients.all().stream().map(shard -> new Search(shard, query)).toList();
+    List<Search> searches =
+        clients.all().stream().map(shard -> new Search(shard, query, null)).toList();
     return Future.all(searches.stream().map(search -> run(search.shard, search)).toList())
         .compose(found -> rows(query, searches));
   }
 
-  /** Counts the clients that match one of the prefixes, by verdict. */
-  Future<Map<Verdict, Long>> count(List<String> prefixes) {
-    ClientsQuery query = new ClientsQuery(null, 0, "", true, "*", prefixes);
-    List<Search> searches = clients.all().stream().map(shard -> new Search(shard, query)).toList();
-    return Future.all(searches.stream().map(search -> run(search.shard, search)).toList())
-        .map(
-            done -> {
-              Map<Verdict, Long> counts = new EnumMap<>(Verdict.class);
-              for (Verdict verdict : Verdict.values()) {
-                counts.put(
-                    verdict,
-                    searches.stream().mapToLong(search -> search.byVerdict.get(verdict)[0]).sum());
-              }
-              return counts;
-            });
+  /** Counts clients by group. The answer is partial during a takeover. */
+  Future<GroupsAnswer> count(GroupTally.Query wanted) {
+    ClientsQuery query = new ClientsQuery(null, 0, "", true, wanted.prefix(), wanted.readable());
+    List<Future<GroupsAnswer>> parts = new ArrayList<>();
+    for (ShardLoop shard : clients.all()) {
+      GroupTally tally = new GroupTally(wanted);
+      Search search = new Search(shard, query, tally);
+      parts.add(run(shard, search).map(done -> tally.answer(search.wasLoading)));
+    }
+    return Future.all(parts)
+        .map(done -> GroupsAnswer.sum(done.list(), false, GroupsAnswer.LIMIT_MAX));
   }
 
   private Future<ClientsAnswer> rows(ClientsQuery query, List<Search> searches) {
@@ -135,19 +131,18 @@ final class ClientPages {
     private final TreeSet<String> page = new TreeSet<>();
     private final byte[] start;
     private final byte[][] readableStarts;
-    private final Map<Verdict, long[]> byVerdict = new EnumMap<>(Verdict.class);
+    private final @Nullable GroupTally tally;
+    private boolean wasLoading;
     private int bound = Integer.MAX_VALUE;
     private long total;
     private int idsRead;
 
-    Search(ShardLoop shard, ClientsQuery query) {
+    Search(ShardLoop shard, ClientsQuery query, @Nullable GroupTally tally) {
       this.shard = shard;
       this.query = query;
       this.start = startOf(query.prefix());
       this.readableStarts = query.readable().stream().map(Search::startOf).toArray(byte[][]::new);
-      for (Verdict verdict : Verdict.values()) {
-        byVerdict.put(verdict, new long[1]);
-      }
+      this.tally = tally;
     }
 
     // Rules out most rows without building their ids.
@@ -168,7 +163,11 @@ final class ClientPages {
     @Override
     public boolean next(long nowNanos) {
       Shard rows = shard.shard();
-      if (query.limit() == 0 && query.prefix().isEmpty() && query.readable().contains("*")) {
+      wasLoading |= shard.owner().isLoading();
+      if (tally == null
+          && query.limit() == 0
+          && query.prefix().isEmpty()
+          && query.readable().contains("*")) {
         Verdict verdict = query.verdict();
         total = verdict == null ? rows.size() : rows.count(verdict);
         return false;
@@ -192,7 +191,9 @@ final class ClientPages {
         return;
       }
       total++;
-      byVerdict.get(rows.verdict(row))[0]++;
+      if (tally != null) {
+        tally.add(id, rows.verdict(row), rows.isLive(row));
+      }
       boolean fits =
           page.size() < roomOf(query) || (!page.isEmpty() && id.compareTo(page.last()) < 0);
       if (fits && id.compareTo(query.after()) > 0) {

@@ -9,6 +9,7 @@ import io.phial.core.wire.NodeInfo;
 import io.phial.node.api.ClientRow;
 import io.phial.node.api.ClientsAnswer;
 import io.phial.node.api.ClientsQuery;
+import io.phial.node.api.GroupsAnswer;
 import io.phial.node.api.HealthReport;
 import io.phial.node.api.Json;
 import io.phial.node.api.NodeQueries;
@@ -156,6 +157,15 @@ public final class ClusterQueries implements NodeQueries {
         : prefixCounts
             .of(rights.read(), slotOwners.selfId(), peers())
             .compose(counts -> whole.map(answer -> answer.withOnly(counts)));
+  }
+
+  @Override
+  public Future<GroupsAnswer> groups(String prefix, int limit, Rights rights) {
+    var query = new GroupTally.Query(prefix, rights.read(), limit == 0 ? Set.of() : null);
+    boolean partial = !allAsked();
+    return prefixCounts
+        .groups(query, limit, slotOwners.selfId(), peers())
+        .map(answer -> GroupsAnswer.sum(List.of(answer), partial, limit));
   }
 
   @Override

@@ -51,7 +51,8 @@ paths:
           in: query
           description: Only clients that the answering node monitors.
           schema: {type: boolean, default: false}
-        - name: prefix
+        - &prefix
+          name: prefix
           in: query
           description: >-
             Whole path segments at the start of the id. `shop/web` selects `shop/web/0`, but not
@@ -95,6 +96,30 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/UnknownClient'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/groups:
+    get:
+      operationId: listGroups
+      security: [{token: [read]}, {certificate: [read]}]
+      tags: [clients]
+      summary: Count the clients under a prefix, by the next segment of their ids
+      description: >-
+        Counting scans the clients. A node reuses its counts for twenty times as long as the scan
+        took, up to 30 s.
+      parameters:
+        - *prefix
+        - name: limit
+          in: query
+          description: The most groups to list. 0 returns only the total.
+          schema: {type: integer, minimum: 0, maximum: 100, default: 100}
+      responses:
+        '200':
+          description: One level of the tree of ids.
+          content: {application/json: {schema: {$ref: 'schemas.yaml#/Groups'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/traces/{id}:

@@ -45,6 +45,36 @@ ClientPage:
         running, or this node has no view yet.
     clients: {type: array, items: {$ref: '#/Client'}, description: Sorted by id.}
 
+Groups:
+  description: One level of the tree that the slashes in client ids form.
+  type: object
+  required: [partial, total, groups, rest]
+  properties:
+    partial:
+      type: boolean
+      description: >-
+        The counts may be too low, because a node did not respond in time, a takeover is running, or
+        this node has no view yet.
+    total: {$ref: '#/Group', description: All clients that match the prefix.}
+    groups:
+      type: array
+      items: {$ref: '#/Group'}
+      description: Those with the most DEAD clients come first, then SUSPECT, then UNKNOWN.
+    rest: {$ref: '#/Group', description: The clients of the groups that are not listed.}
+
+Group:
+  description: The clients whose ids share their first segments.
+  type: object
+  required: [id, leaf, live, clients]
+  properties:
+    id: {type: string, description: "The segments, such as `shop/web`. Empty in `total` and `rest`."}
+    leaf: {type: boolean, description: True for a single client with no ids below it.}
+    live:
+      type: integer
+      format: int64
+      description: The ALIVE, SUSPECT and UNKNOWN clients, except those that have never answered.
+    clients: {$ref: '#/VerdictCounts', description: The clients by verdict.}
+
 Client:
   description: A monitored program or device.
   type: object

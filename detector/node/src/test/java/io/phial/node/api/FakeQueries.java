@@ -158,6 +158,11 @@ final class FakeQueries implements NodeQueries {
   }
 
   @Override
+  public Future<GroupsAnswer> groups(String prefix, int limit, Rights rights) {
+    return answer(GroupsAnswer.sum(List.of(), false, limit));
+  }
+
+  @Override
   public Future<Optional<TraceAnswer>> trace(String id) {
     var trace = new TraceAnswer(2, 1, List.of(1L), List.of(List.of(1L, 0.5)), 4, 8, null, 9L, null);
     return answer(Optional.ofNullable(clients.get(id)).map(row -> trace));

@@ -52,6 +52,14 @@ class QueryCommandsTest {
       "history":[{"at":1500,"verdict":"LEFT","evidence":"GOODBYE","reason":"said goodbye"}]}
       """;
 
+  private static final String GROUPS =
+      """
+      {"partial":%s,
+      "total":{"live":2,"clients":{"UNKNOWN":0,"ALIVE":1,"SUSPECT":1,"DEAD":3,"LEFT":0}},
+      "groups":[{"id":"shop/web","leaf":false,"live":2,
+      "clients":{"UNKNOWN":0,"ALIVE":1,"SUSPECT":1,"DEAD":3,"LEFT":0}}]}
+      """;
+
   private final CommandLineFixture phial = new CommandLineFixture();
   private final List<String> asked = new CopyOnWriteArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -80,6 +88,8 @@ class QueryCommandsTest {
     asked.add(path);
     if (path.equals("/v1/nodes")) {
       send(exchange, 200, NODES);
+    } else if (path.startsWith("/v1/groups")) {
+      send(exchange, 200, GROUPS.formatted(path.endsWith("cut")));
     } else if (path.equals("/v1/clients/job")) {
       send(exchange, 200, JOB);
     } else if (path.contains("verdict=left")) {
@@ -124,6 +134,26 @@ class QueryCommandsTest {
     try (OutputStream body = exchange.getResponseBody()) {
       body.write(bytes);
     }
+  }
+
+  @Test
+  void shouldPrintGroups() {
+    assertThat(phial.run("groups", "shop/cut", api())).isZero();
+    assertThat(asked).containsExactly("/v1/groups?limit=100&prefix=shop%2Fcut");
+    assertThat(phial.output())
+        .isEqualTo(
+            """
+            GROUP      LIVE  ALIVE  SUSPECT  DEAD  LEFT  UNKNOWN
+            shop/web/  2     1      1        3     0     0
+            (total)    2     1      1        3     0     0
+            The counts may be incomplete.
+            """);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"shop, 2, 0", "shop, 3, 4", "cut, 2, 0", "cut, 3, 6", "shop, 0, 2", "'', 1, 2"})
+  void shouldCheckTheMinimumOfAGroup(String group, String min, int exitCode) {
+    assertThat(phial.run("check", group, "--min", min, api())).isEqualTo(exitCode);
   }
 
   @Test

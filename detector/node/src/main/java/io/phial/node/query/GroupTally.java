@@ -1,0 +1,86 @@
+package io.phial.node.query;
+
+import io.phial.core.registry.Verdict;
+import io.phial.node.api.GroupsAnswer;
+import io.phial.node.api.GroupsAnswer.Group;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Counts one shard's clients by group, in bounded memory. Shard thread only. */
+@SuppressWarnings("EnumOrdinal") // The ordinals index arrays that never leave this class.
+final class GroupTally {
+  /**
+   * What to count.
+   *
+   * @param prefix selects the clients; their next path segment names their group
+   * @param readable the clients must also match one of these prefixes
+   * @param only the groups to count apart from the rest, or null for the worst
+   */
+  record Query(String prefix, List<String> readable, @Nullable Set<String> only) {}
+
+  private static final class Count {
+    final long[] clients = new long[Verdict.values().length];
+    long live;
+    boolean hasChildren;
+
+    Group named(String id) {
+      Map<Verdict, Long> byVerdict = new EnumMap<>(Verdict.class);
+      for (Verdict verdict : Verdict.values()) {
+        byVerdict.put(verdict, clients[verdict.ordinal()]);
+      }
+      return new Group(id, !hasChildren, live, byVerdict);
+    }
+  }
+
+  private final Map<String, Count> groups = new HashMap<>();
+  private final Count rest = new Count();
+  private final @Nullable Set<String> only;
+  private final int segmentStart;
+
+  GroupTally(Query query) {
+    String prefix = query.prefix();
+    only = query.only();
+    // The level below "shop" is the same as that below "shop/".
+    int skipped = prefix.isEmpty() || prefix.endsWith("/") ? 0 : 1;
+    segmentStart = prefix.length() + (prefix.endsWith("*") ? -1 : skipped);
+  }
+
+  void add(String id, Verdict verdict, boolean isLive) {
+    int slash = id.indexOf('/', segmentStart);
+    String name = slash < 0 ? id : id.substring(0, slash);
+    Count count = groups.getOrDefault(name, rest);
+    if (count == rest
+        && (only == null ? groups.size() < room(verdict, slash >= 0) : only.contains(name))) {
+      count = new Count();
+      groups.put(name, count);
+    }
+    count.clients[verdict.ordinal()]++;
+    count.live += isLive ? 1 : 0;
+    count.hasChildren |= slash >= 0;
+  }
+
+  /** Reserves room for each worse kind of group, so that healthy ones cannot crowd it out. */
+  private static int room(Verdict verdict, boolean hasChildren) {
+    int rank =
+        switch (verdict) {
+          case ALIVE, LEFT -> hasChildren ? 2 : 1;
+          case UNKNOWN -> 3;
+          case SUSPECT -> 4;
+          case DEAD -> 5;
+        };
+    return rank * GroupsAnswer.LIMIT_MAX;
+  }
+
+  /** Returns the counts. Unless the rest is empty, it may hold some clients of a listed group. */
+  GroupsAnswer answer(boolean partial) {
+    List<Group> all =
+        groups.entrySet().stream().map(group -> group.getValue().named(group.getKey())).toList();
+    Group others = rest.named("");
+    return GroupsAnswer.sum(
+        List.of(new GroupsAnswer(partial, others, all, others)), false, GroupsAnswer.LIMIT_MAX);
+  }
+}
