@@ -6,6 +6,7 @@ final class BeatCounter {
   private long unjudged;
   private long suspectsRefuted;
   private long deathsRefuted;
+  private long ceilingsRefuted;
 
   /** Counts an ordinary beat of an ALIVE client. */
   void onUsualBeat(int flags) {
@@ -18,7 +19,7 @@ final class BeatCounter {
    * @param flags the client's flags before the beat
    * @param judged whether the beat ends a gap that phi judged
    */
-  void onBeat(int flags, boolean judged) {
+  void onBeat(int row, int flags, boolean judged, RowMarks marks) {
     if (!judged || (flags & RowFlags.UNHEARD) != 0) {
       unjudged++;
       return;
@@ -27,8 +28,10 @@ final class BeatCounter {
     if (RowFlags.evidence(flags) == Evidence.SILENCE) {
       Verdict verdict = RowFlags.verdict(flags);
       // A DEAD client was SUSPECT first, so both verdicts were wrong.
-      suspectsRefuted += verdict == Verdict.SUSPECT || verdict == Verdict.DEAD ? 1 : 0;
-      deathsRefuted += verdict == Verdict.DEAD ? 1 : 0;
+      boolean suspected = verdict == Verdict.SUSPECT || verdict == Verdict.DEAD;
+      suspectsRefuted += suspected && !marks.suspectAtCeiling.get(row) ? 1 : 0;
+      deathsRefuted += verdict == Verdict.DEAD && !marks.deadAtCeiling.get(row) ? 1 : 0;
+      ceilingsRefuted += marks.suspectAtCeiling.get(row) || marks.deadAtCeiling.get(row) ? 1 : 0;
     }
   }
 
@@ -45,6 +48,12 @@ final class BeatCounter {
       }
     }
     return new BeatStatistics(
-        judged + unjudged, judged, suspects, suspectsRefuted, deaths, deathsRefuted);
+        judged + unjudged,
+        judged,
+        suspects,
+        suspectsRefuted,
+        deaths,
+        deathsRefuted,
+        ceilingsRefuted);
   }
 }

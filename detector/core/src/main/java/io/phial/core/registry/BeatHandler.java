@@ -66,7 +66,7 @@ final class BeatHandler {
    * @param endsGap false if the beat says nothing about the accuracy of phi
    */
   void observe(int row, boolean endsGap) {
-    counter.onBeat(records.flags(row), endsGap && !judge.isJob(row));
+    counter.onBeat(row, records.flags(row), endsGap && !judge.isJob(row), judge.marks());
     traces.onBeat(row);
   }
 
@@ -215,7 +215,7 @@ final class BeatHandler {
       return false;
     }
     page[at + RowStorage.COUNTERS] = counted(counters, sequence);
-    counter.onBeat(flags, !judge.isJob(row));
+    counter.onBeat(row, flags, !judge.isJob(row), judge.marks());
     unusual(row, beats, quiet);
     return true;
   }

@@ -6,9 +6,10 @@ package io.phial.core.registry;
  * @param beats all accepted beats
  * @param judged the beats that ended a gap that phi judged
  * @param suspectPromised the mistaken SUSPECT verdicts that the thresholds allow for those beats
- * @param suspectObserved SUSPECT verdicts from silence that the same incarnation refuted
+ * @param suspectObserved SUSPECT verdicts from phi that the same incarnation refuted
  * @param deadPromised as for SUSPECT
  * @param deadObserved as for SUSPECT
+ * @param ceilingObserved silences that reached the ceiling, and that the same incarnation ended
  */
 public record BeatStatistics(
     long beats,
@@ -16,9 +17,10 @@ public record BeatStatistics(
     double suspectPromised,
     long suspectObserved,
     double deadPromised,
-    long deadObserved) {
+    long deadObserved,
+    long ceilingObserved) {
   /** No beats and no mistakes. */
-  public static final BeatStatistics NONE = new BeatStatistics(0, 0, 0, 0, 0, 0);
+  public static final BeatStatistics NONE = new BeatStatistics(0, 0, 0, 0, 0, 0, 0);
 
   /** Returns the sum of both. */
   public BeatStatistics plus(BeatStatistics other) {
@@ -28,6 +30,7 @@ public record BeatStatistics(
         suspectPromised + other.suspectPromised,
         suspectObserved + other.suspectObserved,
         deadPromised + other.deadPromised,
-        deadObserved + other.deadObserved);
+        deadObserved + other.deadObserved,
+        ceilingObserved + other.ceilingObserved);
   }
 }

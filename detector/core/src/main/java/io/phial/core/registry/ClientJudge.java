@@ -27,6 +27,7 @@ final class ClientJudge {
   private final PartitionVisibility sight = new PartitionVisibility();
   private final BrokerVisibility broker;
   private final ClientTraces traces;
+  private final RowMarks marks = new RowMarks();
   private final int[] counts = new int[EnumCodes.VERDICT_COUNT];
   private boolean impaired;
   private long holdNanos;
@@ -71,6 +72,10 @@ final class ClientJudge {
 
   ProbeFailures probes() {
     return probes;
+  }
+
+  RowMarks marks() {
+    return marks;
   }
 
   CohortModels cohorts() {
@@ -187,6 +192,10 @@ final class ClientJudge {
     count(row, -1);
     records.flags(row, RowFlags.with(records.flags(row), verdict, evidence));
     count(row, 1);
+    if (verdict != Verdict.SUSPECT && verdict != Verdict.DEAD) {
+      marks.suspectAtCeiling.clear(row);
+      marks.deadAtCeiling.clear(row);
+    }
     if (before) {
       retired.remove(row);
     }
@@ -200,6 +209,7 @@ final class ClientJudge {
     probes.remove(row);
     cohorts.remove(row);
     count(row, -1);
+    marks.freed(row);
     wheel.remove(row);
     if (verdict(row).isOver()) {
       retired.remove(row);
@@ -209,6 +219,7 @@ final class ClientJudge {
   /** A client moved to another row; its old one is about to be freed. */
   void moved(int from, int to) {
     cohorts.moved(from, to);
+    marks.moved(from, to);
     wheel.moved(from, to);
     if (verdict(to).isOver()) {
       retired.moved(from, to);
@@ -293,16 +304,32 @@ final class ClientJudge {
     return isOutOfSight(row) ? ClientReasonText.outOfSight(clients.is(row, RowFlags.UNHEARD)) : "";
   }
 
+  private boolean isAtCeiling(int row, Verdict verdict) {
+    return (verdict == Verdict.DEAD ? marks.deadAtCeiling : marks.suspectAtCeiling).get(row);
+  }
+
+  private String ceilingReason(int row, Verdict verdict) {
+    long nanos = Math.min(profile(row).ceilingNanos(intervalNanos(row)), silenceNanosMax(row));
+    return isAtCeiling(row, verdict) ? ClientReasonText.ceiling(nanos) : "";
+  }
+
   private void worsen(int row, Verdict verdict, boolean closed, long localNanos, long nowNanos) {
     ClientReasonText.Numbers numbers = numbers(row, localNanos);
     Evidence evidence = closed ? Evidence.CONNECTION_CLOSED : Evidence.SILENCE;
     String reason = closed ? ClientReasonText.notBack(numbers) : ClientReasonText.silence(numbers);
-    reason = probes.explain(row, reason) + sightReason(row);
+    if (!closed && !isJob(row)) {
+      double threshold =
+          verdict == Verdict.SUSPECT ? profile(row).deadPhi() : profile(row).suspectPhi();
+      long phiNanos = model(row).deadlineNanos(records.page(row), records.at(row), threshold);
+      (verdict == Verdict.SUSPECT ? marks.deadAtCeiling : marks.suspectAtCeiling)
+          .set(row, phiNanos - localNanos > 0);
+    }
+    Verdict to = verdict == Verdict.SUSPECT ? Verdict.DEAD : Verdict.SUSPECT;
+    reason = probes.explain(row, reason) + ceilingReason(row, to) + sightReason(row);
     if (verdict == Verdict.SUSPECT) {
       reason += commonCause.reason(row);
     }
     traces.onWorseVerdict(row);
-    Verdict to = verdict == Verdict.SUSPECT ? Verdict.DEAD : Verdict.SUSPECT;
     change(row, to, evidence, reason, localNanos, nowNanos);
   }
 
@@ -364,13 +391,15 @@ final class ClientJudge {
     long lost = lostNanos(model.lastArrivalNanos(page, at), interval);
     long last = model.lastArrivalNanos(page, at) + lost;
     Profile profile = profile(row);
-    long grace = Math.max((long) (profile.missedBeatsMin() * interval), profile.silenceNanosMin());
+    long grace = profile.floorNanos(interval);
+    long ceiling = profile.ceilingNanos(interval);
     boolean unheard = clients.is(row, RowFlags.UNHEARD);
     boolean unseen = unheard || sight.isUnseen(model.lastArrivalNanos(page, at));
     if (unseen) {
       // The node that judged the client or forwarded its beats is gone. Allow time to notice the
       // failure and to reconnect.
       grace += options.reconnectGraceNanos();
+      ceiling += 2 * options.reconnectGraceNanos();
       last = unheard ? last : sight.countsFrom(last, interval);
     }
     long due;
@@ -381,7 +410,9 @@ final class ClientJudge {
       long suspect = model.deadlineNanos(page, at, profile.suspectPhi()) + lost;
       due = unheard ? later(suspect, last + grace) : suspect;
     }
-    return last + Math.min(due - last, silenceNanosMax(row));
+    long longest = silenceNanosMax(row);
+    return last
+        + Math.min(due - last, longest == Long.MAX_VALUE ? longest : Math.min(ceiling, longest));
   }
 
   /** The operator declares the schedules of the broker's topics, so they need no ceiling. */
@@ -465,6 +496,8 @@ final class ClientJudge {
     int at = records.at(row);
     ArrivalModel model = model(row);
     long silence = localNanos - model.lastArrivalNanos(page, at);
+    double crossed =
+        isAtCeiling(row, verdict(row)) ? 0 : RowFlags.crossedPhi(records.flags(row), profile(row));
     return new ClientReasonText.Numbers(
         Math.max(0, silence),
         Math.max(0, -silence),
@@ -472,8 +505,7 @@ final class ClientJudge {
         origin(row),
         (long) model.beatsMissed(page, at, localNanos),
         model.lossRate(page, at),
-        Math.max(
-            model.phi(page, at, localNanos), RowFlags.crossedPhi(records.flags(row), profile(row))),
+        Math.max(model.phi(page, at, localNanos), crossed),
         0);
   }
 
@@ -497,12 +529,15 @@ final class ClientJudge {
       case LEFT -> ClientReasonText.goodbye();
       case SUSPECT ->
           probes.explain(row, sinceSuspected(flags, numbers))
+              + ceilingReason(row, Verdict.SUSPECT)
               + sightReason(row)
               + commonCause.reason(row);
       case DEAD ->
           isReported(row)
               ? ClientReasonText.gone("")
-              : probes.explain(row, sinceSuspected(flags, numbers)) + sightReason(row);
+              : probes.explain(row, sinceSuspected(flags, numbers))
+                  + ceilingReason(row, Verdict.DEAD)
+                  + sightReason(row);
     };
   }
 

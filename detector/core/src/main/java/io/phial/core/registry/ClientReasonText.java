@@ -49,6 +49,12 @@ final class ClientReasonText {
     return "silent for " + DurationText.rounded(n.silenceNanos) + " at " + tail(n);
   }
 
+  static String ceiling(long nanos) {
+    return "; decided by the ceiling of "
+        + DurationText.rounded(nanos)
+        + " (silence-max), not by phi";
+  }
+
   static String alive(Numbers n) {
     return "last beat " + DurationText.rounded(n.silenceNanos) + " ago at " + tail(n);
   }

@@ -24,6 +24,8 @@ import java.util.List;
  *     IntervalRule#LOAD_STEPS_MAX}
  * @param idPrefixes id prefixes that select this profile
  * @param silenceNanosMax longest silence before DEAD, whatever the client declares or phi says
+ * @param fixedCeiling true if {@code silenceNanosMax} replaces the ceiling that follows the
+ *     interval
  * @param reserved true if clients with other ids cannot name this profile
  */
 public record Profile(
@@ -40,6 +42,7 @@ public record Profile(
     int loadPriority,
     List<String> idPrefixes,
     long silenceNanosMax,
+    boolean fixedCeiling,
     boolean reserved) {
 
   /** The name of the default profile. */
@@ -47,6 +50,10 @@ public record Profile(
 
   /** A ceiling that allows the longest interval together with the longest grace. */
   static final long SILENCE_NANOS_MAX = 2 * ClientSpec.JOB_NANOS_MAX;
+
+  // Recordings of real networks justify these two; see docs/qos.md.
+  private static final long CEILING_INTERVALS = 100;
+  private static final long CEILING_NANOS_MIN = 30_000_000_000L;
 
   private static final double PHI_MAX = 16;
   private static final long INTERVAL_NANOS_MAX = ArrivalModel.INTERVAL_NANOS_MAX;
@@ -94,6 +101,17 @@ public record Profile(
     return detectionNanos > 0;
   }
 
+  /** Returns the shortest silence before DEAD at this interval. */
+  long floorNanos(long intervalNanos) {
+    return Math.max((long) (missedBeatsMin * intervalNanos), silenceNanosMin);
+  }
+
+  /** Returns the longest silence that phi may allow at this interval. */
+  long ceilingNanos(long intervalNanos) {
+    long derived = Math.max(CEILING_NANOS_MIN, CEILING_INTERVALS * intervalNanos);
+    return fixedCeiling ? silenceNanosMax : Math.max(derived, floorNanos(intervalNanos));
+  }
+
   /** Returns a copy with all intervals clamped to the bounds and the same detection target. */
   public Profile within(long nanosMin, long nanosMax) {
     return new Profile(
@@ -110,6 +128,7 @@ public record Profile(
         loadPriority,
         idPrefixes,
         silenceNanosMax,
+        fixedCeiling,
         reserved);
   }
 

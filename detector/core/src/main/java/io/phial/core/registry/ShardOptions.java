@@ -93,6 +93,7 @@ public record ShardOptions(
             0,
             List.of(),
             silenceNanosMax,
+            false,
             false);
     return new Profiles(first, profiles);
   }

@@ -73,6 +73,7 @@ final class ClusterFixture {
           1,
           List.of(),
           2 * ClientSpec.JOB_NANOS_MAX,
+          false,
           false);
   private static final ShardOptions OPTIONS =
       ShardOptions.defaults().withProfiles(List.of(ADAPTIVE));

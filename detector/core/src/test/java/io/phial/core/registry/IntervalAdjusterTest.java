@@ -29,6 +29,7 @@ class IntervalAdjusterTest {
           1,
           List.of(),
           2 * ClientSpec.JOB_NANOS_MAX,
+          false,
           false);
   private static final IntervalPreferences FOLLOWS =
       new IntervalPreferences(true, true, 0, false, 0);

@@ -70,6 +70,7 @@ class OverloadTrackerTest {
             loadPriority,
             List.of(),
             2 * ClientSpec.JOB_NANOS_MAX,
+            false,
             false);
     ShardFixture f = new ShardFixture(ShardFixture.OPTIONS.withProfiles(List.of(profile)), 0);
     PriorityQueue<Beater> fleet = new PriorityQueue<>(Comparator.comparing(Beater::nextNanos));

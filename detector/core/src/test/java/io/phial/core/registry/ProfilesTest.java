@@ -24,6 +24,7 @@ class ProfilesTest {
         0,
         ids,
         2 * ClientSpec.JOB_NANOS_MAX,
+        false,
         false);
   }
 

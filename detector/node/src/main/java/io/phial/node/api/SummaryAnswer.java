@@ -62,13 +62,14 @@ public record SummaryAnswer(
   }
 
   /** The wrong verdicts for a number of beats that phi judged. */
-  public record Mistakes(long beats, Comparison suspect, Comparison dead) {
+  public record Mistakes(long beats, Comparison suspect, Comparison dead, long ceiling) {
     /** Converts the counts of shards. */
     public static Mistakes of(BeatStatistics counts) {
       return new Mistakes(
           counts.judged(),
           new Comparison(counts.suspectPromised(), counts.suspectObserved()),
-          new Comparison(counts.deadPromised(), counts.deadObserved()));
+          new Comparison(counts.deadPromised(), counts.deadObserved()),
+          counts.ceilingObserved());
     }
   }
 

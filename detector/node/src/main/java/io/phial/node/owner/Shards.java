@@ -156,6 +156,9 @@ public final class Shards {
     meterMistakes(
         meters, Verdict.SUSPECT, BeatStatistics::suspectPromised, BeatStatistics::suspectObserved);
     meterMistakes(meters, Verdict.DEAD, BeatStatistics::deadPromised, BeatStatistics::deadObserved);
+    FunctionCounter.builder(
+            "phial.mistakes.ceiling", this, c -> (double) c.statistics().ceilingObserved())
+        .register(meters);
   }
 
   private void meterMistakes(

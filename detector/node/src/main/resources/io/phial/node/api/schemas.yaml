@@ -247,6 +247,7 @@ Mistakes:
     beats: {type: integer, format: int64, description: The beats judged.}
     suspect: {$ref: '#/MistakeCounts', description: Wrong SUSPECT verdicts.}
     dead: {$ref: '#/MistakeCounts', description: Wrong DEAD verdicts.}
+    ceiling: {type: integer, format: int64, description: Silences of living clients that the ceiling judged instead of phi.}
 
 MistakeCounts:
   description: Promised against observed mistakes.

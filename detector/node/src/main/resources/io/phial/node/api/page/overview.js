@@ -157,7 +157,7 @@ function nodesCard({ nodes }) {
 
 function mistakesCard(mistakes) {
   if (!mistakes) return card({ title: "False alarms" }, empty(`This ${NEEDS_READ_ALL}.`));
-  const { beats, suspect, dead } = mistakes;
+  const { beats, suspect, dead, ceiling } = mistakes;
   const row = (state, { promised, observed }) => ({
     cells: [
       verdict(state),
@@ -185,5 +185,6 @@ function mistakesCard(mistakes) {
       [row("SUSPECT", suspect), row("DEAD", dead)],
     ),
     h("p.footnote", `${count(beats, "beat")} judged. ${conclusion}`),
+    ceiling > 0 && h("p.footnote", `The ceiling on silence caused ${count(ceiling, "false alarm")}, counted apart.`),
   );
 }

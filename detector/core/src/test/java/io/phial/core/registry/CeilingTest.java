@@ -1,0 +1,100 @@
+package io.phial.core.registry;
+
+import static io.phial.core.registry.ShardFixture.MILLI;
+import static io.phial.core.registry.ShardFixture.SECOND;
+import static io.phial.core.registry.ShardFixture.tcp;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The profiles here have a DEAD threshold so high that only the ceiling can end a silence. */
+class CeilingTest {
+  private final ShardFixture fixture =
+      new ShardFixture(
+          ShardFixture.OPTIONS.withProfiles(
+              List.of(
+                  profile("derived", 4, 9_000, false),
+                  profile("fixed", 4, 200, true),
+                  profile("patient", 150, 9_000, false))),
+          1_000);
+  private final Shard shard = fixture.shard;
+
+  private static Profile profile(String name, int missedMin, long secondsMax, boolean fixed) {
+    return new Profile(
+        name,
+        MILLI,
+        60 * SECOND,
+        0,
+        4,
+        1000,
+        missedMin,
+        0,
+        0,
+        0,
+        0,
+        List.of(),
+        secondsMax * SECOND,
+        fixed,
+        false);
+  }
+
+  private int register(String id, String profile, long intervalNanos) {
+    return fixture.register(tcp(id, false, intervalNanos).withProfile(profile, intervalNanos));
+  }
+
+  private double secondsUntilDead(int row) {
+    long from = fixture.now;
+    while (shard.verdict(row) != Verdict.DEAD) {
+      fixture.pass(10 * MILLI);
+    }
+    return (fixture.now - from) / 1e9;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"derived, 100, 30", "derived, 1000, 100", "fixed, 1000, 200", "patient, 1000, 150"})
+  void shouldEndASilenceAtTheCeiling(String profile, long intervalMillis, double seconds) {
+    int row = register("a", profile, intervalMillis * MILLI);
+    assertThat(secondsUntilDead(row)).isCloseTo(seconds, within(0.1));
+    assertThat(fixture.last().reason())
+        .contains("decided by the ceiling")
+        .doesNotContain("phi 1000");
+  }
+
+  @Test
+  void shouldCountItsMistakesApartFromThoseOfPhi() {
+    int row = register("a", "derived", SECOND);
+    secondsUntilDead(row);
+    shard.onBeat(row, -1, fixture.now);
+    assertThat(shard.statistics().suspectObserved()).isEqualTo(1);
+    assertThat(shard.statistics().deadObserved()).isZero();
+    assertThat(shard.statistics().ceilingObserved()).isEqualTo(1);
+
+    int usual = register("b", "", SECOND);
+    secondsUntilDead(usual);
+    assertThat(fixture.last().reason()).doesNotContain("ceiling");
+    shard.onBeat(usual, -1, fixture.now);
+    assertThat(shard.statistics().deadObserved()).isEqualTo(1);
+    assertThat(shard.statistics().ceilingObserved()).isEqualTo(1);
+  }
+
+  @Test
+  void shouldCountNeitherQuietTimeNorAStallOfTheShard() {
+    int row = register("a", "derived", SECOND);
+    shard.onQuiet(row, -1, fixture.now + 500 * SECOND, fixture.now);
+    fixture.stall(60 * SECOND);
+    assertThat(secondsUntilDead(row)).isBetween(599.0, 602.0);
+  }
+
+  @Test
+  void shouldLetACommonCauseHoldVerdictsBeyondTheCeiling() {
+    for (int n = 0; n < 50; n++) {
+      register("c" + n, "derived", 100 * MILLI);
+    }
+    fixture.pass(35 * SECOND);
+    assertThat(shard.count(Verdict.DEAD)).isBetween(1, 10);
+  }
+}
