@@ -166,7 +166,9 @@ public final class DemoCluster implements AutoCloseable {
     args.addAll(List.of("--hazelcast-port=" + ports.hazelcast(), "--view", "hazelcast"));
     args.addAll(List.of("--tcp-port=" + ports.tcp(), "--udp-port=" + ports.udp()));
     args.addAll(List.of("--http-port=" + ports.http(), "--print-events"));
-    spec.nodeArgs().forEach(arg -> args.add(arg.replace("{node}", node.id())));
+    String data = logs().resolve(name + "-" + node.id()).toString();
+    spec.nodeArgs()
+        .forEach(arg -> args.add(arg.replace("{node}", node.id()).replace("{data}", data)));
     args.addAll(node.extraArgs);
     return args;
   }

@@ -147,8 +147,10 @@ public final class Main implements Callable<Integer> {
       require(isJava, "--node-java-home", "a directory with bin/java", javaHome);
       Link link = new Link(loss, Duration.ofMillis(jitterMillis));
       Duration interval = Duration.ofMillis(intervalMillis);
+      // The show has a job, and a node with jobs reports a problem unless it can save them.
+      List<String> nodeArgs = script ? List.of() : List.of("--node-data-dir={data}");
       return new ClusterSpec(
-          nodes, javaHome, options, List.of(), link, interval, python, logs, seed);
+          nodes, javaHome, options, nodeArgs, link, interval, python, logs, seed);
     } catch (IllegalArgumentException e) {
       throw new ParameterException(new CommandLine(this), e.getMessage());
     }

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.phial.client.Phial;
 import io.phial.core.registry.Transport;
+import io.phial.node.cli.CommandLineFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,6 +81,37 @@ class WarmRestartTest {
     PhialNode node = node(Map.of());
     await(node.start());
     assertThat(json(node, "/v1/clients").at("/total").asInt()).isZero();
+    untilProblem(node, "clients.snapshot is damaged");
+    assertThat(directory.resolve("clients.snapshot.kept-1")).hasBinaryContent(new byte[] {1, 2, 3});
     await(node.stop());
+  }
+
+  @Test
+  void shouldShowThatItCannotWriteUntilItCanAgain() throws Exception {
+    // A directory in the place of the temporary file fails a write, as a full disk does.
+    Path obstacle = Files.createDirectory(directory.resolve("clients.snapshot.new"));
+    PhialNode node = node(Map.of("cluster.checkpoint", "1s"));
+    await(node.start());
+    untilProblem(node, "cannot write its snapshot");
+    Files.delete(obstacle);
+    until("no problem", () -> json(node, "/v1/nodes").path("problems").isEmpty());
+    await(node.stop());
+  }
+
+  @Test
+  void shouldShowThatJobsNeedADataDirectory() throws Exception {
+    PhialNode node = new PhialNode(config("n1", Map.of()), "test");
+    await(node.start());
+    assertThat(json(node, "/v1/nodes").path("problems")).isEmpty();
+    String beat = "beat --once --id backup --interval 24h --nodes " + node.info().tcp();
+    assertThat(new CommandLineFixture().run(beat.split(" ", -1))).isZero();
+    untilProblem(node, "watches jobs but has no node.data-dir");
+    await(node.stop());
+  }
+
+  /** Waits until the summary, which the page shows, and the list of nodes have a problem. */
+  private static void untilProblem(PhialNode node, String text) throws Exception {
+    until(text, () -> json(node, "/v1/summary").at("/nodes/0/problems").toString().contains(text));
+    assertThat(json(node, "/v1/nodes").path("problems").toString()).contains(text);
   }
 }

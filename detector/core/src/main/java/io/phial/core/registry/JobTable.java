@@ -23,6 +23,11 @@ public final class JobTable {
 
   JobTable() {}
 
+  /** Returns the number of jobs. */
+  public int size() {
+    return jobs.size();
+  }
+
   /** Visits the row of every job. */
   public void forEachRow(IntConsumer visitor) {
     rows.stream().forEach(visitor);

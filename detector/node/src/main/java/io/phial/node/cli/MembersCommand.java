@@ -1,6 +1,8 @@
 package io.phial.node.cli;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -23,7 +25,24 @@ final class MembersCommand implements Callable<Integer> {
     return Main.OK;
   }
 
-  private static String table(Fields answer, Terminal terminal) {
+  /** Returns the problems of the answering node, then those of the others with their ids. */
+  private List<Object> problems(Fields answer) {
+    List<Object> problems = new ArrayList<>(answer.list("problems"));
+    if (answer.list("nodes").size() > 1) {
+      try {
+        for (Fields node : api.list("/v1/summary", "nodes").objects("nodes")) {
+          if (!node.text("id").equals(answer.text("self"))) {
+            node.list("problems").forEach(text -> problems.add(node.text("id") + ": " + text));
+          }
+        }
+      } catch (IOException e) {
+        problems.add("cannot list the problems of the other nodes: " + e.getMessage());
+      }
+    }
+    return problems;
+  }
+
+  private String table(Fields answer, Terminal terminal) {
     TextTable table =
         new TextTable("ID", "ZONE", "STATE", "PHI", "SILENCE", "RTT", "SLOTS", "GOSSIP", "REASON")
             .optional("GOSSIP", "ZONE", "RTT", "PHI");
@@ -47,7 +66,7 @@ final class MembersCommand implements Callable<Integer> {
             + "  view "
             + (answer.is("usable") ? "usable" : "unavailable");
     StringBuilder text = new StringBuilder(Terminal.escape(view)).append('\n');
-    for (Object problem : answer.list("problems")) {
+    for (Object problem : problems(answer)) {
       text.append("! ").append(terminal.wrap(String.valueOf(problem), 2)).append('\n');
     }
     return text + table.render(terminal);

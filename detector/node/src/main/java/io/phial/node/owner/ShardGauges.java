@@ -22,6 +22,7 @@ final class ShardGauges {
 
   private volatile int sizeSeen;
   private volatile boolean isStoreAwaySeen;
+  private volatile boolean hasJobsSeen;
 
   private volatile int loadStepsSeen;
   private volatile double busySeen;
@@ -90,6 +91,11 @@ final class ShardGauges {
     return isStoreAwaySeen;
   }
 
+  /** Whether the shard had a job at the last tick. Thread-safe. */
+  boolean hasJobsSeen() {
+    return hasJobsSeen;
+  }
+
   /** Returns a copy of a count, which every tick updates. Call before the start. */
   AtomicLong copyOf(ToLongFunction<Owner> count) {
     return copies.computeIfAbsent(count, key -> new AtomicLong());
@@ -101,6 +107,7 @@ final class ShardGauges {
     isStoreAwaySeen = owner.isStoreAway();
 
     sizeSeen = shard.size();
+    hasJobsSeen = shard.jobs().size() > 0;
     for (Verdict verdict : VERDICTS) {
       counter(verdict).lazySet(shard.count(verdict));
     }

@@ -132,8 +132,13 @@ public final class WarmRestart {
     journal.appendIfPresent(record);
   }
 
-  /** Returns what cannot be written now or was lost at a recent start, one sentence each. */
+  /** Returns what cannot be saved now or was lost at a recent start, one sentence each. */
   public List<String> problems() {
+    // Other clients are back within seconds of a restart. A job that has died never is.
+    if (!enabled && clients.all().stream().anyMatch(shard -> shard.gauges().hasJobsSeen())) {
+      return List.of(
+          "this node watches jobs but has no node.data-dir, so a restart of all nodes forgets them");
+    }
     return List.copyOf(problems.values());
   }
 

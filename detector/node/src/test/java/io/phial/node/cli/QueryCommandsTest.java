@@ -64,6 +64,8 @@ class QueryCommandsTest {
   private final List<String> asked = new CopyOnWriteArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private HttpServer server;
+  private volatile String nodes = NODES;
+  private volatile String summary = "{}";
 
   @BeforeEach
   void serve() throws IOException {
@@ -87,9 +89,11 @@ class QueryCommandsTest {
     String path = exchange.getRequestURI().toString();
     asked.add(path);
     if (path.equals("/v1/nodes")) {
-      send(exchange, 200, NODES);
+      send(exchange, 200, nodes);
     } else if (path.startsWith("/v1/groups")) {
       send(exchange, 200, GROUPS.formatted(path.endsWith("cut")));
+    } else if (path.equals("/v1/summary")) {
+      send(exchange, 200, summary);
     } else if (path.equals("/v1/clients/job")) {
       send(exchange, 200, JOB);
     } else if (path.contains("verdict=left")) {
@@ -378,5 +382,22 @@ class QueryCommandsTest {
     assertThat(phial.run("members", "--node=https://127.0.0.1:1")).isEqualTo(Main.FAILED);
     assertThat(phial.run("members", "--node=http://a_b;c")).isEqualTo(Main.MISUSED);
     assertThat(phial.err.toString()).contains("no answer from https:", "character ';'");
+  }
+
+  @Test
+  void shouldListTheProblemsOfAllNodes() {
+    nodes =
+        """
+        {"self":"n1","problems":["damaged"],"nodes":[{"id":"n1"},{"id":"n2"}]}
+        """;
+    assertThat(phial.run("members", api())).isZero();
+    assertThat(phial.output())
+        .contains("! damaged", "! cannot list the problems of the other nodes");
+    summary =
+        """
+        {"nodes":[{"id":"n1","problems":["damaged"]},{"id":"n2","problems":["disk full"]}]}
+        """;
+    assertThat(phial.run("members", api())).isZero();
+    assertThat(phial.output()).contains("! damaged\n! n2: disk full\n");
   }
 }

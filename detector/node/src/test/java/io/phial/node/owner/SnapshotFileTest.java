@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -103,5 +104,48 @@ class SnapshotFileTest {
     }
     assertThat(directory.resolve("test.snapshot.kept-3")).hasContent("b");
     assertThat(directory.toFile().list()).hasSize(4);
+  }
+
+  @Test
+  void shouldLoseOnlyTheEntriesThatACutOrAFlippedBitHits() throws IOException {
+    SnapshotFile file = file(4);
+    List<byte[]> entries =
+        List.of(bytes("first"), new byte[] {(byte) 0xC0, (byte) 0xDB}, new byte[0], bytes("last"));
+    // Where each frame starts: entry i lies between starts[i] and starts[i + 1].
+    int[] starts = new int[entries.size() + 1];
+    file.write(7, entries);
+    byte[] whole = Files.readAllBytes(file.path());
+    for (int at = 1, frame = 0; at <= whole.length; at++) {
+      if (whole[at - 1] == (byte) 0xC0 && (at == whole.length || whole[at] == (byte) 0xC0)) {
+        starts[frame++] = at;
+      }
+    }
+    for (int at = 0; at < whole.length; at++) {
+      List<byte[]> before = new ArrayList<>();
+      List<byte[]> untouched = new ArrayList<>();
+      for (int i = 0; i < entries.size(); i++) {
+        if (starts[i + 1] <= at) {
+          before.add(entries.get(i));
+        }
+        if (starts[i + 1] <= at || at < starts[i]) {
+          untouched.add(entries.get(i));
+        }
+      }
+      assertRecovers(file, Arrays.copyOf(whole, at), before, entries);
+      for (int bit = 0; bit < Byte.SIZE; bit++) {
+        byte[] flipped = whole.clone();
+        flipped[at] ^= (byte) (1 << bit);
+        assertRecovers(file, flipped, untouched, entries);
+      }
+    }
+  }
+
+  private static void assertRecovers(
+      SnapshotFile file, byte[] damaged, List<byte[]> intact, List<byte[]> written)
+      throws IOException {
+    Files.write(file.path(), damaged);
+    SnapshotFile.Content<byte[]> content = read(file);
+    assertThat(content.entries()).containsAll(intact).isSubsetOf(written);
+    assertThat(content.isWhole() && content.entries().size() < written.size()).isFalse();
   }
 }
