@@ -17,6 +17,12 @@ sealed interface Beater permits UdpBeater, TcpBeater {
   /** Repeats a statement until the cluster confirms it, or {@link Statements} gives up. */
   void state(Statement statement, long nowNanos);
 
+  /** Takes a result of the health check. The first one may come before {@link #start}. */
+  void onHealth(Health health, long nowNanos);
+
+  /** Sets the payload of later beats. Empty sends none, so the cluster keeps the last one. */
+  void payload(String text);
+
   /** Returns when {@link #onWake} is next due. */
   long wakeAtNanos();
 

@@ -22,7 +22,7 @@ import java.util.List;
  * @param usage the traits that the client declares
  * @param backgroundNanosMax the longest background interval over TCP
  * @param answerEvery one in this many datagrams requests an ack, 1 to {@value #ANSWER_EVERY_MAX}
- * @param payload ASCII text sent in each datagram that requests an ack; empty for none
+ * @param payload ASCII text sent with each beat that requests an ack; empty for none
  */
 record BeaterOptions(
     String id,
@@ -82,7 +82,7 @@ record BeaterOptions(
         answerEvery);
   }
 
-  private static void checkInterval(String name, long nanos) {
+  static void checkInterval(String name, long nanos) {
     boolean valid = nanos >= MILLI && ClientIds.isInterval(nanos / MILLI);
     check(valid, name, "10ms to 24h", DurationText.exact(nanos));
   }

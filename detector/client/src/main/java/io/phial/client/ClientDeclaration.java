@@ -58,9 +58,9 @@ final class ClientDeclaration {
   }
 
   /** Builds a subsequent line, including any pending declaration. */
-  byte[] next(int silenceMillis) {
+  byte[] next(String payload, int silenceMillis) {
     if (!due) {
-      return silenceMillis == 0 ? ClientLines.beat("") : ClientLines.quiet(silenceMillis);
+      return silenceMillis == 0 ? ClientLines.beat(payload) : ClientLines.quiet(silenceMillis);
     }
     return ClientLines.of(changed() + (silenceMillis == 0 ? "" : " quiet=" + silenceMillis + "ms"));
   }

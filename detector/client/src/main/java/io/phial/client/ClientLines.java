@@ -38,7 +38,6 @@ final class ClientLines {
 
   /** Reports how the watched program ended. */
   static byte[] ended(String command, String how) {
-    int length = Math.min(how.length(), LineParser.GONE_CHARACTERS_MAX);
-    return of((command + " " + how.substring(0, length).replaceAll("[^ -~]", "?")).strip());
+    return of((command + " " + LineParser.reason(how)).strip());
   }
 }

@@ -23,10 +23,17 @@ record ClientSecurity(Credentials credentials, boolean tls, NodeList sessionApis
     return new SessionApi(sessionApis, credentials);
   }
 
-  /** Checks the chosen transport, or chooses one that can use these options. */
-  Transport transport(@Nullable Transport chosen) {
+  /**
+   * Checks the chosen transport, or chooses one that can use these options.
+   *
+   * @param otherwise what the client's other options call for
+   */
+  Transport transport(@Nullable Transport chosen, Transport otherwise) {
     boolean needsTcp = tls || (credentials.hasToken() && !sessions().isSet());
-    Transport used = chosen != null ? chosen : needsTcp ? Transport.TCP : Transport.UDP;
+    Transport used =
+        chosen != null
+            ? chosen
+            : needsTcp ? Transport.TCP : sessions().isSet() ? Transport.UDP : otherwise;
     String bound = tls ? "TCP for tls:// nodes" : "TCP for a token without session URLs";
     check(used == Transport.TCP || !needsTcp, "transport", bound, used);
     check(used == Transport.UDP || !sessions().isSet(), "transport", "UDP for session URLs", used);

@@ -39,7 +39,7 @@ public interface ConnectionStatusListener {
   /**
    * The client gave up a statement that the cluster did not confirm. It may still take effect.
    *
-   * @param statement "goodbye", "failure", "quiet", "handover" or "job beat"
+   * @param statement "goodbye", "failure", "unhealthy", "quiet", "handover" or "job beat"
    */
   default void onUnconfirmed(String statement, String reason) {}
 }

@@ -156,6 +156,11 @@ public final class DrivenClient {
     beater.goodbye(nowNanos);
   }
 
+  /** Like {@link #leave}, but reports a failure as {@link Phial#gone(String)} does. */
+  public void gone(String how, long nowNanos) {
+    beater.state(Statement.of(Statement.Kind.FAILURE, how), nowNanos);
+  }
+
   /** Returns true when the client has left and stopped. */
   public boolean isOver() {
     return beater.isDone();

@@ -15,7 +15,9 @@ import io.phial.core.wire.Endpoint;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -27,10 +29,13 @@ import org.jspecify.annotations.Nullable;
  * A client that sends heartbeats automatically from {@link #connect} until it is closed:
  *
  * <pre>{@code
- * try (Phial phial = Phial.connect("worker-7", "10.0.0.1:7070", "10.0.0.2:7070")) {
- *   work();
- * }
+ * Phial.connect("worker-7", "10.0.0.1:7070", "10.0.0.2:7070").run(() -> work());
  * }</pre>
+ *
+ * <p>The client is LEFT if the work returns, and DEAD with the exception as its reason if it
+ * throws. Prefer {@link #run} to try-with-resources, where {@link #close} cannot see an exception.
+ * Beats prove only that the JVM runs, unless you add a {@linkplain Builder#healthyWhen health
+ * check}.
  *
  * <p>Use the builder for more options:
  *
@@ -69,6 +74,17 @@ public final class Phial implements AutoCloseable {
   private final boolean manual;
   private final boolean job;
 
+  /**
+   * What a program does while it beats.
+   *
+   * @param <E> its checked exception, if it has one
+   */
+  @FunctionalInterface
+  public interface Work<E extends Exception> {
+    /** Does the work. */
+    void run() throws E;
+  }
+
   private Phial(String id, ClientChannel channel, BeaterOptions options) {
     this.id = id;
     this.manual = options.manual();
@@ -90,6 +106,36 @@ public final class Phial implements AutoCloseable {
   /** Returns a new builder. */
   public static Builder builder() {
     return new Builder();
+  }
+
+  /**
+   * Does the work on this thread, then stops the client. If the work returns, the client says
+   * goodbye; a {@linkplain Builder#grace job} sends a last beat instead and keeps its schedule. If
+   * the work throws, the client {@linkplain #gone(Throwable) reports that} and throws it again.
+   */
+  public <E extends Exception> void run(Work<E> work) throws E {
+    try {
+      work.run();
+    } catch (Throwable e) {
+      gone(e);
+      throw e;
+    }
+    if (job) {
+      confirmBeat();
+      abandon();
+    } else {
+      close();
+    }
+  }
+
+  /**
+   * Replaces the {@linkplain Builder#payload payload} from the next beat on. Never blocks.
+   *
+   * @throws IllegalArgumentException if the payload is invalid
+   */
+  public void payload(String value) {
+    requirePayload(value);
+    channel.submit(() -> channel.beater().payload(value));
   }
 
   /** Returns the client id. */
@@ -188,22 +234,31 @@ public final class Phial implements AutoCloseable {
   }
 
   /**
-   * Reports that the watched program is gone and stops this client. The cluster declares it DEAD
-   * immediately. Use this when sending beats on behalf of another process.
+   * Reports that the program has failed and stops this client. The cluster declares it DEAD
+   * immediately, even if it was not registered yet. A later {@link #close} does nothing.
    *
    * @param how a human-readable reason, truncated to 100 characters
    * @return true if the cluster confirmed the failure
-   * @throws IllegalStateException if the client does not use manual beats
    */
   public boolean gone(String how) {
-    requireManual();
-    return state(Statement.of(Kind.FAILURE, how));
+    // Work that was interrupted often sets the flag again before it throws.
+    boolean interrupted = Thread.interrupted();
+    boolean confirmed = state(Statement.of(Kind.FAILURE, how));
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    return confirmed;
+  }
+
+  /** Like {@link #gone(String)}, with the type and message of the root cause as the reason. */
+  public boolean gone(Throwable failure) {
+    return gone(HealthCheck.describe(failure));
   }
 
   /**
    * Like {@link #close}, with a reason and a result.
    *
-   * @param how as in {@link #gone}, or empty; only TCP carries it
+   * @param how as in {@link #gone(String)}, or empty; only TCP carries it
    * @return true if the cluster confirmed the goodbye, or the silence that replaces it
    */
   public boolean left(String how) {
@@ -246,6 +301,10 @@ public final class Phial implements AutoCloseable {
   /**
    * Sends a goodbye and stops, so the cluster lists this client as LEFT. During a silence announced
    * with {@link #quietUntil}, it stops without a goodbye. Further calls do nothing.
+   *
+   * <p>This method cannot know why the program ends. After an exception, call {@link
+   * #gone(Throwable)} first. If a {@linkplain Builder#healthyWhen health check} has never passed or
+   * has made the client DEAD, it reports that failure instead of a goodbye.
    *
    * <p>Blocks until the cluster confirms the goodbye, for up to 10 s. It gives up after about a
    * second if every node refuses the connection or, over UDP, if the client has already lost
@@ -294,7 +353,10 @@ public final class Phial implements AutoCloseable {
     private boolean manual;
     private String profile = "";
     private String zone = "";
-    private Duration backgroundInterval = Duration.ofMinutes(4);
+    private @Nullable Duration backgroundInterval;
+    private String payload = "";
+    private @Nullable Callable<Boolean> healthCheck;
+    private Duration healthPeriod = Duration.ofSeconds(1);
     private int answerEvery = 1;
     private long graceMillis;
 
@@ -331,7 +393,10 @@ public final class Phial implements AutoCloseable {
       return this;
     }
 
-    /** Sets the transport. The default is UDP, but TCP for TLS or a token without session URLs. */
+    /**
+     * Sets the transport. The default is UDP, unless an option needs TCP: TLS, a token without
+     * session URLs, manual beats, a background interval, or a job's interval above 24 h.
+     */
     public Builder transport(Transport value) {
       transport = value;
       return this;
@@ -421,12 +486,50 @@ public final class Phial implements AutoCloseable {
 
     /**
      * Sends beats only when you call {@link Phial#beat()}, which you should do once per interval.
-     * Use this to send beats on behalf of another program. Requires TCP. The client does not
-     * connect before the first beat.
+     * Use this to send beats on behalf of another program. Uses TCP. The client does not connect
+     * before the first beat.
      */
     public Builder manual() {
       manual = true;
       return this;
+    }
+
+    /**
+     * Sends a text with the beats, such as the program's address or version.
+     *
+     * @param value up to 64 printable ASCII characters without spaces; empty sends none
+     * @throws IllegalArgumentException if the payload is invalid
+     */
+    public Builder payload(String value) {
+      requirePayload(value);
+      payload = value;
+      return this;
+    }
+
+    /**
+     * Sends beats only while the check passes. It runs once a second on a thread of its own, and
+     * fails if it returns false, throws, or has not returned when the next run is due. It is never
+     * interrupted and never runs twice at once. Let it use what may block, such as a thread pool.
+     *
+     * <p>Three failures in a row make the client DEAD with their reason. It is ALIVE again once the
+     * check passes. The client registers at the first pass, and reports that it never came up if 60
+     * checks fail before that. {@link Phial#quietUntil} and {@link Phial#confirmBeat} return false
+     * unless the last check passed.
+     */
+    public Builder healthyWhen(Callable<Boolean> check) {
+      healthCheck = Objects.requireNonNull(check, "check");
+      return this;
+    }
+
+    /**
+     * Like {@link #healthyWhen(Callable)}, with another time between checks.
+     *
+     * @param period 10 ms to 24 h; also the time limit of each check
+     */
+    public Builder healthyWhen(Callable<Boolean> check, Duration period) {
+      BeaterOptions.checkInterval("period", nanos(period));
+      healthPeriod = period;
+      return healthyWhen(check);
     }
 
     /** Sets the listener for connection status changes. */
@@ -447,7 +550,9 @@ public final class Phial implements AutoCloseable {
      * @throws IllegalArgumentException if an option is invalid
      */
     public Phial connect() {
-      BeaterOptions options = options();
+      boolean isLong = interval != null && interval.compareTo(Duration.ofDays(1)) > 0;
+      boolean wantsTcp = manual || backgroundInterval != null || isLong;
+      BeaterOptions options = options(wantsTcp ? Transport.TCP : Transport.UDP);
       ConnectionStatusListener guarded = new GuardedListener(listener, id, credentials()::warn);
       BeatLoop loop = BeatLoop.shared();
       ClientChannel channel =
@@ -455,6 +560,10 @@ public final class Phial implements AutoCloseable {
             case UDP -> new UdpChannel(loop, options, guarded, random, security().sessions());
             case TCP -> new TcpChannel(loop, options, guarded, random, security());
           };
+      if (healthCheck != null) {
+        channel.submit(
+            new HealthCheck(id, healthCheck, healthPeriod, channel, credentials()::warn)::start);
+      }
       loop.execute(() -> channel.start(System.nanoTime()));
       return new Phial(id, channel, options);
     }
@@ -467,7 +576,7 @@ public final class Phial implements AutoCloseable {
      * @throws IllegalArgumentException if an option is invalid or the transport is not UDP
      */
     public DrivenClient driven(DrivenClient.Network network) {
-      return driven(network, "");
+      return driven(network, payload);
     }
 
     /**
@@ -480,8 +589,9 @@ public final class Phial implements AutoCloseable {
       requirePayload(payload);
       check(transport != Transport.TCP, "transport", "UDP", Transport.TCP);
       check(!security().needsHandshake(), "token and TLS", "unset for a driven client", "set");
+      check(healthCheck == null, "healthyWhen", "unset for a driven client", "set");
       return new DrivenClient(
-          options().saying(payload),
+          options(Transport.UDP).saying(payload),
           new GuardedListener(listener, id, warning -> {}),
           random,
           network);
@@ -491,8 +601,9 @@ public final class Phial implements AutoCloseable {
       return new ClientSecurity(credentials(), nodes.tls(), sessionApis);
     }
 
-    private BeaterOptions options() {
-      Transport used = security().transport(transport);
+    private BeaterOptions options(Transport preferred) {
+      Transport used = security().transport(transport, preferred);
+      Duration background = backgroundInterval == null ? Duration.ofMinutes(4) : backgroundInterval;
       ClientTraits usage =
           new ClientTraits(
               profile, ClientTraits.Mode.UNSAID, ClientTraits.UNSAID, zone, graceMillis);
@@ -500,7 +611,8 @@ public final class Phial implements AutoCloseable {
       long life = incarnation == null ? Incarnations.next(id) : incarnation;
       BeaterOptions options =
           BeaterOptions.of(id, nodes.endpoints(), used, nanos(promised), life, usage)
-              .with(manual, usage, nanos(backgroundInterval), answerEvery);
+              .with(manual, usage, nanos(background), answerEvery)
+              .saying(payload);
       return interval == null && !profile.isEmpty() && graceMillis == 0
           ? options.leavingInterval()
           : options;

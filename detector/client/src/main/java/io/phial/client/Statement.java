@@ -1,6 +1,7 @@
 package io.phial.client;
 
 import io.phial.core.wire.BeatCodec;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
@@ -18,7 +19,9 @@ record Statement(
     QUIET,
     HANDOVER,
     GOODBYE,
-    FAILURE
+    FAILURE,
+    /** A failure after which the client waits for its health check to pass again. */
+    UNHEALTHY
   }
 
   static Statement of(Kind kind, String how) {
@@ -29,6 +32,11 @@ record Statement(
     return new Statement(kind, "", millisLeft, new CompletableFuture<>());
   }
 
+  /** Returns the kind in the words of the log. */
+  String name() {
+    return kind.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  }
+
   /** Returns the silence to announce, or 0 if there is none or it is over. */
   int silenceMillis() {
     return (int) Math.max(0, Math.min(BeatCodec.SILENCE_MILLIS_MAX, millisLeft.getAsLong()));
@@ -36,6 +44,6 @@ record Statement(
 
   /** True if the client stops after this statement. */
   boolean isLast() {
-    return kind != Kind.JOB_BEAT && kind != Kind.QUIET;
+    return kind != Kind.JOB_BEAT && kind != Kind.QUIET && kind != Kind.UNHEALTHY;
   }
 }

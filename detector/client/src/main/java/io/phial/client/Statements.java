@@ -1,7 +1,6 @@
 package io.phial.client;
 
 import io.phial.client.Statement.Kind;
-import java.util.Locale;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +22,9 @@ final class Statements {
   private @Nullable Statement silence;
   private @Nullable Statement goodbye;
   private boolean done;
+  private Health health = Health.PASSING;
+  // The cluster has confirmed a failure, and the health check has not passed since.
+  private boolean isReportedDead;
 
   /** {@code send} gets the time, and sends the pending statement or else a plain beat. */
   Statements(ConnectionStatusTracker tally, LongConsumer send) {
@@ -38,12 +40,36 @@ final class Statements {
       done = true;
     } else if (next.kind() == Kind.GOODBYE && is(Kind.QUIET)) {
       goodbye = next;
+    } else if (next.isLast() && isReportedDead) {
+      next.confirmed().complete(true);
+      done = true;
+    } else if (next.kind() == Kind.GOODBYE && health.forbidsGoodbye()) {
+      add(new Statement(Kind.FAILURE, health.why(), () -> 0, next.confirmed()), nowNanos);
+    } else if (!health.isPassing() && (next.kind() == Kind.QUIET || next.kind() == Kind.JOB_BEAT)) {
+      // Both count as beats.
+      tally.unconfirmed(next.name(), health.why());
+      next.confirmed().complete(false);
     } else {
       settle(false);
       begin(next, nowNanos);
       if (is(Kind.QUIET) && next.silenceMillis() == 0) {
         settle(true);
       }
+      send.accept(nowNanos);
+    }
+  }
+
+  /** Takes each result of the health check, so a failure that was given up is sent again. */
+  void onHealth(Health next, long nowNanos) {
+    boolean recovers = next.isPassing() && !health.isPassing();
+    health = next;
+    isReportedDead &= !next.isPassing();
+    if (done || isSilent() || (isPending() && !is(Kind.JOB_BEAT))) {
+      return;
+    }
+    if (next.state() == Health.State.FAILED && !isReportedDead) {
+      add(Statement.of(Kind.UNHEALTHY, next.why()), nowNanos);
+    } else if (recovers) {
       send.accept(nowNanos);
     }
   }
@@ -72,6 +98,7 @@ final class Statements {
 
   void confirm() {
     silence = is(Kind.QUIET) ? pending : null;
+    isReportedDead = is(Kind.UNHEALTHY) && !health.isPassing();
     settle(true);
     if (goodbye != null) {
       goodbye.confirmed().complete(true);
@@ -85,7 +112,7 @@ final class Statements {
       return;
     }
     Kind kind = pending.kind();
-    tally.unconfirmed(kind.name().toLowerCase(Locale.ROOT).replace('_', ' '), why);
+    tally.unconfirmed(pending.name(), why);
     settle(false);
     if (kind == Kind.QUIET) {
       // Keep the deadline, so that close() does not wait twice.
@@ -125,9 +152,18 @@ final class Statements {
     return pending != null && pending.isLast();
   }
 
-  /** True if a beat would undo the pending statement. */
+  boolean isFailure() {
+    return is(Kind.FAILURE) || is(Kind.UNHEALTHY);
+  }
+
+  /** True if a beat would undo the pending statement, or hide a failing health check. */
   boolean forbidsBeats() {
-    return pending != null && !is(Kind.JOB_BEAT);
+    return !health.isPassing() || (pending != null && !is(Kind.JOB_BEAT));
+  }
+
+  /** True if the client must send nothing, because of a silence or its health check. */
+  boolean isIdle() {
+    return pending == null && (isSilent() || !health.isPassing());
   }
 
   String how() {

@@ -47,7 +47,7 @@ final class TcpBeater implements Beater {
   // A new connection resends the last manual beat, because the next may be a long way off.
   private boolean wanted;
   private long wantedNanos;
-  private String payload = "";
+  private String payload;
   private final IntervalPolicy pace;
   private final ClientDeclaration declaration;
   private long writtenNanos;
@@ -66,6 +66,7 @@ final class TcpBeater implements Beater {
       RandomGenerator random,
       TcpBeaterActions out) {
     this.options = options;
+    this.payload = options.payload();
     this.random = random;
     this.out = out;
     this.tally = new ConnectionStatusTracker(options.nodes(), listener);
@@ -110,8 +111,20 @@ final class TcpBeater implements Beater {
     statements.add(statement, nowNanos);
   }
 
-  private void onStatement(long nowNanos) {
+  @Override
+  public void onHealth(Health health, long nowNanos) {
+    statements.onHealth(health, nowNanos);
+  }
 
+  @Override
+  public void payload(String text) {
+    payload = text;
+  }
+
+  private void onStatement(long nowNanos) {
+    if (!mayConnect(nowNanos)) {
+      return;
+    }
     waiting.unmarkStatement();
     refusals = 0;
     // A failure is news even if the program never sent a beat.
@@ -121,7 +134,7 @@ final class TcpBeater implements Beater {
       backoff.reset();
       connect(nowNanos);
     } else if (state == State.OPEN && !sendEnd(nowNanos)) {
-      send(declaration.next(silenceMillis()), nowNanos);
+      send(declaration.next(payload, silenceMillis()), nowNanos);
     }
   }
 
@@ -135,7 +148,7 @@ final class TcpBeater implements Beater {
   }
 
   private boolean isEnding() {
-    return statements.is(Kind.GOODBYE) || statements.is(Kind.FAILURE);
+    return statements.is(Kind.GOODBYE) || statements.isFailure();
   }
 
   private int silenceMillis() {
@@ -169,7 +182,7 @@ final class TcpBeater implements Beater {
 
   @Override
   public void start(long nowNanos) {
-    if (options.manual()) {
+    if (!mayConnect(nowNanos)) {
       dueNanos = nowNanos;
     } else {
       connect(nowNanos);
@@ -177,9 +190,8 @@ final class TcpBeater implements Beater {
   }
 
   private boolean mayConnect(long nowNanos) {
-    return !options.manual()
-        || statements.isPending()
-        || (wanted && nowNanos - wantedNanos < schedule.intervalNanos());
+    boolean isWanted = wanted && nowNanos - wantedNanos < schedule.intervalNanos();
+    return statements.isPending() || (!statements.isIdle() && (!options.manual() || isWanted));
   }
 
   @Override
@@ -195,7 +207,7 @@ final class TcpBeater implements Beater {
     wanted = true;
     wantedNanos = nowNanos;
     if (state == State.OPEN && !waiting.isFull()) {
-      send(ClientLines.beat(text), nowNanos);
+      send(ClientLines.beat(payload), nowNanos);
     } else if (state == State.PAUSING && nowNanos - dueNanos >= 0) {
       connect(nowNanos);
     }
@@ -266,7 +278,9 @@ final class TcpBeater implements Beater {
   }
 
   private void onLine(String text, long nowNanos) {
-    if (text.equals("OK") && isEnding()) {
+    if (text.equals("OK") && statements.is(Kind.UNHEALTHY)) {
+      onSilenceConfirmed(nowNanos);
+    } else if (text.equals("OK") && isEnding()) {
       statements.confirm();
     } else if (text.equals("ACK")) {
       onAck(nowNanos);
@@ -390,7 +404,7 @@ final class TcpBeater implements Beater {
       onWakeOpen(nowNanos);
     } else if (state == State.CONNECTING) {
       fail("no answer", nowNanos);
-    } else if (statements.isSilent()) {
+    } else if (statements.isIdle()) {
       dueNanos = nowNanos + schedule.intervalNanos();
     } else if (mayConnect(nowNanos)) {
       connect(nowNanos);
@@ -416,7 +430,7 @@ final class TcpBeater implements Beater {
     if (nowNanos - schedule.nextNanos() >= 0) {
       schedule.advance(nowNanos);
       if (!options.manual() && !statements.forbidsBeats() && !waiting.isFull()) {
-        send(declaration.next(0), nowNanos);
+        send(declaration.next(payload, 0), nowNanos);
       }
     }
   }

@@ -41,6 +41,8 @@ final class UdpBeater implements Beater {
   private final BeatSchedule schedule;
   private final RoundTripEstimator roundTrip = new RoundTripEstimator();
 
+  private String payload;
+  private boolean started;
   private int session;
   private SessionKey key = new SessionKey(0, 0);
   private int counter;
@@ -63,7 +65,7 @@ final class UdpBeater implements Beater {
 
   // A bit mask of the recent datagrams that carry the pending statement.
   private int carriers;
-  // True from the announcement of a silence until the first beat after it.
+  // True from the announcement of a silence, or a failure, until the first beat after it.
   private boolean resting;
   private boolean backgroundLater;
   private boolean background;
@@ -78,6 +80,7 @@ final class UdpBeater implements Beater {
       RandomGenerator random,
       UdpBeaterActions out) {
     this.options = options;
+    this.payload = options.payload();
     this.random = random;
     this.out = out;
     this.tickets = new TicketSender(out);
@@ -92,7 +95,22 @@ final class UdpBeater implements Beater {
   @Override
   public void start(long nowNanos) {
     answeredNanos = nowNanos;
-    registration.start(nowNanos);
+    // A registration counts as a beat, so it waits for the health check.
+    if (!statements.isIdle()) {
+      started = true;
+      registration.start(nowNanos);
+    }
+  }
+
+  @Override
+  public void onHealth(Health health, long nowNanos) {
+    resting |= !health.isPassing();
+    statements.onHealth(health, nowNanos);
+  }
+
+  @Override
+  public void payload(String text) {
+    payload = text;
   }
 
   /** Returns the index of the current node. */
@@ -245,7 +263,10 @@ final class UdpBeater implements Beater {
     if (registration.refuseIfTooLong(statements, nowNanos)) {
       return;
     }
-    resting |= statements.is(Kind.QUIET);
+    resting |= isUndoneByRegistration();
+    if (!started && !isClosing()) {
+      start(nowNanos);
+    }
     statements.unreachable(session == 0 || isLost(nowNanos));
     if (!isClosing()) {
       schedule.start(nowNanos);
@@ -256,8 +277,13 @@ final class UdpBeater implements Beater {
     }
   }
 
+  /** A failure does not count, because the client must register if necessary to report it. */
   private boolean isClosing() {
-    return statements.isLast() || isDone();
+    return (statements.isLast() && !statements.isFailure()) || isDone();
+  }
+
+  private boolean isUndoneByRegistration() {
+    return statements.is(Kind.QUIET) || statements.isFailure();
   }
 
   private void follow(BeatCodec.Ack ack, long nowNanos) {
@@ -289,7 +315,7 @@ final class UdpBeater implements Beater {
     }
     if (!isClosing() && session != 0 && nowNanos - schedule.nextNanos() >= 0) {
       schedule.advance(nowNanos);
-      if (!statements.isSilent()) {
+      if (!statements.isIdle()) {
         beat(nowNanos);
       }
     }
@@ -297,7 +323,7 @@ final class UdpBeater implements Beater {
 
   private void onUnacknowledged(long nowNanos) {
     pending = false;
-    if (repeated && !statements.isPending()) {
+    if (statements.isIdle() || (repeated && !statements.isPending())) {
       return;
     }
     int next = tally.after(repeated ? pendingNode : tally.node());
@@ -324,7 +350,7 @@ final class UdpBeater implements Beater {
   }
 
   private void beat(long nowNanos) {
-    if (resting && !statements.is(Kind.QUIET)) {
+    if (resting && !statements.forbidsBeats()) {
       resting = false;
       answeredNanos = nowNanos;
       if (backgroundLater) {
@@ -345,9 +371,9 @@ final class UdpBeater implements Beater {
 
   private void send(long nowNanos) {
     remember(nowNanos);
-    // A registration that is under way would end the silence, so announce it afterwards.
+    // A registration that is under way would undo the statement, so repeat it afterwards.
     boolean registers = registration.isRunning() || registration.isProven();
-    if (statements.isPending() && !(registers && statements.is(Kind.QUIET))) {
+    if (statements.isPending() && !(registers && isUndoneByRegistration())) {
       carriers |= 1 << (counter & (SENT - 1));
     }
     boolean waits = pending && !repeated;
@@ -375,12 +401,15 @@ final class UdpBeater implements Beater {
     if (statements.is(Kind.GOODBYE)) {
       return BeatCodec.goodbye(key, session, counter);
     }
+    if (statements.isFailure()) {
+      return BeatCodec.failure(key, session, counter, statements.how());
+    }
     if (statements.is(Kind.QUIET) && isCarrier(counter)) {
       return BeatCodec.announcement(key, session, counter, statements.silenceMillis());
     }
-    return options.payload().isEmpty()
+    return payload.isEmpty()
         ? BeatCodec.beat(key, session, counter)
-        : BeatCodec.beat(key, session, counter, options.payload().getBytes(US_ASCII));
+        : BeatCodec.beat(key, session, counter, payload.getBytes(US_ASCII));
   }
 
   /** While an answer is missing, each beat asks for one. */

@@ -1,7 +1,9 @@
 package io.phial.client;
 
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -17,6 +19,9 @@ final class Workers {
   static final Executor HANDSHAKES = pool("phial-handshakes");
   static final Executor SESSIONS = pool("phial-sessions");
 
+  /** A check may hang for ever and must not hold up another. Each client runs one at most. */
+  static final Executor CHECKS = Executors.newCachedThreadPool(daemons("phial-health"));
+
   private Workers() {}
 
   private static Executor pool(String name) {
@@ -27,12 +32,16 @@ final class Workers {
             10,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(WAITING_MAX),
-            task -> {
-              Thread thread = new Thread(task, name);
-              thread.setDaemon(true);
-              return thread;
-            });
+            daemons(name));
     executor.allowCoreThreadTimeOut(true);
     return executor;
+  }
+
+  private static ThreadFactory daemons(String name) {
+    return task -> {
+      Thread thread = new Thread(task, name);
+      thread.setDaemon(true);
+      return thread;
+    };
   }
 }

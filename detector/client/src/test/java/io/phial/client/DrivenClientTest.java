@@ -39,6 +39,32 @@ class DrivenClientTest {
   }
 
   @Test
+  void shouldRepeatAFailureThatIsLostOrMeetsANodeWithoutItsSession() {
+    ArrayDeque<byte[]> sent = new ArrayDeque<>();
+    DrivenClient client = described().driven((node, datagram) -> sent.add(datagram));
+    client.start(0);
+    client.gone("disk full", 0);
+    int failures = 0;
+    for (long now = 0; !client.isOver(); now += SECOND / 100) {
+      client.wake(now);
+      while (!sent.isEmpty()) {
+        byte[] said = sent.remove();
+        byte[] answer = answer(said);
+        if (BeatCodec.session(said) == SESSION) {
+          assertThat(BeatCodec.reason(said)).isEqualTo("disk full");
+          int flags = ++failures == 2 ? BeatCodec.REGISTER_AGAIN : 0;
+          answer = BeatCodec.ack(SECRET.keyOf(SESSION), SESSION, BeatCodec.counter(said), flags, 0);
+        }
+        if (failures != 1) {
+          client.receive(0, answer, answer.length, now);
+        }
+      }
+    }
+    assertThat(failures).isEqualTo(3);
+    assertThat(client.status().registrations()).isEqualTo(2);
+  }
+
+  @Test
   void shouldRegisterBeatAndLeaveOnTheClockOfItsCaller() {
     ArrayDeque<byte[]> sent = new ArrayDeque<>();
     DrivenClient client = described().driven((node, datagram) -> sent.add(datagram));

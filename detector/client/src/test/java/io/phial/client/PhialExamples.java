@@ -15,12 +15,8 @@ final class PhialExamples {
     System.out.println(line);
   }
 
-  // The client beats automatically, so the body does not reference it.
-  @SuppressWarnings("try")
   static void shortOne() {
-    try (Phial phial = Phial.connect("worker-7", "10.0.0.1:7070", "10.0.0.2:7070")) {
-      work();
-    }
+    Phial.connect("worker-7", "10.0.0.1:7070", "10.0.0.2:7070").run(() -> work());
   }
 
   static void longOne() {

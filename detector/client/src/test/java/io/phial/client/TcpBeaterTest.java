@@ -266,7 +266,7 @@ class TcpBeaterTest {
     assertThat(manual.wakeAtNanos() - now).isPositive();
     manual.beat("ok=1", now);
     manual.beat("", now);
-    assertThat(drain()).containsExactly("HEARTBEAT payload=ok=1", "HEARTBEAT");
+    assertThat(drain()).containsExactly("HEARTBEAT payload=ok=1", "HEARTBEAT payload=ok=1");
   }
 
   @Test

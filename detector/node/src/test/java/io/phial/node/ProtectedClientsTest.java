@@ -86,6 +86,14 @@ class ProtectedClientsTest {
 
   @ParameterizedTest
   @EnumSource(Transport.class)
+  void shouldReportAFailureRightAfterItsStart(Transport transport) throws Exception {
+    String id = "shop/failed-" + transport;
+    assertThat(client(id, transport, "localhost").connect().gone("no disk")).isTrue();
+    untilLast(node, id, "DEAD");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Transport.class)
   void shouldRejectACertificateForAnotherHost(Transport transport) throws Exception {
     try (Phial phial = client("shop/misled", transport, "127.0.0.1").connect()) {
       until("a rejection", () -> phial.status().problem().contains("untrusted certificate"));

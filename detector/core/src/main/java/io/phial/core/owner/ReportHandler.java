@@ -296,7 +296,11 @@ final class ReportHandler {
     }
     int sequence = sequence(delivery);
     if (report instanceof Report.Failure failure) {
-      shard.onGone(row, failure.reason(), nowNanos);
+      if (failure.from() instanceof Sender.Named && shard.verdict(row) == Verdict.LEFT) {
+        // A new run has failed before its first beat. Other protocols would have registered it.
+        shard.onBeat(row, -1, nowNanos);
+      }
+      shard.onGone(row, sequence, failure.reason(), nowNanos);
     } else if (sequence >= 0) {
       shard.onGoodbye(row, sequence, nowNanos);
     } else {

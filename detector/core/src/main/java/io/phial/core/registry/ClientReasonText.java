@@ -123,7 +123,7 @@ final class ClientReasonText {
   }
 
   static String gone(String how) {
-    return "its agent reports that the process is gone" + (how.isEmpty() ? "" : ": " + how);
+    return "reported a failure" + (how.isEmpty() ? "" : ": " + how);
   }
 
   // A node cannot tell a peer's crash from a partition, so the text claims neither.

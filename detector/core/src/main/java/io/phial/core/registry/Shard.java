@@ -286,8 +286,16 @@ public final class Shard {
     }
   }
 
+  /** Handles a failure. A sequence number that is not newer than the last beat is a replay. */
+  public void onGone(int row, int sequence, String how, long nowNanos) {
+    records.check(row);
+    if (beats.acceptGoodbye(row, sequence)) {
+      onGone(row, how, nowNanos);
+    }
+  }
+
   /**
-   * Declares a client DEAD because its agent reported the process gone. This applies even while the
+   * Declares a client DEAD because it or its agent reported a failure. This applies even while the
    * shard is impaired, because it is not inferred from silence.
    *
    * @param how human-readable detail; may be empty

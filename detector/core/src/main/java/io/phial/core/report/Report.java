@@ -134,7 +134,7 @@ public sealed interface Report {
   /** The client stops on purpose. The reason may be empty. */
   record Goodbye(Sender from, String reason) implements Report {}
 
-  /** The client's agent says that the program has died. The reason may be empty. */
+  /** The client or its agent says that the program has failed. The reason may be empty. */
   record Failure(Sender from, String reason) implements Report {}
 
   /** A probe failed. Lists the client if it is new. */

@@ -1,5 +1,8 @@
 package io.phial.core.wire;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  * goodbye        session 4, counter 2, MAC 8                   14 bytes
  * beat, payload  session 4, counter 2, MAC 8, payload 1 to 64  15 to 78 bytes
  * announcement   session 4, counter 2, MAC 8, silence in ms 4  18 bytes, distinct MAC
+ * failure        session 4, counter 2, MAC 8, reason 100       114 bytes
  * ack            session 4, info 2, MAC 4                      10 bytes
  * </pre>
  *
- * <p>Forging a goodbye, payload or announcement does more harm than forging one beat, so these
- * carry the full MAC.
+ * <p>Forging any other datagram does more harm than forging one beat, so those carry the full MAC.
  */
 public final class BeatCodec {
   /** Length of a beat: {@value}. */
@@ -30,6 +33,9 @@ public final class BeatCodec {
 
   /** Length of an announcement of silence: {@value}. */
   public static final int ANNOUNCEMENT_BYTES = 18;
+
+  /** Length of a failure: {@value}. Spaces fill up its reason. */
+  public static final int FAILURE_BYTES = GOODBYE_BYTES + LineParser.GONE_CHARACTERS_MAX;
 
   /** The longest silence that can be announced, in milliseconds: {@value}. */
   public static final int SILENCE_MILLIS_MAX = 86_400_000;
@@ -54,6 +60,7 @@ public final class BeatCodec {
   private static final int DOMAIN_PAYLOAD = 0x03;
   private static final int DOMAIN_QUIET = 0x04;
   private static final int DOMAIN_ANNOUNCEMENT = 0x05;
+  private static final int DOMAIN_FAILURE = 0x06;
   private static final byte DOMAIN_ACK = 0x11;
 
   /** A datagram's type, inferred from its length and first bytes before authentication. */
@@ -62,6 +69,8 @@ public final class BeatCodec {
     BEAT,
     /** A goodbye. */
     GOODBYE,
+    /** A failure with its reason. */
+    FAILURE,
     /** A beat with a payload. */
     PAYLOAD_BEAT,
     /** A registration message, marked by the reserved session 0. */
@@ -85,6 +94,9 @@ public final class BeatCodec {
     }
     if (length == GOODBYE_BYTES) {
       return Kind.GOODBYE;
+    }
+    if (length == FAILURE_BYTES) {
+      return Kind.FAILURE;
     }
     boolean payload = length > GOODBYE_BYTES && length <= GOODBYE_BYTES + PAYLOAD_BYTES_MAX;
     return payload ? Kind.PAYLOAD_BEAT : Kind.MALFORMED;
@@ -111,6 +123,8 @@ public final class BeatCodec {
           mac(key, DOMAIN_GOODBYE, session, counter) == SipHash.littleEndian(data, 6, 8);
       case PAYLOAD_BEAT ->
           longMac(key, DOMAIN_PAYLOAD, data, length) == SipHash.littleEndian(data, 6, 8);
+      case FAILURE ->
+          longMac(key, DOMAIN_FAILURE, data, length) == SipHash.littleEndian(data, 6, 8);
       case REGISTRATION, MALFORMED -> false;
     };
   }
@@ -190,6 +204,22 @@ public final class BeatCodec {
     byte[] data = head(session, counter, GOODBYE_BYTES);
     ByteArrayNumbers.putLittleEndian(data, 6, mac(key, DOMAIN_GOODBYE, session, counter), 8);
     return data;
+  }
+
+  /** Encodes a failure, which is counted like a goodbye. The reason may be any text. */
+  public static byte[] failure(SessionKey key, int session, int counter, String reason) {
+    byte[] data = head(session, counter, FAILURE_BYTES);
+    byte[] text = LineParser.reason(reason).getBytes(US_ASCII);
+    Arrays.fill(data, GOODBYE_BYTES, FAILURE_BYTES, (byte) ' ');
+    System.arraycopy(text, 0, data, GOODBYE_BYTES, text.length);
+    ByteArrayNumbers.putLittleEndian(data, 6, longMac(key, DOMAIN_FAILURE, data, data.length), 8);
+    return data;
+  }
+
+  /** Returns the printable reason of a failure. */
+  public static String reason(byte[] failure) {
+    return LineParser.reason(
+        new String(failure, GOODBYE_BYTES, LineParser.GONE_CHARACTERS_MAX, US_ASCII));
   }
 
   /**

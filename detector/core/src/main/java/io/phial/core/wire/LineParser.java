@@ -213,6 +213,13 @@ public final class LineParser {
     }
   }
 
+  /** Cuts any text down to a valid reason of a goodbye or failure, which is printable ASCII. */
+  public static String reason(String text) {
+    String words = text.strip();
+    words = words.substring(0, Math.min(words.length(), GONE_CHARACTERS_MAX));
+    return words.replaceAll("\\s", " ").replaceAll("[^ -~]", "?").strip();
+  }
+
   private void endWithReason(
       String word, String text, LineParserListener sink, Consumer<String> end) {
     String how = text.substring(word.length()).strip();

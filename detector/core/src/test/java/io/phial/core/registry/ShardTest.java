@@ -147,8 +147,20 @@ class ShardTest {
     f.shard.onGone(row, "again", f.now);
     assertThat(f.verdicts("tcp:1")).containsExactly(ALIVE, DEAD);
     assertThat(f.last().evidence()).isEqualTo(Evidence.REPORTED);
-    assertThat(f.last().reason())
-        .endsWith("its agent reports that the process is gone: process 7 is gone");
+    assertThat(f.last().reason()).endsWith("reported a failure: process 7 is gone");
+  }
+
+  @Test
+  void shouldOrderAFailureByItsSequenceNumber() {
+    int row = udp();
+    f.shard.onBeat(row, 1, f.now);
+    f.shard.onGone(row, 3, "disk full", f.now);
+    f.shard.onBeat(row, 2, f.now);
+    assertThat(f.shard.verdict(row)).isEqualTo(DEAD);
+
+    f.shard.onBeat(row, 4, f.now);
+    f.shard.onGone(row, 3, "disk full", f.now);
+    assertThat(f.shard.verdict(row)).isEqualTo(ALIVE);
   }
 
   @Test

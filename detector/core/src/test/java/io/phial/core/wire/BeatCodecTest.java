@@ -62,6 +62,20 @@ class BeatCodecTest {
   }
 
   @Test
+  void shouldAuthenticateEveryByteOfAFailure() {
+    byte[] data = BeatCodec.failure(KEY, SESSION, 7, " disk\nfull ");
+
+    assertThat(kind(data)).isEqualTo(BeatCodec.Kind.FAILURE);
+    assertThat(BeatCodec.reason(data)).isEqualTo("disk full");
+    assertThat(BeatCodec.isAuthentic(kind(data), KEY, data, 114)).isTrue();
+    for (int i = 0; i < data.length; i++) {
+      byte[] altered = data.clone();
+      altered[i] ^= 1;
+      assertThat(BeatCodec.isAuthentic(kind(data), KEY, altered, 114)).isFalse();
+    }
+  }
+
+  @Test
   void shouldBoundPayloads() {
     assertThatThrownBy(() -> BeatCodec.beat(KEY, SESSION, 1, new byte[65]))
         .hasMessage("payload must be 1 to 64 bytes, was 65");

@@ -38,7 +38,8 @@ final class BeatCommand implements Callable<Integer> {
   @Option(
       names = "--transport",
       paramLabel = "udp|tcp",
-      description = "Transport for heartbeats (default: udp, or tcp with --once, TLS or a token).")
+      description =
+          "Transport for heartbeats (default: udp, or tcp with --once, --fail, TLS or a token).")
   private @Nullable String transport;
 
   @Option(
@@ -66,6 +67,12 @@ final class BeatCommand implements Callable<Integer> {
           "Send one heartbeat and no goodbye, as a scheduled job. The next is due after --interval.")
   private boolean isOnce;
 
+  @Option(
+      names = "--fail",
+      paramLabel = "REASON",
+      description = "Report a failure and exit: the client is DEAD. For a job, add --once.")
+  private @Nullable String failure;
+
   @Mixin private ClientOptions options;
 
   @Mixin private OutputOptions output = new OutputOptions();
@@ -82,7 +89,7 @@ final class BeatCommand implements Callable<Integer> {
     if (count < 0) {
       throw new ParameterException(spec.commandLine(), "--count must be 0 or more, was " + count);
     }
-    if (isOnce) {
+    if (isOnce || failure != null) {
       return once(every);
     }
     signals.install(STOP_MILLIS_MAX);
@@ -103,11 +110,13 @@ final class BeatCommand implements Callable<Integer> {
 
   private int once(Duration every) {
     if (count > 0) {
-      throw new ParameterException(spec.commandLine(), "--count must not be used with --once");
+      throw new ParameterException(
+          spec.commandLine(), "--count must not be used with " + (isOnce ? "--once" : "--fail"));
     }
     Phial client = connect(every);
     try {
-      return client.confirmBeat() ? Main.OK : Main.FAILED;
+      boolean isConfirmed = failure == null ? client.confirmBeat() : client.gone(failure);
+      return isConfirmed ? Main.OK : Main.FAILED;
     } finally {
       client.abandon();
     }
@@ -120,6 +129,7 @@ final class BeatCommand implements Callable<Integer> {
         "https://host:port",
         String.join(",", sessionUrls),
         text -> builder.sessionUrls(sessionUrls));
+    boolean isSingle = isOnce || failure != null;
     if (transport != null) {
       builder.transport(
           options.read(
@@ -127,11 +137,11 @@ final class BeatCommand implements Callable<Integer> {
               "udp or tcp",
               transport,
               text -> Transport.valueOf(text.toUpperCase(Locale.ROOT))));
-    } else if (isOnce && sessionUrls.isEmpty()) {
+    } else if (isSingle && sessionUrls.isEmpty()) {
       builder.transport(Transport.TCP);
     }
     // Cron mails all output, so a single beat prints only failures.
-    return options.connect(isOnce ? builder : builder.listener(new Notes()), every, isOnce);
+    return options.connect(isSingle ? builder : builder.listener(new Notes()), every, isOnce);
   }
 
   /** Waits for a stop signal or the last beat. Returns false on timeout. */

@@ -1,7 +1,6 @@
 package io.phial.node.cli;
 
 import io.phial.client.Phial;
-import io.phial.core.registry.Transport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -69,9 +68,7 @@ final class RunCommand implements Callable<Integer> {
           spec.commandLine(), "COMMAND has characters that this locale lacks; set LC_ALL=C.UTF-8");
     }
     Duration interval = every == null ? INTERVAL : options.duration("--every", every);
-    Phial client =
-        options.connect(
-            Phial.builder().id(id).transport(Transport.TCP).manual(), interval, every != null);
+    Phial client = options.connect(Phial.builder().id(id).manual(), interval, every != null);
     try {
       Process started = start();
       do {

@@ -81,7 +81,7 @@ public final class IngressCounters {
   /** Connections that the ingress closed for too many errors, silence or unread replies. */
   public final Counter connectionsExpelled;
 
-  /** Clients whose agent reported that their process is gone. */
+  /** Failures that clients or their agents reported. */
   public final Counter gone;
 
   /** Registers the counters. The transport becomes a label, so it must have few distinct values. */

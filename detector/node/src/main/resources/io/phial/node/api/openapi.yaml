@@ -239,11 +239,18 @@ paths:
       operationId: sayGoodbye
       security: [{token: [beat]}, {certificate: [beat]}]
       tags: [beats]
-      summary: Say goodbye
-      description: The query parameters have no effect. You can reuse the URL of a beat.
+      summary: Say goodbye, or report a failure
+      description: >-
+        You can reuse the URL of a beat. Its parameters count only if a failure registers an
+        unknown client.
+      parameters:
+        - name: failure
+          in: query
+          description: Makes the client DEAD with this reason, cut to 100 ASCII characters.
+          schema: {type: string, examples: [disk-full]}
       responses:
         '200':
-          description: The client is now LEFT.
+          description: The client is now LEFT, or DEAD after a failure.
           content: {application/json: {schema: {$ref: 'schemas.yaml#/GoodbyeReply'}}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthorized'}

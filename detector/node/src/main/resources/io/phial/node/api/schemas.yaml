@@ -197,7 +197,7 @@ Session:
     quietMaxMs: {type: integer, description: 'The longest silence to announce, if below 24 h.'}
 
 GoodbyeReply:
-  description: Confirms a goodbye.
+  description: Confirms a goodbye or a failure.
   type: object
   required: [id]
   properties:

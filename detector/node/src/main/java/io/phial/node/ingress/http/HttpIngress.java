@@ -8,6 +8,7 @@ import io.phial.core.report.Reply;
 import io.phial.core.report.Report;
 import io.phial.core.report.Sender;
 import io.phial.core.wire.ClientTraits;
+import io.phial.core.wire.LineParser;
 import io.phial.node.auth.Rights;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.BeatUrlParameters.Unreadable;
@@ -30,8 +31,9 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Receives beats as {@code PUT} or {@code POST /v1/clients/{id}/beat} and goodbyes as {@code
- * DELETE}. The response waits for the reply of the client's owner. Runs on the API's event loop.
+ * Receives beats as {@code PUT} or {@code POST /v1/clients/{id}/beat} and goodbyes and failures as
+ * {@code DELETE}. The response waits for the reply of the client's owner. Runs on the API's event
+ * loop.
  *
  * <p>The body is the payload. An oversized body is rejected without being buffered.
  */
@@ -85,7 +87,7 @@ public final class HttpIngress {
   }
 
   /**
-   * Handles a beat or a goodbye.
+   * Handles a beat, a goodbye or a failure.
    *
    * @param parameters the decoded query parameters and {@code id}
    * @param rights the caller has checked that these cover the id
@@ -96,9 +98,10 @@ public final class HttpIngress {
       HttpServerRequest request, Map<String, String> parameters, Rights rights, long sinceNanos)
       throws Unreadable {
     String id = BeatUrlParameters.id(parameters.get("id"));
-    if (request.method().equals(HttpMethod.DELETE)) {
+    String failure = parameters.get("failure");
+    if (request.method().equals(HttpMethod.DELETE) && failure == null) {
       Report goodbye = new Report.Goodbye(new Sender.Named(id), "");
-      body(request, ignored -> report(request, id, goodbye, sinceNanos, REPEATS_MAX));
+      body(request, ignored -> report(request, id, goodbye, sinceNanos));
       return;
     }
     ClientSpec spec =
@@ -111,8 +114,39 @@ public final class HttpIngress {
         request,
         payload -> {
           var beat = new Report.DeclaredBeat(spec, caller, "http", payload, quietMillis);
-          if (isWithinProfile(request, beat)) {
-            report(request, id, beat, sinceNanos, REPEATS_MAX);
+          if (failure != null) {
+            reportFailure(request, beat, LineParser.reason(failure), sinceNanos);
+          } else if (isWithinProfile(request, beat)) {
+            report(request, id, beat, sinceNanos);
+          }
+        });
+  }
+
+  /**
+   * Reports a failure. The beat registers an unknown client, whose first run must not go unseen.
+   */
+  private void reportFailure(
+      HttpServerRequest request, Report.DeclaredBeat beat, String reason, long sinceNanos) {
+    String id = beat.spec().id();
+    Report failure = new Report.Failure(new Sender.Named(id), reason);
+    Consumer<Reply> onRegistered =
+        reply -> {
+          if (reply instanceof Reply.Applied) {
+            report(request, id, failure, sink.inputSinceNanos());
+          } else {
+            answer(request, id, beat, reply);
+          }
+        };
+    request(
+        request,
+        failure,
+        sinceNanos,
+        REPEATS_MAX,
+        reply -> {
+          if (reply != Reply.Status.UNKNOWN) {
+            answer(request, id, failure, reply);
+          } else if (isWithinProfile(request, beat)) {
+            request(request, beat, sinceNanos, REPEATS_MAX, onRegistered);
           }
         });
   }
@@ -136,16 +170,24 @@ public final class HttpIngress {
     return true;
   }
 
-  private void report(
-      HttpServerRequest request, String id, Report report, long sinceNanos, int repeatsLeft) {
+  private void report(HttpServerRequest request, String id, Report report, long sinceNanos) {
+    request(request, report, sinceNanos, REPEATS_MAX, reply -> answer(request, id, report, reply));
+  }
+
+  private void request(
+      HttpServerRequest request,
+      Report report,
+      long sinceNanos,
+      int repeatsLeft,
+      Consumer<Reply> then) {
     Context own = vertx.getOrCreateContext();
     sink.request(report, sinceNanos)
         .onSuccess(
             reply -> {
               if (reply == Reply.Status.OUTDATED && report.isKept() && repeatsLeft > 0) {
-                own.runOnContext(unused -> repeat(request, id, report, repeatsLeft - 1));
+                own.runOnContext(unused -> repeat(request, report, repeatsLeft - 1, then));
               } else {
-                own.runOnContext(unused -> answer(request, id, report, reply));
+                own.runOnContext(unused -> then.accept(reply));
               }
             });
   }
@@ -156,14 +198,15 @@ public final class HttpIngress {
    * beat is not worth the risk that a proxy has kept the connection open for a client that has
    * left.
    */
-  private void repeat(HttpServerRequest request, String id, Report report, int repeatsLeft) {
+  private void repeat(
+      HttpServerRequest request, Report report, int repeatsLeft, Consumer<Reply> then) {
     vertx.setTimer(
         REPEAT_MILLIS,
         timer -> {
           if (request.response().closed()) {
             counters.dropped.increment();
           } else {
-            report(request, id, report, sink.inputSinceNanos(), repeatsLeft);
+            request(request, report, sink.inputSinceNanos(), repeatsLeft, then);
           }
         });
   }
@@ -177,7 +220,7 @@ public final class HttpIngress {
         long millis = chosen > 0 ? chosen : beat.spec().intervalNanos() / 1_000_000;
         body.put("intervalMs", millis == 0 ? null : millis);
       } else {
-        counters.goodbyes.increment();
+        (report instanceof Report.Failure ? counters.gone : counters.goodbyes).increment();
       }
       send(request, 200, body, 0);
     } else if (reply == Reply.Status.UNKNOWN) {

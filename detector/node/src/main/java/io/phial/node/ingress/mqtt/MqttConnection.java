@@ -23,6 +23,7 @@ import io.phial.core.report.Reply.Refused;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Closed.Cause;
 import io.phial.core.wire.ClientIds;
+import io.phial.core.wire.LineParser;
 import io.phial.node.ingress.AnsweringConnection;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.Denial;
@@ -253,6 +254,13 @@ final class MqttConnection extends AnsweringConnection {
     int bytes = publish.payload().readableBytes();
     if (hasClient() && clientId.equals(Topics.silenceOf(topic))) {
       return silence(publish);
+    }
+    if (hasClient() && clientId.equals(Topics.failureOf(topic))) {
+      counters().gone.increment();
+      String reason = LineParser.reason(publish.payload().toString(StandardCharsets.UTF_8));
+      // Stay connected. Most libraries would reconnect at once, and that counts as a beat.
+      reportLast(from -> new Report.Failure(from, reason));
+      return 0;
     }
     if (!clientId.equals(Topics.beatOf(topic)) || !hasClient()) {
       counters().refused.increment();

@@ -4,13 +4,15 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Phial's MQTT topics. {@code phial/beats/{id}} accepts payloads, and {@code phial/quiet/{id}}
- * accepts quiet announcements. The characters {@code / + # %} in an id are percent-encoded.
+ * Phial's MQTT topics. {@code phial/beats/{id}} accepts payloads, {@code phial/quiet/{id}} quiet
+ * announcements, and {@code phial/gone/{id}} failures. The characters {@code / + # %} in an id are
+ * percent-encoded.
  */
 final class Topics {
   private static final String OWN = "phial/";
   private static final String BEATS = "phial/beats/";
   private static final String QUIET = "phial/quiet/";
+  private static final String GONE = "phial/gone/";
   private static final int TOPIC_CHARACTERS_MAX = 512;
 
   private Topics() {}
@@ -23,6 +25,11 @@ final class Topics {
   /** Returns the client id of a quiet topic, or null for other topics. */
   static @Nullable String silenceOf(String topic) {
     return topic.startsWith(QUIET) ? decoded(topic.substring(QUIET.length())) : null;
+  }
+
+  /** Returns the client id of a failure topic, or null for other topics. */
+  static @Nullable String failureOf(String topic) {
+    return topic.startsWith(GONE) ? decoded(topic.substring(GONE.length())) : null;
   }
 
   /** Returns true for topics reserved for Phial. */

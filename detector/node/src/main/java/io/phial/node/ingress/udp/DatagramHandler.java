@@ -99,7 +99,7 @@ final class DatagramHandler implements DatagramPort.Receiver {
       }
       BeatCodec.Kind kind = BeatCodec.kindOf(data, length);
       switch (kind) {
-        case BEAT, PAYLOAD_BEAT, GOODBYE -> onSession(from, kind, data, length);
+        case BEAT, PAYLOAD_BEAT, GOODBYE, FAILURE -> onSession(from, kind, data, length);
         case REGISTRATION -> onHeader(from, data, length);
         case MALFORMED -> counters.malformed.increment();
       }
@@ -188,7 +188,10 @@ final class DatagramHandler implements DatagramPort.Receiver {
     }
     int flags = draining.getAsBoolean() ? BeatCodec.GO_ELSEWHERE : 0;
     // Skip announcements, because registering would end the silence.
-    if (isOldKey && meaning < 0 && kind != BeatCodec.Kind.GOODBYE) {
+    if (isOldKey
+        && meaning < 0
+        && kind != BeatCodec.Kind.GOODBYE
+        && kind != BeatCodec.Kind.FAILURE) {
       counters.oldKey.increment();
       flags |= renewal(session, counter);
     }
@@ -234,6 +237,8 @@ final class DatagramHandler implements DatagramPort.Receiver {
     int session = BeatCodec.session(data);
     if (kind == BeatCodec.Kind.GOODBYE) {
       counters.goodbyes.increment();
+    } else if (kind == BeatCodec.Kind.FAILURE) {
+      counters.gone.increment();
     } else {
       beats++;
     }
@@ -243,6 +248,9 @@ final class DatagramHandler implements DatagramPort.Receiver {
     Sender from = new Sender.Datagram(session, ticket, BeatCodec.counter(data));
     if (kind == BeatCodec.Kind.GOODBYE) {
       return new Report.Goodbye(from, "");
+    }
+    if (kind == BeatCodec.Kind.FAILURE) {
+      return new Report.Failure(from, BeatCodec.reason(data));
     }
     if (meaning >= 0) {
       return new Report.Quiet(from, meaning);

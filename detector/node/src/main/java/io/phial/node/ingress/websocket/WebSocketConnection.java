@@ -17,6 +17,7 @@ import io.phial.core.registry.ClientSpec;
 import io.phial.core.report.Reply.Refused;
 import io.phial.core.report.Report;
 import io.phial.core.report.Report.Closed.Cause;
+import io.phial.core.wire.LineParser;
 import io.phial.node.ingress.AlternativeEndpoints;
 import io.phial.node.ingress.BeatUrlParameters;
 import io.phial.node.ingress.ClientConnection;
@@ -41,6 +42,7 @@ final class WebSocketConnection extends ClientConnection {
   private static final int SILENT_INTERVALS = 10;
   private static final long SILENT_NANOS_MIN = 30_000_000_000L;
   private static final String QUIET = "QUIET ";
+  private static final String GONE = "GONE";
 
   private final WebSocketIngress ingress;
   private final Claim claim;
@@ -141,6 +143,13 @@ final class WebSocketConnection extends ClientConnection {
     String text = content.toString(StandardCharsets.UTF_8);
     if (text.startsWith(QUIET)) {
       onSilence(text.substring(QUIET.length()).strip());
+      return;
+    }
+    if (text.strip().equals(GONE) || text.startsWith(GONE + " ")) {
+      counters().gone.increment();
+      String reason = LineParser.reason(text.strip().substring(GONE.length()));
+      reportLast(from -> new Report.Failure(from, reason));
+      close(NORMAL, "gone");
       return;
     }
     switch (text.strip()) {

@@ -1,0 +1,105 @@
+package io.phial.client;
+
+import io.phial.core.DurationText;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Runs a program's health check until its client stops, and passes the results on. Confined to the
+ * beat loop, except for the check itself.
+ *
+ * <p>It counts periods instead of measuring time, so a pause of the whole JVM fails at most one
+ * check.
+ */
+final class HealthCheck {
+  // Causes can form a cycle.
+  private static final int CAUSES_MAX = 16;
+
+  private final String id;
+  private final Callable<Boolean> check;
+  private final long periodNanos;
+  private final ClientChannel channel;
+  private final Consumer<String> log;
+  private Health health = Health.STARTING;
+  private boolean isRunning;
+
+  HealthCheck(
+      String id,
+      Callable<Boolean> check,
+      Duration period,
+      ClientChannel channel,
+      Consumer<String> log) {
+    this.id = id;
+    this.check = check;
+    this.periodNanos = period.toNanos();
+    this.channel = channel;
+    this.log = log;
+  }
+
+  /** Returns the type and message of the root cause, because wrappers rarely say what is wrong. */
+  static String describe(Throwable failure) {
+    Throwable root = failure;
+    for (int i = 0; i < CAUSES_MAX && root.getCause() != null; i++) {
+      root = root.getCause();
+    }
+    return root.getClass().getSimpleName()
+        + (root.getMessage() == null ? "" : ": " + root.getMessage());
+  }
+
+  /** Call before the channel starts. */
+  void start() {
+    channel.beater().onHealth(health, System.nanoTime());
+    onPeriod();
+  }
+
+  private void onPeriod() {
+    CompletableFuture.delayedExecutor(periodNanos, TimeUnit.NANOSECONDS, channel::submit)
+        .execute(this::onPeriod);
+    if (isRunning) {
+      onResult("health check did not return within " + DurationText.exact(periodNanos));
+      return;
+    }
+    try {
+      Workers.CHECKS.execute(this::runCheck);
+      isRunning = true;
+    } catch (OutOfMemoryError e) {
+      onResult("health check got no thread: " + describe(e));
+    }
+  }
+
+  private void runCheck() {
+    try {
+      finish(Boolean.TRUE.equals(check.call()) ? "" : "health check returned false");
+    } catch (Throwable e) {
+      finish("health check threw " + describe(e));
+    }
+  }
+
+  private void finish(String problem) {
+    channel.submit(
+        () -> {
+          isRunning = false;
+          onResult(problem);
+        });
+  }
+
+  /** An empty problem is a pass. */
+  private void onResult(String problem) {
+    Health before = health;
+    health = problem.isEmpty() ? Health.PASSING : before.failed(problem);
+    channel.beater().onHealth(health, System.nanoTime());
+    boolean isUsualStart =
+        !before.hasPassed() && before.state() == Health.State.WAITING && health.isPassing();
+    if (health.state() != before.state() && !isUsualStart) {
+      log.accept(
+          switch (health.state()) {
+            case PASSING -> id + " beats again: health check passed";
+            case WAITING -> id + " stops beating: " + problem;
+            case FAILED -> id + " reports a failure: " + health.why();
+          });
+    }
+  }
+}
