@@ -148,6 +148,77 @@ class PageIT {
 
   @Test
   @Order(2)
+  void shouldOpenAGroupAndFollowItsCounts() throws Exception {
+    send("PUT", "bank/api/0");
+    send("PUT", "bank/api/1");
+    open("/groups");
+    browser.await("[data-group=bank]");
+    browser.tabToAndType("[data-group=bank] button", Keys.ENTER);
+    browser.await("[data-group='bank/api'] td:nth-child(3)", "2");
+
+    send("DELETE", "bank/api/1");
+
+    browser.await("[data-group='bank/api'] td:nth-child(3)", "1");
+    assertThat(browser.hasFocus("[aria-expanded=true]")).as("updates keep the focus").isTrue();
+    browser.tabToAndType("[data-group='bank/api'] button", Keys.ENTER);
+    browser.await("[data-group='bank/api/1']", "Left");
+    browser.tabToAndType("[data-group='bank/api/0'] a", Keys.ENTER);
+    browser.await("h1", "bank/api/0");
+  }
+
+  @Test
+  @Order(2)
+  void shouldShowUnmetExpectationsOnTheOverviewAndInTheTree() throws Exception {
+    send("PUT", "mail/smtp/0");
+    open("/");
+    browser.run(
+        """
+        const { prototype } = Response;
+        const { json } = prototype;
+        const unmet = [{ id: "mail/smtp", min: 2, live: 1 }, { id: "mail/imap", min: 3, live: 0 }];
+        prototype.json = async function () {
+          return { ...(await json.call(this)), unmet };
+        };
+        """);
+    browser.await("h1", "2 expectations are not met");
+    browser.await("li", "Group mail/smtp has 1 of 2 live members");
+    assertThat(browser.inspect("unmet")).isEmpty();
+
+    browser.tabToAndType("li [href^='#/groups']", Keys.ENTER);
+
+    browser.await("tr:first-child[data-group=mail]", "2 unmet");
+    browser.await("[data-group='mail/smtp']", "1 of 2");
+    browser.await("[data-group='mail/imap']", "0 of 3");
+    assertThat(browser.inspect("unmet-groups")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @Order(2)
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          delete summary.unmet                            | All is well. 1 client is alive.
+          summary.unmet = [{ id: 'a', min: 2, live: 1 }]  | Group a has 1 of 2 live members.
+          summary.unmet = [{ id: 'a', min: 0, live: 0 }]  | Client a is missing.
+          summary.nodes[0].problems = ['the disk is full'] | Node n1 reports a problem.
+          summary.clients.DEAD = 1                        | 1 client is dead.
+          """)
+  void shouldSayAllIsWellOnlyWhenNothingIsWrong(String change, String headline) throws Exception {
+    open("/");
+    String script =
+        """
+        const { headlineOf } = await import("/page/health.js");
+        const node = { id: "n1", state: "ALIVE", answered: true, problems: [], peers: [] };
+        const summary = { clients: { ALIVE: 1 }, nodes: [node] };
+        """;
+    assertThat(browser.run(script + change + "; return headlineOf(summary).text"))
+        .isEqualTo(headline);
+  }
+
+  @Test
+  @Order(2)
   void shouldShowAPayloadAsText() throws Exception {
     send("PUT", LONG_ID);
     open("/clients/" + LONG_ID);
@@ -221,6 +292,7 @@ class PageIT {
   @Order(3)
   @CsvSource({
     "overview, /, [data-event]",
+    "groups, /groups?open=shop/, [data-group=\"shop/web-0\"]",
     "clients, /clients, [data-client-id]",
     "client, /clients/shop%2Fweb-0, .chart canvas",
     "nodes, /nodes, tr[data-link]",
@@ -234,6 +306,17 @@ class PageIT {
     browser.await(content);
     assertThat(browser.inspect(view)).isEmpty();
     browser.until("a view without warnings", () -> browser.texts(".banner").isEmpty());
+  }
+
+  @Test
+  @Order(3)
+  void shouldFoldALongLevelIntoOneRow() throws Exception {
+    for (int i = 0; i < 60; i++) {
+      send("PUT", "meters/" + i);
+    }
+    open("/groups?open=meters/");
+    browser.await(".group-tree tr", "10 more clients");
+    assertThat(browser.texts("[data-group^='meters/']")).hasSize(50);
   }
 
   /** Also shows that the checks of the console and of accessibility can fail. */

@@ -1,6 +1,6 @@
 // Draws conclusions from a summary.
 
-import { count, nodeReason } from "./format.js";
+import { count, nodeReason, number } from "./format.js";
 
 export const isGone = ({ state }) => state === "DEAD" || state === "LEFT";
 export const clientTotal = ({ clients }) => Object.values(clients).reduce((a, b) => a + b, 0);
@@ -49,6 +49,15 @@ export function findingsOf(summary) {
   return findings.sort((a, b) => (b.verdict === "DEAD") - (a.verdict === "DEAD"));
 }
 
+/** The expectations that are not met, each with a `score` such as "1 of 2" and a `title`. */
+export function unmetOf({ unmet }) {
+  return (unmet ?? []).map(({ id, min, live }) => {
+    const score = `${number(live)} of ${number(min || 1)}`;
+    const title = min ? `Group ${id} has ${score} live members` : `Client ${id} is missing`;
+    return { id, score, title };
+  });
+}
+
 /** Says in one line whether all is well. */
 export function headlineOf(summary) {
   const { ALIVE, SUSPECT, DEAD, UNKNOWN } = summary.clients;
@@ -56,15 +65,16 @@ export function headlineOf(summary) {
     `${count(clients, "client")} ${clients === 1 ? "is" : "are"} ${state}.`;
   const [worst] = findingsOf(summary);
   const dead = summary.nodes.filter(({ state }) => state === "DEAD").length;
+  const unmet = unmetOf(summary);
   const troubles = [
     dead > 1 ? `${dead} nodes are dead.` : worst && `${worst.title}.`,
+    unmet.length > 1 ? `${unmet.length} expectations are not met.` : unmet[0]?.title.concat("."),
     DEAD && are(DEAD, "dead"),
     SUSPECT && are(SUSPECT, "suspect"),
   ].filter(Boolean);
   if (troubles.length)
-    return { verdict: DEAD || dead ? "DEAD" : "SUSPECT", text: troubles.join(" ") };
-  if (UNKNOWN)
-    return { verdict: "UNKNOWN", text: are(UNKNOWN, "yet to be heard after a takeover") };
+    return { verdict: DEAD || dead || unmet.length ? "DEAD" : "SUSPECT", text: troubles.join(" ") };
+  if (UNKNOWN) return { verdict: "UNKNOWN", text: are(UNKNOWN, "yet to be heard") };
   if (summary.partial) return { verdict: "UNKNOWN", text: "The counts are not complete yet." };
   return {
     verdict: "ALIVE",

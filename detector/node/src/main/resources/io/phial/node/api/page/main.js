@@ -8,6 +8,7 @@ import { ClientSearch } from "./clients.js";
 import { Connection } from "./connection.js";
 import { h, isSelected, patch } from "./dom.js";
 import { moment, withQuery } from "./format.js";
+import { GroupTree } from "./groups.js";
 import { headlineOf, isGone } from "./health.js";
 import { Nodes } from "./nodes.js";
 import { Overview } from "./overview.js";
@@ -22,6 +23,7 @@ const MOVE_NOTICE_MS = 15_000;
 const RELOAD_CHECK_MS = 3000;
 const TABS = [
   ["", "Overview", Overview],
+  ["groups", "Groups", GroupTree],
   ["clients", "Clients", ClientSearch],
   ["nodes", "Nodes", Nodes],
   ["timeline", "Timeline", Timeline],

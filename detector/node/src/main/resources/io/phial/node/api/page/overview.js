@@ -1,7 +1,7 @@
 import { RATE_HISTORY_MS } from "./connection.js";
 import { h } from "./dom.js";
-import { count, number, percent } from "./format.js";
-import { clientTotal, findingsOf, headlineOf } from "./health.js";
+import { count, number, percent, withQuery } from "./format.js";
+import { clientTotal, findingsOf, headlineOf, unmetOf } from "./health.js";
 import {
   card,
   empty,
@@ -17,6 +17,7 @@ import {
 
 const SLOTS = 4096;
 const EVENTS_SHOWN = 8;
+const UNMET_SHOWN = 100;
 const NEEDS_READ_ALL = "needs the right to read all clients";
 const MEANINGS = {
   ALIVE: "clients beating on time",
@@ -49,6 +50,7 @@ export class Overview {
         "and tells you which have stopped.",
       ),
       worst && findingCard(worst),
+      state === "live" && unmetCard(unmetOf(summary)),
       clientTotal(summary) === 0 && !summary.partial && firstClientHelp(url),
       h(
         "div",
@@ -72,6 +74,22 @@ export class Overview {
 function findingCard({ title, detail }) {
   const [firstProblem] = detail.split("\n");
   return h("p.card", h("a", { href: "#/nodes" }, h("b", title)), `: ${firstProblem}`);
+}
+
+function unmetCard(unmet) {
+  const item = ({ id, title }) => {
+    const href = withQuery("#/groups", { open: id.replace(/[^/]*\/?$/, "") });
+    return h("li", { key: id }, h("a.id", { href }, title));
+  };
+  const more = unmet.length - UNMET_SHOWN;
+  return (
+    unmet.length > 0 &&
+    card(
+      { title: "Expectations that are not met" },
+      h("ul.findings.scrolling", unmet.slice(0, UNMET_SHOWN).map(item)),
+      more > 0 && h("p.footnote", `And ${number(more)} more.`),
+    )
+  );
 }
 
 function countTile({ clients }, state) {

@@ -10,7 +10,8 @@ export const PHI_EXPLAINED =
 
 export const verdict = (state, label = word(state)) =>
   h("span.verdict", { "data-verdict": state }, label);
-export const clientLink = (id) => h("a.id", { href: `#/clients/${encodeURIComponent(id)}` }, id);
+export const clientLink = (id, label = id) =>
+  h("a.id", { href: `#/clients/${encodeURIComponent(id)}` }, label);
 export const nodeLink = (node) => h("a.id", { href: withQuery("#/nodes", { node }) }, node);
 export const empty = (text) => h("p.empty", text);
 export const warning = (text) => text && h("p.banner", text);

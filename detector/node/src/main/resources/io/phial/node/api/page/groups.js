@@ -1,0 +1,143 @@
+import { Poller } from "./api.js";
+import { h } from "./dom.js";
+import { count, number, withQuery, word } from "./format.js";
+import { clientTotal, unmetOf } from "./health.js";
+import { clientLink, empty, firstClientHelp, intro, table, verdict, warning } from "./widgets.js";
+
+const ROWS = 50;
+const INDENTS_MAX = 6;
+const TROUBLES = ["DEAD", "SUSPECT", "UNKNOWN"];
+const VERDICTS = ["ALIVE", "SUSPECT", "DEAD", "LEFT", "UNKNOWN"];
+const HEADINGS = [
+  "Group",
+  "State",
+  "Live.number",
+  ...VERDICTS.map((state) => `${word(state)}.number.wide`),
+];
+
+/** The tree of id prefixes. One branch is open at a time, which bounds the scans and the rows. */
+export class GroupTree {
+  title = "Groups";
+  poller = new Poller((signal) => this.#load(signal));
+  /** The answers for the open levels, by prefix. */
+  #levels = new Map();
+  #error;
+
+  /** `open` is the prefix of the deepest open level, such as "shop/web/". */
+  constructor(page, { open = "" }) {
+    this.page = page;
+    this.open = open;
+  }
+
+  async #load(signal) {
+    const ends = [...this.open.matchAll(/\//g)].map(({ index }) => index + 1);
+    const prefixes = [0, ...ends].map((end) => this.open.slice(0, end));
+    this.#levels = new Map([...this.#levels].filter(([prefix]) => prefixes.includes(prefix)));
+    // A level that was just opened does not wait for the others.
+    prefixes.sort((a, b) => this.#levels.has(a) - this.#levels.has(b));
+    try {
+      for (const prefix of prefixes) {
+        const path = withQuery("/v1/groups", { prefix, limit: ROWS });
+        this.#levels.set(prefix, await this.page.connection.get(path, signal));
+        this.page.redraw();
+      }
+      this.#error = null;
+    } catch (error) {
+      if (!signal.aborted) this.#error = `The counts may be stale: ${error.message}`;
+    }
+  }
+
+  #show(open) {
+    this.open = open;
+    this.page.setQuery({ open });
+    this.poller.restart();
+  }
+
+  render() {
+    const { summary, url } = this.page.connection;
+    const top = this.#levels.get("");
+    const rows = top ? this.#rows("", 0, unmetOf(summary)) : [];
+    const isPartial = [...this.#levels.values()].some(({ partial }) => partial);
+    return [
+      intro("Groups", "The slashes in ids such as shop/web/0 form groups. The worst come first."),
+      warning(this.#error),
+      !top && !this.#error && empty("Counting…"),
+      top && !rows.length && !isPartial
+        ? firstClientHelp(url)
+        : top &&
+          h(
+            "section.card.group-tree",
+            h("h2", count(clientTotal(top.total), "client"), isPartial && ", possibly incomplete"),
+            table("Groups", HEADINGS, rows),
+            h(
+              "p.footnote",
+              "Live clients are alive, suspect, or unknown after a takeover. ",
+              "In a large cluster, these counts can be a minute old.",
+            ),
+          ),
+    ];
+  }
+
+  /** The rows of one level, and of the open level below it. */
+  #rows(prefix, depth, unmet) {
+    const level = this.#levels.get(prefix);
+    const indent = (...name) =>
+      h("div.branch", Array(Math.min(depth, INDENTS_MAX)).fill(h("span.indent")), ...name);
+    if (!level) return [row(`wait ${prefix}`, indent(h("span.muted", "Counting…")), {})];
+    const rows = withUnmet(level.groups, prefix, unmet).flatMap((group) => {
+      const below = `${group.id}/`;
+      const isOpen = !group.leaf && this.open.startsWith(below);
+      const onclick = () => this.#show(isOpen ? prefix : below);
+      const label = group.id.slice(prefix.length);
+      const name = !group.leaf
+        ? h("button.id", { "aria-expanded": isOpen, "aria-label": below, onclick }, `${label}/`)
+        : group.clients
+          ? clientLink(group.id, label || group.id)
+          : h("span.id", label);
+      return [
+        row(`group ${group.id}`, indent(name), group),
+        ...(isOpen ? this.#rows(below, depth + 1, unmet) : []),
+      ];
+    });
+    const others = clientTotal(level.rest);
+    const href = withQuery("#/clients", { search: prefix });
+    const link = h("a", { href }, count(others, "more client"));
+    return others ? [...rows, row(`rest ${prefix}`, indent(link), level.rest)] : rows;
+  }
+}
+
+/** Puts groups with unmet expectations first. One that is not listed is added without counts. */
+function withUnmet(groups, prefix, unmet) {
+  const listed = new Map(groups.map((group) => [group.id, group]));
+  const first = new Map();
+  for (const { id: expected, score } of unmet) {
+    const path = expected.replace(/\/\*?$/, "");
+    if (!path.startsWith(prefix)) continue;
+    const id = prefix + path.slice(prefix.length).split("/")[0];
+    if (!first.has(id)) first.set(id, { id, leaf: true, unmetBelow: 0, ...listed.get(id) });
+    const group = first.get(id);
+    if (id === path) group.score = score;
+    else Object.assign(group, { leaf: false, unmetBelow: group.unmetBelow + 1 });
+  }
+  return [...[...first.values()].slice(0, ROWS), ...groups.filter(({ id }) => !first.has(id))];
+}
+
+function row(key, name, group) {
+  const { id, live, clients } = group;
+  const cell = (state) => h(clients?.[state] ? "span" : "span.muted", number(clients?.[state]));
+  return {
+    key,
+    "data-group": id || null,
+    cells: [name, stateOf(group), number(live), ...VERDICTS.map(cell)],
+  };
+}
+
+function stateOf({ leaf, score, unmetBelow, clients }) {
+  if (score) return verdict("DEAD", `${score} live`);
+  if (unmetBelow) return verdict("DEAD", `${number(unmetBelow)} unmet`);
+  if (!clients) return null;
+  const trouble = TROUBLES.find((state) => clients[state]);
+  if (!trouble) return verdict(clients.ALIVE ? "ALIVE" : "LEFT");
+  if (leaf) return verdict(trouble);
+  return verdict(trouble, `${number(clients[trouble])} ${trouble.toLowerCase()}`);
+}
