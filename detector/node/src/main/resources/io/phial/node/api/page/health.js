@@ -2,6 +2,9 @@
 
 import { count, nodeReason, number } from "./format.js";
 
+/** A summary lists no more unmet expectations than this. */
+const UNMET_MAX = 100;
+
 export const isGone = ({ state }) => state === "DEAD" || state === "LEFT";
 export const clientTotal = ({ clients }) => Object.values(clients).reduce((a, b) => a + b, 0);
 
@@ -66,9 +69,10 @@ export function headlineOf(summary) {
   const [worst] = findingsOf(summary);
   const dead = summary.nodes.filter(({ state }) => state === "DEAD").length;
   const unmet = unmetOf(summary);
+  const many = `${unmet.length}${unmet.length < UNMET_MAX ? "" : " or more"} expectations`;
   const troubles = [
     dead > 1 ? `${dead} nodes are dead.` : worst && `${worst.title}.`,
-    unmet.length > 1 ? `${unmet.length} expectations are not met.` : unmet[0]?.title.concat("."),
+    unmet.length > 1 ? `${many} are not met.` : unmet[0]?.title.concat("."),
     DEAD && are(DEAD, "dead"),
     SUSPECT && are(SUSPECT, "suspect"),
   ].filter(Boolean);

@@ -17,7 +17,6 @@ import {
 
 const SLOTS = 4096;
 const EVENTS_SHOWN = 8;
-const UNMET_SHOWN = 100;
 const NEEDS_READ_ALL = "needs the right to read all clients";
 const MEANINGS = {
   ALIVE: "clients beating on time",
@@ -81,15 +80,8 @@ function unmetCard(unmet) {
     const href = withQuery("#/groups", { open: id.replace(/[^/]*\/?$/, "") });
     return h("li", { key: id }, h("a.id", { href }, title));
   };
-  const more = unmet.length - UNMET_SHOWN;
-  return (
-    unmet.length > 0 &&
-    card(
-      { title: "Expectations that are not met" },
-      h("ul.findings.scrolling", unmet.slice(0, UNMET_SHOWN).map(item)),
-      more > 0 && h("p.footnote", `And ${number(more)} more.`),
-    )
-  );
+  const title = "Expectations that are not met";
+  return unmet.length > 0 && card({ title }, h("ul.findings.scrolling", unmet.map(item)));
 }
 
 function countTile({ clients }, state) {
